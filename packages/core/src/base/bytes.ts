@@ -63,10 +63,18 @@ function fromCodes(codes: readonly number[]): string {
 
 const DIGITS = [...'0123456789abcdef'].map((digit) => digit.charCodeAt(0))
 
+/** An array for each length up to that of the longest key, used again: it is eight times its string. */
+const CODES = Array.from({ length: 67 }, (_, length) => new Array<number>(2 * length).fill(0))
+
 export function toHex(bytes: Uint8Array): string {
-  const codes = new Array<number>(2 * bytes.length)
-  for (let i = 0; i < bytes.length; i++) {
-    const byte = bytes[i] as number
+  return hexOf(bytes, 0, bytes.length)
+}
+
+/** The bytes from one place up to another as hex. */
+export function hexOf(bytes: Uint8Array, from: number, to: number): string {
+  const codes = CODES[to - from] ?? new Array<number>(2 * (to - from))
+  for (let i = 0; i < to - from; i++) {
+    const byte = bytes[from + i] as number
     codes[2 * i] = DIGITS[byte >> 4] as number
     codes[2 * i + 1] = DIGITS[byte & 15] as number
   }
@@ -91,12 +99,14 @@ export function putHex(into: Uint8Array, from: number, hex: string): void {
   }
 }
 
+/** By a character's code. In a hash no processor can foresee whether a letter comes next. */
+const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(code))
+
 /** The value of one digit. @throws RangeError as `fromHex` */
 export function digitAt(hex: string, index: number): number {
-  const code = hex.charCodeAt(index)
-  if (code >= 48 && code <= 57) return code - 48
-  if (code >= 97 && code <= 102) return code - 87
-  throw new RangeError('not lower-case hexadecimal')
+  const value = VALUES[hex.charCodeAt(index)] ?? -1
+  if (value < 0) throw new RangeError('not lower-case hexadecimal')
+  return value
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -5,7 +5,7 @@
  * Integers are big-endian or LEB128 varints; lengths and counts are varints. `decode` accepts exactly
  * what `encode` writes: no trailing bytes, no longer form of a number.
  */
-import { fromUtf8, putHex, toHex, toUtf8 } from './bytes.ts'
+import { fromUtf8, hexOf, putHex, toUtf8 } from './bytes.ts'
 import { CairnError } from './errors.ts'
 
 export interface Codec<T> {
@@ -126,7 +126,7 @@ export function hex(length: number): Codec<string> {
 export function takeHex(from: Reader, length: number): string {
   const end = from.offset + length
   if (end > from.bytes.length) bad('cut short')
-  const value = toHex(from.bytes.subarray(from.offset, end))
+  const value = hexOf(from.bytes, from.offset, end)
   from.offset = end
   return value
 }
@@ -189,8 +189,8 @@ export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
     read(from) {
       const count = varint.read(from)
       if (count > max || count > from.bytes.length - from.offset) bad(`${count} items`)
-      const values: T[] = []
-      for (let i = 0; i < count; i++) values.push(item.read(from))
+      const values = new Array<T>(count) // `push` would make room for 17
+      for (let i = 0; i < count; i++) values[i] = item.read(from)
       return values
     }
   }
@@ -236,15 +236,15 @@ export interface StructCodec<T> extends Codec<T> {
 
 /** The fields in the order given. */
 export function struct<F extends { [K in keyof F]: Codec<unknown> }>(fields: F): StructCodec<Shape<F>> {
-  const entries = Object.entries(fields) as [keyof F, Codec<unknown>][]
+  const entries = (Object.keys(fields) as (keyof F)[]).map((name) => ({ name, codec: fields[name] }))
   const readInto = (begun: object, from: Reader): Shape<F> => {
     const value = begun as Record<keyof F, unknown>
-    for (const [name, codec] of entries) value[name] = codec.read(from)
+    for (const { name, codec } of entries) value[name] = codec.read(from)
     return value as Shape<F>
   }
   return {
     write(out, value) {
-      for (const [name, codec] of entries) codec.write(out, value[name])
+      for (const { name, codec } of entries) codec.write(out, value[name])
     },
     read: (from) => readInto({}, from),
     readInto

@@ -13,19 +13,24 @@ export const PATH_STEPS_MAX = 20
 
 const LEAF = 0
 const NODE = 1
-const NOTHING = new Uint8Array()
 
-/** Hashes a leaf, or two nodes into one. The input is put together in the same memory, where it fits. */
-function hasher(sha256: Sha256): (kind: number, first: Uint8Array, second?: Uint8Array) => Uint8Array {
-  let joined = NOTHING
-  return (kind, first, second = NOTHING) => {
-    const length = 1 + first.length + second.length
-    if (joined.length !== length) joined = new Uint8Array(length)
-    joined[0] = kind
-    joined.set(first, 1)
-    joined.set(second, 1 + first.length)
-    return sha256(joined)
-  }
+/** Where what is hashed is put together. An array for each would cost more than its hash. */
+const joined = new Uint8Array(1_024)
+const pair = joined.subarray(0, 1 + 2 * SHA256_BYTES)
+
+function leafHash(leaf: Uint8Array, sha256: Sha256): Uint8Array {
+  const length = 1 + leaf.length
+  const input = length <= joined.length ? joined.subarray(0, length) : new Uint8Array(length)
+  input[0] = LEAF
+  input.set(leaf, 1)
+  return sha256(input)
+}
+
+function nodeHash(left: Uint8Array, right: Uint8Array, sha256: Sha256): Uint8Array {
+  pair[0] = NODE
+  pair.set(left, 1)
+  pair.set(right, 1 + SHA256_BYTES)
+  return sha256(pair)
 }
 
 /** All levels of a tree: the hashes of the leaves first, the root last. A tree has at least one leaf. */
@@ -33,8 +38,7 @@ export type MerkleTree = readonly (readonly Uint8Array[])[]
 
 export function merkleTree(leaves: readonly Uint8Array[], sha256: Sha256): MerkleTree {
   if (leaves.length === 0) throw new RangeError('a Merkle tree needs a leaf')
-  const hash = hasher(sha256)
-  let level = leaves.map((leaf) => hash(LEAF, leaf))
+  let level = leaves.map((leaf) => leafHash(leaf, sha256))
   const levels = [level]
   while (level.length > 1) {
     const above: Uint8Array[] = []
@@ -42,7 +46,7 @@ export function merkleTree(leaves: readonly Uint8Array[], sha256: Sha256): Merkl
       const left = level[i] as Uint8Array
       const right = level[i + 1]
       // An odd last node moves up unchanged. That gives the tree of RFC 6962, which splits at a power of two.
-      above.push(right === undefined ? left : hash(NODE, left, right))
+      above.push(right === undefined ? left : nodeHash(left, right, sha256))
     }
     level = above
     levels.push(level)
@@ -66,13 +70,41 @@ export function merklePath(tree: MerkleTree, index: number): Uint8Array[] {
   return path
 }
 
-/** Nodes of one tree that are known to lead to its root, by `nodeAt`. The caller limits how many it keeps. */
+/**
+ * Nodes of one tree that are known to lead to its root, in pages of neighbours. The caller limits how many
+ * pages it keeps.
+ */
 export type KnownNodes = Map<number, Uint8Array>
 
 const LEVEL_NODES = 2 ** PATH_STEPS_MAX
+/** A page has the hashes of so many nodes, and then a byte for each that says whether it is known. */
+const PAGE_NODES = 16
+const FLAGS_AT = PAGE_NODES * SHA256_BYTES
 
 function nodeAt(level: number, index: number): number {
   return level * LEVEL_NODES + index
+}
+
+/** Whether the node is known to have the hash that stands in `bytes` at `from`. */
+function isKnownAs(known: KnownNodes | undefined, node: number, bytes: Uint8Array, from: number): boolean {
+  const place = node % PAGE_NODES
+  const page = known?.get(node - place)
+  if (page?.[FLAGS_AT + place] !== 1) return false
+  for (let i = 0; i < SHA256_BYTES; i++) if (page[place * SHA256_BYTES + i] !== bytes[from + i]) return false
+  return true
+}
+
+function learn(known: KnownNodes, { node, hash }: Seen): void {
+  const place = node % PAGE_NODES
+  const page = known.get(node - place) ?? new Uint8Array(FLAGS_AT + PAGE_NODES)
+  known.set(node - place, page)
+  page.set(hash, place * SHA256_BYTES)
+  page[FLAGS_AT + place] = 1
+}
+
+interface Seen {
+  node: number
+  hash: Uint8Array
 }
 
 interface Proof {
@@ -104,35 +136,28 @@ export function verifyPacked(
   const { leaf, index, count, path, root } = proof
   // The shifts below work on 32 bits, which larger counts would exceed.
   if (index >= count || count > LEVEL_NODES) return false
-  const seen: [number, Uint8Array][] = []
-  const hashOf = hasher(sha256)
-  let hash = hashOf(LEAF, leaf)
+  const seen: Seen[] = []
+  let hash = leafHash(leaf, sha256)
   let isKnown = false
   let at = index
   let last = count - 1
   let from = 0
   for (let level = 0; last > 0; level++, at >>= 1, last >>= 1) {
-    const own: Uint8Array | undefined = isKnown ? undefined : known?.get(nodeAt(level, at))
-    isKnown ||= own !== undefined && equalBytes(own, hash)
+    const node = nodeAt(level, at)
+    isKnown ||= isKnownAs(known, node, hash, 0)
     if (at % 2 === 0 && at === last) continue // an odd last node has no neighbour
     const end = from + SHA256_BYTES
     if (end > path.length) return false
     if (isKnown) {
-      const beside = known?.get(nodeAt(level, at ^ 1))
-      if (beside === undefined || !isAt(path, from, beside)) return verifyPacked(proof, sha256)
+      if (!isKnownAs(known, node ^ 1, path, from)) return verifyPacked(proof, sha256)
     } else {
-      const other = path.slice(from, end)
-      seen.push([nodeAt(level, at), hash], [nodeAt(level, at ^ 1), other])
-      hash = at % 2 === 1 ? hashOf(NODE, other, hash) : hashOf(NODE, hash, other)
+      const other = path.subarray(from, end)
+      seen.push({ node, hash }, { node: node ^ 1, hash: other })
+      hash = at % 2 === 1 ? nodeHash(other, hash, sha256) : nodeHash(hash, other, sha256)
     }
     from = end
   }
   if (from !== path.length || !(isKnown || equalBytes(hash, root))) return false
-  for (const [node, value] of seen) known?.set(node, value)
-  return true
-}
-
-function isAt(bytes: Uint8Array, offset: number, part: Uint8Array): boolean {
-  for (let i = 0; i < part.length; i++) if (bytes[offset + i] !== part[i]) return false
+  if (known !== undefined) for (const one of seen) learn(known, one)
   return true
 }

@@ -126,7 +126,7 @@ export function signChange(
   const claims = new Map<BlockKey, HeldClaim>()
   leaves.forEach((value, index) => {
     const proof = encode(own, { index, path: merklePath(tree, index), leaf: value }, shared)
-    const claim = { ...register, proof }
+    const claim = proved(register, proof)
     for (const key of value.keys) claims.set(key, claim)
   })
   return claims
@@ -141,6 +141,13 @@ function partition(keys: readonly BlockKey[]): { slot: number; keys: BlockKey[] 
     else leaves.push({ slot: slotOf(key), keys: [key] })
   }
   return leaves
+}
+
+function proved(
+  { claimant, sequence, live, replicas }: Omit<HeldClaim, 'proof'>,
+  proof: Uint8Array
+): HeldClaim {
+  return { claimant, sequence, live, replicas, proof }
 }
 
 /** All fields of a claim that its header has. */
@@ -175,9 +182,9 @@ export function readClaim(
   if (!mine.keys.includes(expect.key) || mine.keys.some((key) => slotOf(key) !== mine.slot)) {
     refuse('a claim on another block')
   }
-  const proved = { leaf: said, index, count: head.parts, path, root: head.root }
-  if (!verifyPacked(proved, crypto.sha256, nodes)) refuse('a path that does not lead to the signed root')
-  return { ...signed.register, proof }
+  const part = { leaf: said, index, count: head.parts, path, root: head.root }
+  if (!verifyPacked(part, crypto.sha256, nodes)) refuse('a path that does not lead to the signed root')
+  return proved(signed.register, proof)
 }
 
 /** What follows the header. Its leaf was hashed as it stands there: nothing is written in two ways. */
@@ -245,9 +252,9 @@ export interface TrustedHeaders {
   keep(signed: SignedHeader): void
 }
 
-/** Changes whose trees are remembered, and nodes of each: at 100 bytes a node, 13 MB in all. */
+/** Changes whose trees are remembered, and pages of 16 nodes of each: 6 MB in all. */
 const RECENT_MAX = 8
-const NODES_KNOWN_MAX = 16_384
+const PAGES_KNOWN_MAX = 1_024
 
 export function trustedHeaders(max: number): TrustedHeaders {
   const hashes = new Set<string>()
@@ -261,10 +268,10 @@ export function trustedHeaders(max: number): TrustedHeaders {
     },
     recent(proof) {
       const at = recent.findIndex(({ bytes }) => startsWith(proof, bytes))
-      const [signed] = at < 0 ? [] : recent.splice(at, 1)
+      const signed = at < 0 ? undefined : recent[at]
       if (signed === undefined) return undefined
-      recent.unshift(signed)
-      if (signed.nodes.size > NODES_KNOWN_MAX) signed.nodes.clear()
+      if (at > 0) recent.unshift(...recent.splice(at, 1))
+      if (signed.nodes.size > PAGES_KNOWN_MAX) signed.nodes.clear()
       return signed
     },
     keep(signed) {
