@@ -14,7 +14,6 @@ import { Writer } from './blocks/writer.ts'
 import type { Catalog, SegmentRow } from './catalog/catalog.ts'
 import { Changes } from './catalog/changes.ts'
 import { collectedPage, endedPage } from './catalog/ended.ts'
-import type { RowStat } from './catalog/row.ts'
 import { slotSource } from './catalog/source.ts'
 import type { Totals } from './catalog/weigh.ts'
 import type {
@@ -84,7 +83,7 @@ export class DiskStore implements Store {
   readonly #room: Room
   readonly #totals: Totals
   readonly #segments: Map<number, SegmentRow>
-  readonly #changes = new Changes<RowStat>({ sweep: true })
+  readonly #changes = new Changes({ sweep: true })
   readonly #order = orderOfCalls()
   readonly #writer: Writer
   readonly #reader: Reader

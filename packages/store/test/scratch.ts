@@ -8,7 +8,6 @@ import type { IndexingContext } from '../src/blocks/indexing.ts'
 import { Writer } from '../src/blocks/writer.ts'
 import { Catalog, type SegmentRow } from '../src/catalog/catalog.ts'
 import { Changes } from '../src/catalog/changes.ts'
-import type { RowStat } from '../src/catalog/row.ts'
 import { sampleBlock, sampleClaim } from '../src/contract/contract.ts'
 import type { Entry } from '../src/contract/store.ts'
 import type { DiskStore } from '../src/disk.ts'
@@ -105,7 +104,7 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
       [1, { size: ALIGN_BYTES, live: 0, sealed: false, scrubbedAtMs: 0 }]
     ])
     const [totals, room] = [{ blocks: 0, bytes: 0 }, new Room(directory, CAPACITY_BYTES)]
-    const changes = new Changes<RowStat>({ sweep: false })
+    const changes = new Changes({ sweep: false })
     const writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
     try {
       await work({ writer, files, catalog, room, segments, nonce })

@@ -5,7 +5,7 @@
 import type { BlockKey, CairnError } from '@cairn/core'
 import type { Catalog, CatalogBatch, CatalogState, SegmentRow } from '../catalog/catalog.ts'
 import type { Changes } from '../catalog/changes.ts'
-import { type Row, type RowStat, rowStat } from '../catalog/row.ts'
+import { type Row, rowStat } from '../catalog/row.ts'
 import { count, type Totals, weigh } from '../catalog/weigh.ts'
 import { fault } from '../segments/fault.ts'
 import type { Files } from '../segments/files.ts'
@@ -26,7 +26,7 @@ export interface IndexingContext {
   segments: Map<number, SegmentRow>
   totals: Totals
   room: Room
-  changes: Changes<RowStat>
+  changes: Changes
   /** Where the next group goes: the end of a segment that is not sealed. */
   position: Position
 }
@@ -166,6 +166,6 @@ export class Indexing {
 }
 
 /** What only moved within the disk is in no summary. */
-function mark({ key, before, after, quiet }: Effect, changes: Changes<RowStat>): void {
+function mark({ key, before, after, quiet }: Effect, changes: Changes): void {
   if (!quiet) changes.changed(key, rowStat(key, before), rowStat(key, after))
 }

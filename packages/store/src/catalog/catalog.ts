@@ -84,7 +84,6 @@ interface Range {
 }
 
 type Level = ClassicLevel<Buffer, Buffer>
-type Operation = { type: 'put'; key: Buffer; value: Buffer } | { type: 'del'; key: Buffer }
 
 export class Catalog {
   readonly directory: string
@@ -175,22 +174,21 @@ export class Catalog {
 
   /** Writes everything or nothing. Only with `sync` is it durable at once. */
   async apply({ rows, segments, state }: CatalogBatch, sync: boolean): Promise<number> {
-    const operations: Operation[] = [
-      { type: 'put', key: STATE_KEY, value: Buffer.from(JSON.stringify(state)) }
-    ]
     let bytes = 200
-    for (const [key, row] of rows) {
-      const value = row && encodeRow(row)
-      bytes += 50 + (value?.length ?? 0)
-      operations.push(value ? { type: 'put', key: rowKey(key), value } : { type: 'del', key: rowKey(key) })
-    }
-    for (const [segment, row] of segments) {
-      const key = segmentKey(segment)
-      if (row) operations.push({ type: 'put', key, value: Buffer.from(JSON.stringify(row)) })
-      else operations.push({ type: 'del', key })
-    }
     try {
-      await this.#level.batch(operations, { sync })
+      const batch = this.#level.batch() // an array of operations costs half as much again
+      batch.put(STATE_KEY, Buffer.from(JSON.stringify(state)))
+      for (const [key, row] of rows) {
+        const value = row && encodeRow(row)
+        bytes += 50 + (value?.length ?? 0)
+        if (value) batch.put(rowKey(key), value)
+        else batch.del(rowKey(key))
+      }
+      for (const [segment, row] of segments) {
+        if (row) batch.put(segmentKey(segment), Buffer.from(JSON.stringify(row)))
+        else batch.del(segmentKey(segment))
+      }
+      await batch.write({ sync })
     } catch (cause) {
       throw fault(cause, 'cannot write the index')
     }

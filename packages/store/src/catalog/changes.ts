@@ -6,50 +6,31 @@ import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
 import { Contents } from './contents.ts'
 import { bit, type Fingerprinted, Sum } from './sum.ts'
+import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed.ts'
 
 export type { Fingerprinted } from './sum.ts'
 
 /** Where the blocks are read from. */
-export interface SlotSource<B extends Fingerprinted = Fingerprinted> {
+export interface SlotSource {
   /** The blocks of these slots, in ascending order; within a slot in the order of their keys. */
-  slots(slots: readonly number[], take: (slot: number, block: B) => void): Promise<void>
+  slots(slots: readonly number[], take: (slot: number, block: Fingerprinted) => void): Promise<void>
   /** The blocks of all slots from `slot` on up to `end`. */
-  run(slot: number): Promise<Run<B>>
+  run(slot: number): Promise<Run>
 }
 
-export interface Run<B extends Fingerprinted = Fingerprinted> {
+export interface Run {
   /** Only slots with blocks, in ascending order. Undefined for a slot with too many to read ahead. */
-  slots: Map<number, B[] | undefined>
+  slots: Map<number, Fingerprinted[] | undefined>
   end: number
 }
 
-/**
- * Unclaimed blocks that are kept in memory from when a slot was summed up until they are listed, at some 500
- * bytes each. Where more end at a time, the others are read again.
- */
-const ENDED_READ_MAX = 8_192
-
-interface EndedInSlot extends EndedTotal {
-  version: number
-}
-
-export interface EndedSlotsOptions {
-  fromSlot: number
-  limit: number
-  since?: number | undefined
-}
-
-export interface EndedSlots<B extends Fingerprinted = Fingerprinted> {
-  slots: number[]
-  /** Unclaimed blocks in them that were read before, and the slots of all others. */
-  read: B[]
+export interface EndedSlots extends UnclaimedSlots {
+  /** The unclaimed blocks of those slots that are known, and the slots of all others. */
+  read: Fingerprinted[]
   unread: number[]
-  next: number | undefined
-  /** The present version. Asking with it as `since` gives only what has changed after this. */
-  version: number
 }
 
-export class Changes<B extends Fingerprinted = Fingerprinted> {
+export class Changes {
   /** Bit N - 1 of a slot is set if that slot changed for this N since it was last returned. */
   readonly #changed = new Uint32Array(SLOTS)
   /** Bit N - 1 of a slot is set if that slot was last returned with blocks of this N. */
@@ -61,22 +42,15 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   /** Slots that were read ahead and not returned yet. */
   #ahead: number[] = []
   /** The blocks of these slots, unless they changed since. */
-  readonly #blocks = new Map<number, readonly B[]>()
+  readonly #blocks = new Map<number, readonly Fingerprinted[]>()
   #reading: Promise<void> | undefined
   /** The slots that are being summed up, for each call of `take`. */
-  readonly #summing = new Set<ReadonlyMap<number, Sum<B>>>()
+  readonly #summing = new Set<ReadonlyMap<number, Sum>>()
   /** Reads of slots that are under way, and what has changed since the first of them began. */
   #reads = 0
   readonly #changedWhileReading = new Set<number>()
   readonly #contents: Contents
-  /** For each slot, its unclaimed blocks when it was last looked at. */
-  readonly #ended = new Map<number, EndedInSlot>()
-  readonly #endedTotal: EndedTotal = { blocks: 0, bytes: 0 }
-  /** For some of these slots, the blocks themselves, and how many these are. */
-  readonly #endedRead = new Map<number, readonly B[]>()
-  #endedReadCount = 0
-  /** Rises with each look at a slot that has, or had, unclaimed blocks. */
-  #endedVersion = 0
+  readonly #unclaimed = new Unclaimed()
 
   /** @param remembered how many blocks need not be read when their slots change */
   constructor({ sweep, remembered }: { sweep: boolean; remembered?: number }) {
@@ -88,16 +62,14 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   mark(slot: number, replicas: number): void {
     this.#note(slot, replicas)
     this.#contents.forget(slot)
-    this.#takeEnded(slot)
   }
 
   /** A block that was like `before` is like `after` now. Undefined: it is not held. */
-  changed(key: BlockKey, before: B | undefined, after: B | undefined): void {
+  changed(key: BlockKey, before: Fingerprinted | undefined, after: Fingerprinted | undefined): void {
     const slot = slotOf(key)
     const isCounted = before !== undefined && after === undefined && this.#collected(slot, before)
     if (!isCounted) {
       for (const one of [before, after]) if (one !== undefined) this.#note(slot, one.replicas)
-      this.#changeEnded(slot, key, after)
     }
     this.#contents.set(slot, key, after)
   }
@@ -112,22 +84,18 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
    * A block was deleted. If nobody claimed it, it was in no summary, and there is only one less to count: the
    * slot is not summed up again. Returns false if it has to be.
    */
-  #collected(slot: number, { size, claims, mirrored }: B): boolean {
-    const ended = this.#ended.get(slot)
-    const isCounted = ended !== undefined && this.#reading === undefined && this.#isSummedUp(slot)
+  #collected(slot: number, { size, claims, mirrored }: Fingerprinted): boolean {
+    const isCounted =
+      this.#unclaimed.blocksIn(slot) > 0 && this.#reading === undefined && this.#isSummedUp(slot)
     if (!isCounted || mirrored === true || !isEnded(claims)) return false
-    this.#takeEnded(slot)
-    ended.blocks--
-    ended.bytes -= size
-    this.#endedTotal.blocks--
-    this.#endedTotal.bytes -= size
+    this.#unclaimed.collected(slot, size)
     return true
   }
 
   /** What was last noted of the slot still holds. */
   #isSummedUp(slot: number): boolean {
     if (this.#changed[slot] !== 0 || this.#blocks.has(slot)) return false
-    return ![...this.#summing].some((slots) => slots.has(slot))
+    return this.#summing.size === 0 || ![...this.#summing].some((slots) => slots.has(slot))
   }
 
   /** Marks everything that was ever returned as changed. */
@@ -135,8 +103,8 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
     for (let slot = 0; slot < SLOTS; slot++) {
       const bits = this.#reported[slot] as number
       if (bits !== 0) this.#markBits(slot, bits)
+      if (this.#unclaimed.blocksIn(slot) > 0) this.mark(slot, 1)
     }
-    for (const slot of this.#ended.keys()) this.mark(slot, 1)
     this.#blocks.clear()
     this.#contents.forgetAll()
     this.#ahead = []
@@ -145,68 +113,17 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
 
   /** All unclaimed blocks that are held. */
   get endedTotal(): EndedTotal {
-    return { ...this.#endedTotal }
+    return this.#unclaimed.total
   }
 
-  /**
-   * The next slots that have, or had, unclaimed blocks, and were looked at since a version. Ends once they
-   * have enough blocks together.
-   */
-  endedSlots({ fromSlot, limit, since = 0 }: EndedSlotsOptions): EndedSlots<B> {
-    const version = this.#endedVersion
-    const page: EndedSlots<B> = { slots: [], read: [], unread: [], next: undefined, version }
-    if (since === version) return page
-    let blocks = 0
-    for (let slot = fromSlot; slot < SLOTS; slot++) {
-      const ended = this.#ended.get(slot)
-      if (ended === undefined || ended.version <= since) continue
-      if (blocks >= limit) return { ...page, next: slot }
-      page.slots.push(slot)
-      const read = this.#takeEnded(slot)
-      if (read?.length === ended.blocks && this.#isSummedUp(slot)) page.read.push(...read)
-      else if (ended.blocks > 0) page.unread.push(slot)
-      blocks += ended.blocks
+  /** The next slots with unclaimed blocks, and these as far as they need not be read. */
+  endedSlots(options: EndedSlotsOptions): EndedSlots {
+    const page: EndedSlots = { ...this.#unclaimed.slots(options), read: [], unread: [] }
+    for (const slot of page.slots) {
+      if (this.#unclaimed.blocksIn(slot) === 0) continue
+      if (!this.#contents.listEnded(slot, page.read)) page.unread.push(slot)
     }
     return page
-  }
-
-  /** Keeps the unclaimed blocks of a slot that was read. */
-  #keepEnded({ slot, ended, endedBlocks }: Sum<B>): void {
-    // One that changed while it was being read is summed up again.
-    if (endedBlocks.length === 0 || endedBlocks.length < ended.blocks || this.#changed[slot] !== 0) return
-    this.#takeEnded(slot)
-    this.#setEnded(slot, endedBlocks)
-  }
-
-  /** A block of the slot is like this now. Of a slot whose blocks are known the others need not be read. */
-  #changeEnded(slot: number, key: BlockKey, after: B | undefined): void {
-    const others = (this.#takeEnded(slot) ?? []).filter((one) => one.key !== key)
-    if (!this.#contents.isKnown(slot)) return
-    const isEndedNow = after !== undefined && after.mirrored !== true && isEnded(after.claims)
-    this.#setEnded(slot, isEndedNow ? [...others, after] : others)
-  }
-
-  #setEnded(slot: number, blocks: readonly B[]): void {
-    const count = this.#endedReadCount + blocks.length
-    if (blocks.length === 0 || count > ENDED_READ_MAX) return
-    this.#endedRead.set(slot, blocks)
-    this.#endedReadCount = count
-  }
-
-  #takeEnded(slot: number): readonly B[] | undefined {
-    const read = this.#endedRead.get(slot)
-    if (read === undefined) return undefined
-    this.#endedRead.delete(slot)
-    this.#endedReadCount -= read.length
-    return read
-  }
-
-  #noteEnded(slot: number, { blocks, bytes }: EndedTotal): void {
-    const before = this.#ended.get(slot)
-    if (before === undefined && blocks === 0) return
-    this.#ended.set(slot, { blocks, bytes, version: ++this.#endedVersion })
-    this.#endedTotal.blocks += blocks - (before?.blocks ?? 0)
-    this.#endedTotal.bytes += bytes - (before?.bytes ?? 0)
   }
 
   #markBits(slot: number, bits: number): void {
@@ -215,7 +132,7 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   }
 
   /** Summaries of what changed, at most `limit`. */
-  async take(limit: number, source: SlotSource<B>): Promise<SlotSummary[]> {
+  async take(limit: number, source: SlotSource): Promise<SlotSummary[]> {
     const taken: SlotSummary[] = []
     while (taken.length < limit) {
       const sums = this.#takeChanged(limit - taken.length)
@@ -230,8 +147,7 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
         this.#summing.delete(sums)
       }
       for (const sum of sums.values()) {
-        this.#noteEnded(sum.slot, sum.ended)
-        this.#keepEnded(sum)
+        this.#unclaimed.note(sum.slot, sum.ended)
         taken.push(...this.#report(sum, limit - taken.length))
       }
     }
@@ -239,8 +155,8 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   }
 
   /** Adds up all blocks of these slots, and reads those that are not known. */
-  async #sumUp(sums: ReadonlyMap<number, Sum<B>>, source: SlotSource<B>): Promise<void> {
-    const read = new Map<number, B[]>()
+  async #sumUp(sums: ReadonlyMap<number, Sum>, source: SlotSource): Promise<void> {
+    const read = new Map<number, Fingerprinted[]>()
     for (const [slot, sum] of sums) {
       const ahead = this.#blocks.get(slot)
       if (ahead !== undefined) {
@@ -270,7 +186,7 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   }
 
   /** Remembers what was read of slots that have not changed meanwhile. */
-  #learn(read: ReadonlyMap<number, readonly B[]>): void {
+  #learn(read: ReadonlyMap<number, readonly Fingerprinted[]>): void {
     for (const [slot, blocks] of read) {
       if (!this.#changedWhileReading.has(slot)) this.#contents.learn(slot, blocks)
     }
@@ -281,20 +197,19 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   }
 
   /** Takes the next slots that changed, in ascending order. Another change marks them again. */
-  #takeChanged(limit: number): Map<number, Sum<B>> {
-    const sums = new Map<number, Sum<B>>()
-    const room = { blocks: ENDED_READ_MAX - this.#endedReadCount }
+  #takeChanged(limit: number): Map<number, Sum> {
+    const sums = new Map<number, Sum>()
     for (; this.#next < SLOTS && sums.size < limit; this.#next++) {
       const bits = this.#changed[this.#next] as number
       if (bits === 0) continue
       this.#changed[this.#next] = 0
-      sums.set(this.#next, new Sum(this.#next, bits, room))
+      sums.set(this.#next, new Sum(this.#next, bits))
     }
     return sums
   }
 
   /** Marks the next slot that the sweep has yet to return. Returns false if there is none. */
-  async #sweepOne(source: SlotSource<B>): Promise<boolean> {
+  async #sweepOne(source: SlotSource): Promise<boolean> {
     if (this.#ahead.length === 0) {
       if (this.#sweep >= SLOTS) return false
       this.#reading ??= this.#readAhead(source)
@@ -306,7 +221,7 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
     return true
   }
 
-  async #readAhead(source: SlotSource<B>): Promise<void> {
+  async #readAhead(source: SlotSource): Promise<void> {
     this.#reads++
     try {
       const { slots, end } = await source.run(this.#sweep)
@@ -325,7 +240,7 @@ export class Changes<B extends Fingerprinted = Fingerprinted> {
   }
 
   /** Leaves out summaries that are empty and never had blocks. Those without room stay marked. */
-  #report(sum: Sum<B>, room: number): SlotSummary[] {
+  #report(sum: Sum, room: number): SlotSummary[] {
     const { slot } = sum
     const returned: SlotSummary[] = []
     for (const summary of sum.summaries()) {

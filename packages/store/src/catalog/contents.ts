@@ -1,9 +1,10 @@
 /**
- * What sums need of each block that is held, in memory. A long put changes a slot here and there, again and
+ * What sums and collecting need of each block that is held, in memory. A long put changes a slot here and there, again and
  * again, and to read these slots reads most of the index each time. There is room for as many small blocks as
  * a node of a few machines has. Beyond that slots are read as they change.
  */
 import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
+import { Endings } from './endings.ts'
 import { digestOf, type Fingerprinted, type Summed } from './sum.ts'
 
 /** Blocks that are remembered: some 10 MB. */
@@ -15,6 +16,7 @@ const SLOT_BLOCKS_MAX = 32
 
 /** Of SHA-256 and BLAKE3. A slot with a longer multihash is read. */
 const MULTIHASH_BYTES = 34
+/** Of its claims. An unclaimed block has the number of its ending there. */
 const DIGEST_BYTES = 32
 const SIZE_AT = MULTIHASH_BYTES + DIGEST_BYTES
 const REPLICAS_AT = SIZE_AT + 4
@@ -23,6 +25,8 @@ const RECORD_BYTES = REPLICAS_AT + 1
 /** In the place of a record's number: the slot is not known, or there is no further block in it. */
 const UNKNOWN = 0
 const END = 1
+
+const NO_PART = Buffer.alloc(0)
 
 /** Where a block is in its slot, or would be. */
 interface Place {
@@ -40,6 +44,7 @@ export class Contents {
   /** The record after each, in the order of keys. */
   #next = new Uint32Array(2)
   readonly #chunks: Buffer[] = []
+  readonly #endings = new Endings()
   #free = END
   /** Records from here on were never used. */
   #unused = 2
@@ -103,8 +108,7 @@ export class Contents {
     let before = UNKNOWN
     let passed = 0
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
-      const from = offsetOf(at)
-      const order = this.#key.compare(this.#chunkOf(at), from, from + MULTIHASH_BYTES)
+      const order = this.#compare(this.#chunkOf(at), offsetOf(at))
       if (order <= 0) return { before, at, isThere: order === 0, passed }
       before = at
       passed++
@@ -112,13 +116,44 @@ export class Contents {
     return { before, at: END, isThere: false, passed }
   }
 
+  /** Whether the key that is looked for comes before this one, or after. Most differ in their fifth byte. */
+  #compare(chunk: Buffer, from: number): number {
+    for (let i = 0; i < MULTIHASH_BYTES; i++) {
+      const order = (this.#key[i] as number) - (chunk[from + i] as number)
+      if (order !== 0) return order
+    }
+    return 0
+  }
+
+  /** Adds the unclaimed blocks of a slot to the list. Returns false, and adds none, if it has to be read. */
+  listEnded(slot: number, list: Fingerprinted[]): boolean {
+    const before = list.length
+    for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
+      const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
+      if (chunk[from + REPLICAS_AT] !== 0) continue
+      const ending = this.#endings.of(chunk.readDoubleLE(from + MULTIHASH_BYTES))
+      if (ending === undefined) {
+        list.length = before
+        return false
+      }
+      const key = chunk.toString('hex', from, from + MULTIHASH_BYTES) as BlockKey
+      list.push({
+        key,
+        size: chunk.readUInt32LE(from + SIZE_AT),
+        replicas: ending.replicas,
+        claims: ending.claims
+      })
+    }
+    return this.isKnown(slot)
+  }
+
   /** All blocks of a known slot, in the order of their keys. */
   *blocks(slot: number): Generator<Summed, void> {
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
       const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
-      const part = Buffer.allocUnsafe(SIZE_AT)
-      chunk.copy(part, 0, from, from + SIZE_AT)
       const [size, replicas] = [chunk.readUInt32LE(from + SIZE_AT), chunk[from + REPLICAS_AT] as number]
+      const part = replicas === 0 ? NO_PART : Buffer.allocUnsafe(SIZE_AT)
+      if (replicas > 0) chunk.copy(part, 0, from, from + SIZE_AT)
       yield { part, size, replicas }
     }
   }
@@ -151,7 +186,8 @@ export class Contents {
   #write(at: number, { size, replicas, claims }: Fingerprinted): void {
     const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
     const ended = isEnded(claims)
-    if (!ended) chunk.set(digestOf(claims), from + MULTIHASH_BYTES)
+    if (ended) chunk.writeDoubleLE(this.#endings.numberOf({ replicas, claims }), from + MULTIHASH_BYTES)
+    else chunk.set(digestOf(claims), from + MULTIHASH_BYTES)
     chunk.writeUInt32LE(size, from + SIZE_AT)
     chunk[from + REPLICAS_AT] = ended ? 0 : replicas
   }

@@ -4,22 +4,22 @@
  * at a time. The same search finds blocks with a live claim and many old ended ones.
  */
 import { type BlockKey, isEnded, isMirrorClaim, isMirrorsOnly, SLOTS, sharedClaims } from '@cairn/core'
-import { replicasOf } from '../contract/claims.ts'
+import { type Aged, replicasOf } from '../contract/claims.ts'
 import { type EndedOptions, type EndedPage, SPENT_LEAST, SPENT_PAGE } from '../contract/store.ts'
 import type { Catalog } from './catalog.ts'
 import type { EndedSlots } from './changes.ts'
-import type { Row, RowClaim, RowStat } from './row.ts'
+import type { Row, RowClaim } from './row.ts'
 
 export interface EndedIn {
   catalog: Catalog
   /** How long ago a claim is known to have ended, ms. */
-  endedForMs: (claim: RowClaim) => number
+  endedForMs: (claim: Aged) => number
 }
 
 /** Unclaimed blocks that are held in these slots, in one walk over the index. */
 export async function endedPage(
   where: EndedIn,
-  { slots, read, unread, next, version }: EndedSlots<RowStat>
+  { slots, read, unread, next, version }: EndedSlots
 ): Promise<EndedPage> {
   const blocks: EndedPage['blocks'] = read.map(({ key, replicas, size, claims }) => {
     return { key, replicas, size, claims, forMs: ageOf(where, claims) }
@@ -50,8 +50,8 @@ export async function collectedPage(where: EndedIn, options: EndedOptions): Prom
 }
 
 /** For how long at least all of these claims have ended, ms. */
-function ageOf({ endedForMs }: EndedIn, claims: readonly RowClaim[]): number {
-  return Math.min(...claims.map(endedForMs))
+function ageOf({ endedForMs }: EndedIn, claims: readonly Aged[]): number {
+  return claims.reduce((least, claim) => Math.min(least, endedForMs(claim)), Number.POSITIVE_INFINITY)
 }
 
 /** Ended claims of mirrors are left out: their mirrors remove them. */

@@ -3,7 +3,7 @@ import type { Catalog } from './catalog.ts'
 import type { Run, SlotSource } from './changes.ts'
 import { type RowStat, rowStat } from './row.ts'
 
-export function slotSource(catalog: Catalog): SlotSource<RowStat> {
+export function slotSource(catalog: Catalog): SlotSource {
   return {
     slots: (slots, take) =>
       catalog.slots(slots, (slot, key, row) => {
@@ -15,7 +15,7 @@ export function slotSource(catalog: Catalog): SlotSource<RowStat> {
   }
 }
 
-async function runOf(catalog: Catalog, slot: number): Promise<Run<RowStat>> {
+async function runOf(catalog: Catalog, slot: number): Promise<Run> {
   const { slots, end } = await catalog.run(slot)
   const held = new Map<number, RowStat[] | undefined>()
   for (const [number, rows] of slots) {

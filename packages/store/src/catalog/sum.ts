@@ -3,8 +3,8 @@
  * claims. A put changes slots all over, and most have a block or two: what waits for its sum is kept small.
  */
 import { createHash, type Hash, hash } from 'node:crypto'
-import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged, multihashOf, toHex } from '@cairn/core'
-import { claimsDigest, type Register } from '../contract/claims.ts'
+import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged, multihashOf } from '@cairn/core'
+import { type Aged, claimsDigest, type Register } from '../contract/claims.ts'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
 
 /** The parts of a block that a fingerprint covers. */
@@ -12,7 +12,7 @@ export interface Fingerprinted {
   key: BlockKey
   size: number
   replicas: number
-  claims: readonly Register[]
+  claims: readonly (Register & Aged)[]
   /** A mirror here keeps the block, whoever else claims it. */
   mirrored?: boolean
 }
@@ -48,32 +48,23 @@ function* replicasIn(bits: number): Generator<number, void> {
   for (let left = bits; left !== 0; left &= left - 1) yield 32 - Math.clz32(left & -left)
 }
 
-export class Sum<B extends Fingerprinted = Fingerprinted> {
+export class Sum {
   readonly slot: number
   /** Every N that is summed up. */
   readonly bits: number
   /** Its blocks of which every claim has ended. */
   readonly ended: EndedTotal = { blocks: 0, bytes: 0 }
-  /** The first of them, as many as there was room for. */
-  readonly endedBlocks: B[] = []
-  readonly #room: { blocks: number }
   #groups: Map<number, Group> | undefined
 
-  /** @param room how many ended blocks this sum, and others that share it, may still keep */
-  constructor(slot: number, bits: number, room = { blocks: 0 }) {
+  constructor(slot: number, bits: number) {
     this.slot = slot
     this.bits = bits
-    this.#room = room
   }
 
-  add(block: B): void {
+  add(block: Fingerprinted): void {
     const { key, size, replicas, claims, mirrored } = block
     if (isEnded(claims)) {
       if (mirrored === true) return
-      if (this.#room.blocks > 0) {
-        this.#room.blocks--
-        this.endedBlocks.push(block)
-      }
       this.ended.blocks++
       this.ended.bytes += size
       return
@@ -110,16 +101,18 @@ export class Sum<B extends Fingerprinted = Fingerprinted> {
     for (const replicas of replicasIn(this.bits)) {
       const group = this.#groups?.get(replicas)
       const { blocks = 0, bytes = 0 } = group ?? {}
-      const fingerprint = group === undefined ? '' : toHex(digested(group).subarray(0, FINGERPRINT_BYTES))
+      const fingerprint = group === undefined ? '' : fingerprintOf(group)
       summaries.push({ slot: this.slot, replicas, blocks, bytes, fingerprint })
     }
     return summaries
   }
 }
 
-function digested({ parts, digest }: Group): Uint8Array {
-  const rest = Buffer.concat(parts)
-  return digest === undefined ? hash('sha256', rest, 'buffer') : digest.update(rest).digest()
+function fingerprintOf({ parts, digest }: Group): string {
+  const rest = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts)
+  // as a text, since memory that OpenSSL allocates costs more than the hash
+  const whole = digest === undefined ? hash('sha256', rest, 'binary') : digest.update(rest).digest('binary')
+  return Buffer.from(whole, 'binary').toString('hex', 0, FINGERPRINT_BYTES)
 }
 
 let last: { claims: readonly Register[]; digest: Uint8Array } | undefined

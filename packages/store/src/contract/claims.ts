@@ -106,7 +106,7 @@ export function mergeClaims<C extends Register & Aged>(held: readonly C[], added
   })
 }
 
-interface Aged {
+export interface Aged {
   endedAtS?: number
 }
 

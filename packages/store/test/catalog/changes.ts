@@ -107,26 +107,28 @@ changes('a failure to read loses no change', async () => {
 })
 
 changes(
-  'ended blocks of a slot are all kept in memory until they are listed, or all read again',
+  'what ended together is listed from memory; of thousands of removals the first are read',
   async () => {
-    const ended = (seed: number, count: number): Fingerprinted[] => {
-      const one = { ...block(seed), claims: [sampleClaim('01', { live: false })] }
-      return Array.from({ length: count }, () => one)
-    }
-    const all = new Changes({ sweep: false })
-    for (const slot of [3, 5]) all.mark(slot, 3)
-    await all.take(
-      10,
-      sourceOf(
-        new Map([
-          [3, ended(1, 5_000)],
-          [5, ended(2, 5_000)]
-        ])
+    for (const isTogether of [true, false]) {
+      const all = new Changes({ sweep: true })
+      const empty = sourceOf(new Map())
+      await all.take(10, empty)
+      const ended = Array.from({ length: 10_000 }, (_, i): Fingerprinted => {
+        const claim = { ...sampleClaim('01', { live: false }), endedAtS: isTogether ? 1 : i }
+        return { ...block(i), claims: [claim] }
+      })
+      for (const one of ended) all.changed(one.key, undefined, one)
+      await all.take(SLOTS, empty)
+      const { read, unread } = all.endedSlots({ fromSlot: 0, limit: 20_000 })
+      assert.is(unread.length === 0, isTogether)
+      const toRead = new Set(unread)
+      const others = ended.filter(({ key }) => !toRead.has(slotOf(key)))
+      assert.ok(others.length > 500)
+      assert.equal(
+        read,
+        others.sort((a, b) => (a.key < b.key ? -1 : 1))
       )
-    )
-    assert.equal(all.endedTotal, { blocks: 10_000, bytes: 1_000_000 })
-    const { read, unread } = all.endedSlots({ fromSlot: 0, limit: 20_000 })
-    assert.equal([read.length, unread], [5_000, [5]])
+    }
   }
 )
 

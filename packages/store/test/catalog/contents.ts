@@ -1,4 +1,4 @@
-import { type BlockKey, pick, SLOTS, seeded, slotOf, toHex } from '@cairn/core'
+import { type BlockKey, isEnded, pick, SLOTS, seeded, slotOf, toHex } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Changes, type Fingerprinted, type SlotSource } from '../../src/catalog/changes.ts'
@@ -97,8 +97,15 @@ contents('sums from memory are those from disk, whatever changes while it is rea
       assert.equal(all.endedTotal, ended, `seed ${seed}, round ${round}`)
     }
     while ((await take(still)) > 0);
-    const { read } = all.endedSlots({ fromSlot: 0, limit: 1_000 })
-    for (const block of read) assert.is(held.get(block.key), block, `seed ${seed}: a block that is listed`)
+    const { read, unread } = all.endedSlots({ fromSlot: 0, limit: 1_000 })
+    const unclaimed = [...held.values()]
+      .filter(({ key, claims, mirrored }) => isEnded(claims) && !mirrored && !unread.includes(slotOf(key)))
+      .map(({ mirrored: _, ...block }) => block)
+    assert.equal(
+      read,
+      unclaimed.sort((a, b) => (a.key < b.key ? -1 : 1)),
+      `seed ${seed}: what is listed`
+    )
   }
 })
 

@@ -36,19 +36,10 @@ sum('what has ended, or wants another number of copies, is in no fingerprint', (
   assert.equal(summed(others, 3), [{ slot: 7, replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }])
 })
 
-sum('of what has ended all is counted, and as many blocks are kept as there is room for', () => {
-  const room = { blocks: 3 }
-  const sums = [7, 8].map((slot) => new Sum(slot, 1, room))
-  for (const one of sums) {
-    for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [ENDED] })
-  }
-  assert.equal(
-    sums.map(({ ended, endedBlocks }) => [ended.blocks, ended.bytes, endedBlocks.length]),
-    [
-      [2, 20, 2],
-      [2, 20, 1]
-    ]
-  )
+sum('what has ended is counted', () => {
+  const one = new Sum(7, 1)
+  for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [ENDED] })
+  assert.equal(one.ended, { blocks: 2, bytes: 20 })
 })
 
 sum.run()

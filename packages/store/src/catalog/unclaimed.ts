@@ -1,0 +1,82 @@
+/** How many unclaimed blocks each slot had when it was last summed up, and in which order that changed. */
+import { SLOTS } from '@cairn/core'
+import type { EndedTotal } from '../contract/store.ts'
+
+export interface EndedSlotsOptions {
+  fromSlot: number
+  limit: number
+  since?: number | undefined
+}
+
+export interface UnclaimedSlots {
+  slots: number[]
+  next: number | undefined
+  /** The present version. Asking with it as `since` gives only what has changed after this. */
+  version: number
+}
+
+/** Slots that share a page. A page is made when the first of them has an unclaimed block. */
+const PAGE_SLOTS = 64
+/** What a page has of each slot. */
+const [BLOCKS, BYTES, VERSION, FIELDS] = [0, 1, 2, 3]
+
+export class Unclaimed {
+  readonly #pages = new Array<Float64Array | undefined>(SLOTS / PAGE_SLOTS).fill(undefined)
+  readonly #total: EndedTotal = { blocks: 0, bytes: 0 }
+  /** Rises with each look at a slot that has, or had, unclaimed blocks. */
+  #version = 0
+
+  get total(): EndedTotal {
+    return { ...this.#total }
+  }
+
+  blocksIn(slot: number): number {
+    return this.#read(slot, BLOCKS)
+  }
+
+  /** The slot was summed up, and has these. */
+  note(slot: number, { blocks, bytes }: EndedTotal): void {
+    if (blocks === 0 && this.#read(slot, VERSION) === 0) return
+    this.#count(slot, blocks - this.#read(slot, BLOCKS), bytes - this.#read(slot, BYTES))
+    this.#write(slot, VERSION, ++this.#version)
+  }
+
+  /** One of them was deleted. Whoever listed the slot knows that, so its version stays. */
+  collected(slot: number, size: number): void {
+    this.#count(slot, -1, -size)
+  }
+
+  /**
+   * The next slots that have, or had, unclaimed blocks, and were summed up since a version. Ends once they
+   * have enough blocks together.
+   */
+  slots({ fromSlot, limit, since = 0 }: EndedSlotsOptions): UnclaimedSlots {
+    const page: UnclaimedSlots = { slots: [], next: undefined, version: this.#version }
+    if (since === this.#version) return page
+    let blocks = 0
+    for (let slot = fromSlot; slot < SLOTS; slot++) {
+      if (this.#read(slot, VERSION) <= since) continue
+      if (blocks >= limit) return { ...page, next: slot }
+      page.slots.push(slot)
+      blocks += this.blocksIn(slot)
+    }
+    return page
+  }
+
+  #count(slot: number, blocks: number, bytes: number): void {
+    this.#write(slot, BLOCKS, this.#read(slot, BLOCKS) + blocks)
+    this.#write(slot, BYTES, this.#read(slot, BYTES) + bytes)
+    this.#total.blocks += blocks
+    this.#total.bytes += bytes
+  }
+
+  #read(slot: number, field: number): number {
+    return this.#pages[Math.floor(slot / PAGE_SLOTS)]?.[FIELDS * (slot % PAGE_SLOTS) + field] ?? 0
+  }
+
+  #write(slot: number, field: number, value: number): void {
+    const at = Math.floor(slot / PAGE_SLOTS)
+    this.#pages[at] ??= new Float64Array(FIELDS * PAGE_SLOTS)
+    this.#pages[at][FIELDS * (slot % PAGE_SLOTS) + field] = value
+  }
+}
