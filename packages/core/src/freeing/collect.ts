@@ -322,12 +322,12 @@ function onAgreed(
   { life, round, keys }: Pick<MessageOf<'ended-too'>, 'life' | 'round' | 'keys'>,
   nowMs: number
 ): CollectAction[] {
-  if (life !== state.life || round !== state.round) return []
+  if (life !== state.life || round !== state.round || from === state.self) return []
   for (const key of keys) {
     const own = state.asked.get(key)
-    if (own === undefined || own.going || !own.asked.includes(from)) continue
-    own.agreed.add(from)
-    if (own.agreed.size < own.needed) continue
+    if (own === undefined || own.going || !own.acting.includes(from) || own.agreed.includes(from)) continue
+    own.agreed = own.agreed.concat(from)
+    if (own.agreed.length < own.needed) continue
     own.going = true
     state.ready.push({ key, replicas: own.replicas, claims: own.claims })
   }

@@ -22,10 +22,16 @@ export function inParts(copies: readonly Told[]): Group[][] {
   const parts: Group[][] = []
   let groups = new Map<string, Group>()
   let [count, room] = [0, 0]
-  for (const { key, replicas, claims, forMs = 0 } of copies) {
+  let last: Told | undefined
+  let name = ''
+  for (const copy of copies) {
+    const { key, replicas, claims, forMs = 0 } = copy
     const forS = Math.floor(forMs / 1_000)
-    const ends = claims.map(({ claimant, sequence, live }) => `${claimant} ${sequence} ${live}`)
-    const name = `${replicas} ${forS} ${ends.join()}`
+    if (last?.claims !== claims || last.replicas !== replicas || last.forMs !== copy.forMs) {
+      const ends = claims.map(({ claimant, sequence, live }) => `${claimant} ${sequence} ${live}`)
+      name = `${replicas} ${forS} ${ends.join()}`
+    }
+    last = copy
     const size = GROUP_BYTES + REGISTER_BYTES * claims.length
     const keyBytes = key.length / 2
     let group = groups.get(name)

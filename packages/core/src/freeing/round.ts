@@ -12,8 +12,9 @@ import type { Copy } from './release.ts'
 import { allEnded, type Ended, putLast, type Sweep } from './sweep.ts'
 
 interface Asked extends Copy {
-  agreed: Set<PeerId>
-  asked: readonly PeerId[]
+  /** The holders of its slot, and the others among them that have agreed. */
+  acting: readonly PeerId[]
+  agreed: readonly PeerId[]
   /** How many other members must agree. */
   needed: number
   going: boolean
@@ -49,8 +50,9 @@ export interface Round {
 
 /**
  * Chooses the blocks of the next round, and notes them in `asked`. Those that others should ask about, or for
- * which there is no room, are passed over. A round passes over as many as it may be about, and the next one
- * looks at the rest first: so what a round costs does not grow with the blocks that wait.
+ * which there is no room, are passed over. A round passes over as many as it may be about: so what it costs
+ * does not grow with the blocks that wait. They keep their turn, since the others are about to ask about them,
+ * unless they leave a round next to nothing to do.
  */
 export function chosen(state: Asking, network: Network, nowMs: number): Round {
   const round: Round = { questions: new Map(), full: new Set(), alone: [] }
@@ -60,17 +62,20 @@ export function chosen(state: Asking, network: Network, nowMs: number): Round {
     if (state.asked.size >= LIMITS.collectAsked || passed.length >= LIMITS.collectAsked) break
     const { key, replicas, claims, sinceMs } = ended
     if (nowMs - sinceMs < state.config.collectGraceMs || claims.length > LIMITS.releaseClaims) continue
-    const [first] = actingHolders(network.holders, slotOf(key), replicas)
+    const first = actingHolders(network.holders, slotOf(key), replicas)[0]
     const isOurs = first === state.self || ended.alike !== undefined
     if (!isOurs) later.push(ended)
     else if (add(state, round, network, { ended, nowMs })) continue
     passed.push(key)
   }
-  if (passed.length >= LIMITS.collectAsked) for (const key of passed) putLast(state.sweep, key)
+  const isHeldUp = passed.length >= LIMITS.collectAsked && state.asked.size < LIMITS.collectPerMember
+  if (isHeldUp) for (const key of passed) putLast(state.sweep, key)
   if (state.asked.size > 0 && !state.isStuck) return round
   for (const ended of later) add(state, round, network, { ended, nowMs })
   return round
 }
+
+const NOBODY: readonly PeerId[] = []
 
 /** Returns whether the round is about the block now. */
 function add(
@@ -80,20 +85,22 @@ function add(
   { ended: { key, replicas, claims, alike }, nowMs }: { ended: Ended; nowMs: number }
 ): boolean {
   const acting = actingHolders(holders, slotOf(key), replicas)
-  const needed = Math.floor(Math.min(replicas, members) / 2) + 1 - (acting.includes(self) ? 1 : 0)
-  const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : []
-  const agreeing = known.filter((id) => id !== self && acting.includes(id))
-  const going = agreeing.length >= needed
+  const own = acting.includes(self) ? 1 : 0
+  const needed = Math.floor(Math.min(replicas, members) / 2) + 1 - own
+  const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : NOBODY
+  const counts = (id: PeerId): boolean => id !== self && acting.includes(id)
+  const agreed = known.every(counts) ? known : known.filter(counts)
+  const going = agreed.length >= needed
   if (!going && full.size > 0 && acting.some((id) => full.has(id))) return false
-  const others = acting.filter((id) => id !== self)
-  if (others.length < needed) return false
+  if (acting.length - own < needed) return false
   const copy = { key, replicas, claims }
-  asked.set(key, { ...copy, agreed: new Set(agreeing), asked: others, needed, going })
+  asked.set(key, { key, replicas, claims, acting, agreed, needed, going })
   if (going) {
     alone.push(copy)
     return true
   }
-  for (const id of others) {
+  for (const id of acting) {
+    if (id === self) continue
     const some = questions.get(id) ?? []
     questions.set(id, some)
     const most = many.by.has(id) ? LIMITS.collectMany : LIMITS.collectPerMember

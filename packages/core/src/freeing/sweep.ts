@@ -21,9 +21,9 @@ interface Alike {
 /** An unclaimed block on this disk. */
 export interface Ended extends Copy {
   sinceMs: number
-  alike?: Alike | undefined
+  alike: Alike | undefined
   /** Its claims may have changed since it was listed, so only the disk knows them. */
-  isDoubted?: boolean
+  isDoubted: boolean
 }
 
 /** A page of the disk's answer. */
@@ -134,9 +134,12 @@ export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void 
 /** Replaces what is known of a slot. */
 function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: number): void {
   const { known, bySlot } = sweep
-  const gone = new Set(bySlot.get(slot))
-  for (const { key } of copies) gone.delete(key)
-  for (const key of gone) known.delete(key)
+  const before = bySlot.get(slot)
+  if (before !== undefined) {
+    const gone = new Set(before)
+    for (const { key } of copies) gone.delete(key)
+    for (const key of gone) known.delete(key)
+  }
   const keys: BlockKey[] = []
   for (const { key, replicas, claims: listed } of copies) {
     if (sweep.forgotten.has(key)) continue
@@ -150,8 +153,16 @@ function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: nu
     const { claims } = sweep
     const isSame = last !== undefined && isUnchanged(last.claims, claims)
     const sinceMs = sweep.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : nowMs
-    known.set(key, { key, replicas, claims, sinceMs, alike: isSame ? last.alike : undefined })
-    keys.push(key)
+    const one = last?.key ?? key // the text that the map has already
+    known.set(one, {
+      key: one,
+      replicas,
+      claims,
+      sinceMs,
+      alike: isSame ? last.alike : undefined,
+      isDoubted: false
+    })
+    keys.push(one)
   }
   // An array that grew has room for 16 more, and there may be 100,000 slots.
   if (keys.length > 0) bySlot.set(slot, keys.slice())

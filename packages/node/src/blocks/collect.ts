@@ -18,7 +18,7 @@ import { PROOFS_MAX } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkedClaims } from './reads.ts'
-import { copyOf, knownOf } from './release.ts'
+import { knownOf, registersOf } from './release.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number }>
@@ -85,7 +85,9 @@ export async function listEnded(shell: Shell, action: ActionOf<'list-ended'>): P
   const found = await attempt(shell, "what was removed can't be listed", () =>
     shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
   )
-  const copyWith = (copy: EndedCopy): EndedCopy => ({ ...copyOf(copy), forMs: copy.forMs })
+  const copyWith = ({ key, replicas, claims, forMs }: EndedCopy): EndedCopy => {
+    return { key, replicas, claims: registersOf(claims), forMs }
+  }
   // A block that can't be read is not reported as gone.
   const { blocks, spent, ...rest } = found ?? { blocks: [], spent: [], slots: [], next: undefined }
   const copies = blocks.map(copyWith)

@@ -104,11 +104,14 @@ async function receive(
   const entries = good.filter(({ key }) => !over.has(key))
   const kept = entries.length === 0 ? { items: [] } : await keepEntries(shell, entries)
   shell.changed()
-  const outcome = new Map(kept.items.map((item) => [item.key, item]))
+  let next = 0
   const items = pushed.map(({ key }) => {
-    return outcome.get(key) ?? { key, outcome: 'refused' as const, reason: refused.get(key) ?? 'refused' }
+    const reason = refused.get(key)
+    return reason === undefined
+      ? (kept.items[next++] as Answer['items'][number])
+      : { key, outcome: 'refused' as const, reason }
   })
-  const held = entries.filter(({ key }) => outcome.get(key)?.outcome === 'held')
+  const held = entries.filter((_, i) => kept.items[i]?.outcome === 'held')
   if (!signs || held.length === 0) return { items }
   const named = held.map((entry) => receiptItem(shell, entry))
   return { items, receipt: receiptFor(shell, named) }

@@ -71,6 +71,6 @@ export function knownOf({ held, replicas, claims }: KnownClaims): KnownClaims {
   return { held, replicas, claims: registersOf(claims) }
 }
 
-function registersOf(claims: readonly Register[]): Register[] {
+export function registersOf(claims: readonly Register[]): Register[] {
   return claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))
 }

@@ -8,24 +8,24 @@ import { asCairnError } from '../base/errors.ts'
 import type { Answer } from '../net/serve.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** Stores entries, one for each key, and says what became of each, once it is durable. */
+/** Stores entries, one for each key, and says in their order what became of each, once it is durable. */
 export async function storeEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
-  const outcome = new Map<BlockKey, Answer['items'][number]>()
   const absent = new Set<BlockKey>()
   try {
     if (entries.length > 0) await shell.store.put(entries, absent)
-    for (const { key } of entries) outcome.set(key, { key, outcome: absent.has(key) ? 'absent' : 'held' })
+    return { items: entries.map(({ key }) => ({ key, outcome: absent.has(key) ? 'absent' : 'held' })) }
   } catch (error) {
     const { code, message } = asCairnError(error)
     if (code === 'DISK_FAILED' || code === 'READ_ONLY') shell.log('error', message)
     const refused = code === 'BLOCK_CORRUPT' || code === 'BLOCK_TOO_LARGE' || code === 'BAD_CID'
     const said = code === 'FULL' ? 'full' : refused ? 'refused' : 'failed'
     const reason = said === 'full' ? `${FULL_MARK}${message}` : message
-    for (const { key } of entries) {
-      outcome.set(key, absent.has(key) ? { key, outcome: 'absent' } : { key, outcome: said, reason })
+    return {
+      items: entries.map(({ key }) =>
+        absent.has(key) ? { key, outcome: 'absent' } : { key, outcome: said, reason }
+      )
     }
   }
-  return { items: entries.map(({ key }) => outcome.get(key) as Answer['items'][number]) }
 }
 
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
