@@ -12,11 +12,14 @@ import { checkDepth } from './walk.ts'
 export interface DagNode {
   readonly cid: CID
   readonly leaves: readonly CID[]
+  /** Whether it links to leaves alone. */
+  readonly isTwig: boolean
 }
 
 interface Step extends DagNode {
   readonly depth: number
   readonly leaves: CID[]
+  isTwig: boolean
 }
 
 export interface NodesOptions {
@@ -40,12 +43,14 @@ export async function* dagNodes(
   keyOf(cid)
   const seen = new Set<string>()
   const steps = depthFirst<Step, Uint8Array | undefined>(
-    { cid, depth: 0, leaves: [] },
+    { cid, depth: 0, leaves: [], isTwig: false },
     {
       fetch: ({ cid }) => (cid.code === CODECS.raw ? undefined : getBlock(cid)),
       expand(step, bytes) {
         seen.add(nameOf(step.cid))
-        return bytes === undefined ? [] : nodesBelow(step, bytes)
+        const below = bytes === undefined ? [] : nodesBelow(step, bytes)
+        step.isTwig = below.length === 0
+        return below
       },
       skip: (step) => seen.has(nameOf(step.cid)) || skip?.(step.cid) === true,
       readAhead
@@ -66,7 +71,7 @@ function nodesBelow({ cid, depth, leaves }: Step, bytes: Uint8Array): Step[] {
     checkDepth(depth)
     if (!canName(child)) continue
     if (child.code === CODECS.raw) leaves.push(child)
-    else below.push({ cid: child, depth: depth + 1, leaves: [] })
+    else below.push({ cid: child, depth: depth + 1, leaves: [], isTwig: false })
   }
   return below
 }

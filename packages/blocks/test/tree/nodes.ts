@@ -30,7 +30,7 @@ nodes('what is skipped is left out with all below it, and a leaf by itself is no
   assert.is(rest.flatMap(({ leaves }) => leaves).length, files.length - first.leaves.length)
   const cid = cidOf(noise(3))
   const unread = (): Promise<Uint8Array> => Promise.reject(new RangeError('read'))
-  assert.equal(await listed(dagNodes(cid, unread)), [{ cid, depth: 0, leaves: [] }])
+  assert.equal(await listed(dagNodes(cid, unread)), [{ cid, depth: 0, leaves: [], isTwig: true }])
 })
 
 nodes('a node that is not what its CID says is BAD_DAG', async () => {

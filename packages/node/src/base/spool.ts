@@ -9,8 +9,8 @@ import type { CID } from 'multiformats/cid'
 
 /** Bytes that are written and read at a time: some 1,800 blocks. */
 const PIECE_BYTES = 64 * 1024
-/** Blocks that are sorted at a time: some 6 MB. */
-const SORTED_MAX = 65_536
+/** Pieces that are sorted at a time: a quarter of a million blocks in some 10 MB. */
+const SORTED_PIECES_MAX = 128
 
 const NOTHING = new Uint8Array()
 
@@ -28,16 +28,21 @@ export function openSpool(path: string): Spool {
   const pieces: { at: number; length: number }[] = []
   let last = NOTHING
   let used = 0
-  const backwards = async function* (): AsyncGenerator<BlockKey[], void> {
-    yield keysIn(last.subarray(0, used))
+  const piecesBackwards = async function* (): AsyncGenerator<Uint8Array, void> {
+    yield last.subarray(0, used)
     for (const { at, length } of pieces.toReversed()) {
       const piece = new Uint8Array(length)
       await file?.read(piece, 0, length, at)
-      yield keysIn(piece)
+      yield piece
     }
   }
   return {
-    backwards,
+    async *backwards() {
+      for await (const piece of piecesBackwards())
+        yield startsIn(piece)
+          .map((at) => keyAt(piece, at))
+          .reverse()
+    },
     async add(cid) {
       const { bytes, digest } = cid.multihash
       const key = bytes.length === digest.length + 2 ? bytes : fromHex(keyOf(cid))
@@ -54,14 +59,11 @@ export function openSpool(path: string): Spool {
       used += 1 + key.length
     },
     async *sorted(limit) {
-      let run: BlockKey[] = []
-      for await (const keys of backwards()) {
-        run.push(...keys)
-        if (run.length < SORTED_MAX) continue
-        yield* inParts(run.sort(), limit)
-        run = []
+      const run: Uint8Array[] = []
+      for await (const piece of piecesBackwards()) {
+        if (run.push(piece) === SORTED_PIECES_MAX) yield* bySlots(run.splice(0), limit)
       }
-      yield* inParts(run.sort(), limit)
+      yield* bySlots(run, limit)
     },
     async close() {
       if (file === undefined) return
@@ -71,16 +73,32 @@ export function openSpool(path: string): Spool {
   }
 }
 
-function* inParts(keys: readonly BlockKey[], limit: number): Generator<BlockKey[], void> {
-  for (let at = 0; at < keys.length; at += limit) yield keys.slice(at, at + limit)
+/** The keys of these pieces in the order of their slots. Each is sorted as one number: slot, piece, start. */
+function* bySlots(run: readonly Uint8Array[], limit: number): Generator<BlockKey[], void> {
+  const numbers = run.flatMap((piece, i) =>
+    startsIn(piece).map((at) => (slotAt(piece, at) * SORTED_PIECES_MAX + i) * PIECE_BYTES + at)
+  )
+  const sorted = new Float64Array(numbers.splice(0)).sort()
+  for (let from = 0; from < sorted.length; from += limit) {
+    yield Array.from(sorted.subarray(from, from + limit), (number) => {
+      const piece = run[Math.floor(number / PIECE_BYTES) % SORTED_PIECES_MAX] as Uint8Array
+      return keyAt(piece, number % PIECE_BYTES)
+    })
+  }
 }
 
-function keysIn(piece: Uint8Array): BlockKey[] {
-  const keys: BlockKey[] = []
-  for (let at = 0; at < piece.length; ) {
-    const length = piece[at] as number
-    keys.push(toHex(piece.subarray(at + 1, at + 1 + length)) as BlockKey)
-    at += 1 + length
-  }
-  return keys.reverse()
+/** Where each key begins, with its length. */
+function startsIn(piece: Uint8Array): number[] {
+  const starts: number[] = []
+  for (let at = 0; at < piece.length; at += 1 + (piece[at] as number)) starts.push(at)
+  return starts
+}
+
+function keyAt(piece: Uint8Array, at: number): BlockKey {
+  return toHex(piece.subarray(at + 1, at + 1 + (piece[at] as number))) as BlockKey
+}
+
+/** The slot follows the length and two bytes that name the hash. */
+function slotAt(piece: Uint8Array, at: number): number {
+  return 256 * (piece[at + 3] as number) + (piece[at + 4] as number)
 }

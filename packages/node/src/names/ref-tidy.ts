@@ -1,7 +1,8 @@
 /**
  * Ends the claims that core says are to end. Of each tree the leaves end first and the root last: whoever
- * goes on where another stopped still finds the way, and a root that has ended is done with. The leaves end
- * in the order of their keys: so each batch changes a few slots, which every holder reads and compares once.
+ * goes on where another stopped still finds the way, and a root that has ended is done with. Leaves, and then
+ * the twigs that link to nothing else, end in the order of their slots: so each batch changes a few slots,
+ * which every holder reads and compares once.
  */
 import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
@@ -53,11 +54,15 @@ export function createEnding(shell: () => Shell, home: string): Ending {
     for (const root of claims.except) await addKept(shell(), CID.decode(root), keep)
     for (const root of open) {
       const path = join(home, 'refs', `${claims.id.slice(0, 32)}.${spools++}`)
-      const ends = { leaves: openSpool(`${path}.leaves.ending`), nodes: openSpool(`${path}.ending`) }
+      const ends = {
+        leaves: openSpool(`${path}.leaves.ending`),
+        twigs: openSpool(`${path}.twigs.ending`),
+        nodes: openSpool(`${path}.ending`)
+      }
       try {
         await endBelow(shell(), claims, { root, keep, ends, onProgress })
       } finally {
-        await Promise.all([ends.leaves.close(), ends.nodes.close()])
+        await Promise.all(Object.values(ends).map((spool) => spool.close()))
       }
     }
   }
@@ -91,6 +96,8 @@ async function addKept(shell: Shell, root: CID, keep: Found): Promise<void> {
 /** What is to end: the leaves, and the blocks that lead to them. */
 interface Ends {
   leaves: Spool
+  twigs: Spool
+  /** All others, and the root. */
   nodes: Spool
 }
 
@@ -98,18 +105,16 @@ interface Ends {
  * In which order the claims end. The last leaves go together with what leads to them, if that is little. The
  * root goes alone: once its claim has ended nobody looks below it again.
  */
-async function* inTurn({ leaves, nodes }: Ends): AsyncGenerator<BlockKey[], void> {
+async function* inTurn({ leaves, twigs, nodes }: Ends): AsyncGenerator<BlockKey[], void> {
   let next: BlockKey[] = []
-  for await (const keys of leaves.sorted(BATCH_BLOCKS)) {
-    if (next.length > 0) yield next
-    next = keys
-  }
-  for await (const keys of nodes.backwards()) {
-    if (next.length > 0 && next.length + keys.length > BATCH_BLOCKS) {
-      yield next
-      next = []
+  for (const list of [leaves.sorted(BATCH_BLOCKS), twigs.sorted(BATCH_BLOCKS), nodes.backwards()]) {
+    for await (const keys of list) {
+      if (next.length > 0 && next.length + keys.length > BATCH_BLOCKS) {
+        yield next
+        next = []
+      }
+      next = [...next, ...keys]
     }
-    next = [...next, ...keys]
   }
   const root = next.pop()
   if (next.length > 0) yield next
@@ -132,9 +137,10 @@ async function endBelow(
   let blocks = 0
   let ended = 0
   // A block that two roots share is found, and ended, only once.
-  for await (const found of findBelow(root, keep, get)) {
-    for (const cid of found) await (isLeaf(cid) ? ends.leaves : ends.nodes).add(cid)
-    blocks += found.length
+  for await (const { cids, isTwig } of findBelow(root, keep, get)) {
+    const nodes = isTwig && blocks > 0 ? ends.twigs : ends.nodes
+    for (const cid of cids) await (isLeaf(cid) ? ends.leaves : nodes).add(cid)
+    blocks += cids.length
     onProgress?.({ blocks })
   }
   const { kind, id, sequence, live, replicas } = claims

@@ -75,20 +75,23 @@ export function createFound(): Found {
   return { blocks: cidSet(), followed: cidSet() }
 }
 
-/** Adds the blocks below a root to those that were found. Gives the new ones, some hundred at a time. */
+/**
+ * Adds the blocks below a root to those that were found. Gives the new ones, some hundred at a time: a node
+ * with its leaves, and whether it links to nothing else.
+ */
 export async function* findBelow(
   root: CID,
   { blocks, followed }: Found,
   get: (cid: CID) => Promise<Uint8Array>
-): AsyncGenerator<CID[], void> {
+): AsyncGenerator<{ cids: CID[]; isTwig: boolean }, void> {
   const nodes = dagNodes(root, get, { skip: (cid) => followed.has(cid), readAhead: NODES_AHEAD })
   let count = 0
-  for await (const { cid, leaves } of nodes) {
+  for await (const { cid, leaves, isTwig } of nodes) {
     if (!isLeaf(cid)) followed.add(cid)
     const all = [cid, ...leaves]
     for (let at = 0; at < all.length; at += BLOCKS_AT_ONCE) {
       const some = all.slice(at, at + BLOCKS_AT_ONCE)
-      yield some.filter((one) => blocks.add(one))
+      yield { cids: some.filter((one) => blocks.add(one)), isTwig }
       count += some.length
       if (count < BLOCKS_AT_ONCE) continue
       count = 0

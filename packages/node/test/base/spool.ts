@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf, keyOf } from '@cairn/blocks'
-import type { BlockKey } from '@cairn/core'
+import { type BlockKey, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openSpool } from '../../src/base/spool.ts'
@@ -27,7 +27,8 @@ spool(
       for (const cid of cids) await list.add(cid)
       assert.equal((await all(list.backwards())).flat(), keys.toReversed(), `${count} blocks`)
       const parts = await all(list.sorted(100))
-      assert.equal(parts.flat(), keys.toSorted())
+      assert.equal(parts.flat().toSorted(), keys.toSorted())
+      assert.equal(parts.flat().map(slotOf), keys.toSorted().map(slotOf))
       assert.ok(parts.every(({ length }) => length > 0 && length <= 100))
       await list.close()
       assert.equal(await readdir(path), [])
