@@ -13,6 +13,7 @@ import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, livingMembers } from '../placement/holders.ts'
 import { fromPlace, type Place, placeOf } from '../placement/place.ts'
 import { digestsWith } from './digests.ts'
+import { forgetFresh, noteFresh, noteOther } from './fresh.ts'
 import {
   askListings,
   createListings,
@@ -36,7 +37,7 @@ import {
   swept
 } from './round.ts'
 import { createHeld, hold, type Peer, peerOf, type Reconciler } from './state.ts'
-import { dueFor, freshMs, nextPeer, turnAt } from './turns.ts'
+import { dueFor, nextPeer, turnAt } from './turns.ts'
 
 export function createReconciler(
   self: PeerId,
@@ -76,32 +77,13 @@ export function onSummaries(
     if (value.blocks === 0) {
       state.strays.delete(place)
       state.knownActing.delete(place)
+      state.fresh.delete(place)
       for (const peer of state.peers.values()) peer.changed.delete(place)
     } else {
-      if (value.blocks > (before?.blocks ?? 0))
-        noteFresh(state, place, { isNew: before === undefined, nowMs })
+      if (value.blocks > (before?.blocks ?? 0)) noteFresh(state, value, before?.blocks ?? 0, nowMs)
       look(state, holders, place, value)
       for (const peer of state.peers.values()) noteChanged(state, peer, place, value.fingerprint)
     }
-  }
-}
-
-function noteFresh(
-  state: Reconciler,
-  place: Place,
-  { isNew, nowMs }: { isNew: boolean; nowMs: number }
-): void {
-  // One that something new comes to again and again is compared in between, or is short.
-  if (state.fresh.has(place)) return
-  const differs = ({ differing }: Peer): boolean => differing.has(place)
-  if (!isNew && [...state.peers.values()].some(differs)) return
-  state.fresh.set(place, { sinceMs: nowMs, view: state.viewVersion })
-}
-
-function forgetFresh(state: Reconciler, nowMs: number): void {
-  for (const [place, { sinceMs }] of state.fresh) {
-    if (nowMs < sinceMs + freshMs(state)) return // the oldest are first
-    state.fresh.delete(place)
   }
 }
 
@@ -323,7 +305,8 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
 
 /** The member still has what it had when it told us all differences. We ask again for what is missing. */
 function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): void {
-  for (const value of [...peer.differing.values()]) {
+  for (const [place, value] of [...peer.differing]) {
+    noteOther(state, place, value?.blocks ?? 0, nowMs)
     if (value !== undefined) queueMissing({ state, holders, peer, nowMs }, value)
   }
   swept(peer)

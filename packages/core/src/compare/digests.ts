@@ -151,19 +151,20 @@ function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): 
 
 /**
  * The spans to look into next, from `cursor` on and back to the beginning: as many differing groups as one
- * message can name. `round` says that they include every group that differs.
+ * message can name. `round` says that they include every group that differs. A full message begins at the
+ * cursor in any case: the other learns that all groups between those that it names are the same.
  */
 export function differingSpans(mine: Uint8Array, theirs: Uint8Array, cursor: number) {
   const spans: Span[] = []
   const first = groupOf(cursor)
   for (let i = 0; i < GROUPS; i++) {
     const group = (first + i) % GROUPS
-    if (isSameGroup(mine, theirs, group)) continue
-    if (spans.length === LIMITS.groupsPerRound) return { spans, round: first + i >= GROUPS }
+    if (i > 0 && isSameGroup(mine, theirs, group)) continue
+    if (spans.length === LIMITS.groupsPerRound) return { spans, round: false }
     const from = group === first ? cursor : group * GROUP_SLOTS
     spans.push({ from, to: group * GROUP_SLOTS + GROUP_SLOTS - 1 })
   }
-  return { spans, round: true }
+  return { spans: isSameGroup(mine, theirs, first) ? spans.slice(1) : spans, round: true }
 }
 
 export function isSameGroup(mine: Uint8Array, theirs: Uint8Array, group: number): boolean {

@@ -23,8 +23,9 @@ import {
   sharedIn,
   summariesIn
 } from './digests.ts'
+import { noteOther } from './fresh.ts'
 import { queueList, wasListed } from './listing.ts'
-import { type CompareAction, GROUP_SLOTS, groupOf, type MessageOf, type Span } from './messages.ts'
+import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
 import type { Peer, Reconciler } from './state.ts'
 
 /** After this, ms, a member is asked again for all differences, even if its root is the same. A guess. */
@@ -83,12 +84,29 @@ export function onParts(scene: RoundScene, message: MessageOf<'parts'>): Compare
   })
   if (!isSound(spans)) return []
   answering.awaits = 'slots'
+  const isSame = sameSlots(message, spans)
+  dropWhere(peer, (place) => isSame(fromPlace(place).slot), answering.touched)
   answering.touched.clear()
   const { summaries, ...told } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
   const marks = summaries.map(({ slot, replicas, fingerprint }) => {
     return { slot, replicas, mark: markOf(fingerprint, message.round) }
   })
   return [{ type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...told, marks } }]
+}
+
+/**
+ * The slots that a `parts` message shows to be the same. It names the groups that differ one after the other,
+ * and all of them unless it is full.
+ * @param spans the parts of those that differ
+ */
+function sameSlots({ from, groups }: MessageOf<'parts'>, spans: readonly Span[]): (slot: number) => boolean {
+  const differs = inSpans(spans)
+  const along = (group: number): number => (group - groupOf(from) + GROUPS) % GROUPS
+  const last = groups.length < LIMITS.groupsPerRound ? GROUPS : along(groups.at(-1)?.group as number)
+  return (slot) => {
+    const at = along(groupOf(slot))
+    return at <= last && (at > 0 || slot >= from) && !differs(slot)
+  }
 }
 
 /** Marks of what the other member shares with us. Where they differ, we say what we have. */
@@ -150,9 +168,10 @@ function moveOn(
   round: NonNullable<Peer['round']>,
   done: { spans: Span[]; round: boolean }
 ): void {
-  const isRound = done.round || done.spans.some(({ from }) => from < peer.cursor)
+  const next = cursorAfter(done.spans, peer.cursor)
+  const isRound = done.round || (done.spans.length > 0 && next <= peer.cursor)
   const isAll = done.round && done.spans.every(({ from }) => from % GROUP_SLOTS === 0)
-  peer.cursor = cursorAfter(done.spans, peer.cursor)
+  peer.cursor = next
   const { sweep } = peer
   if (sweep !== undefined) {
     if (isRound) sweep.wraps++
@@ -212,6 +231,7 @@ function compareOne(scene: RoundScene, theirs: SlotSummary): void {
     return
   }
   if (!areActing(holders, theirs, [state.self, peer.id])) return
+  noteOther(state, place, theirs.blocks, scene.nowMs)
   markDiffering(peer, place, theirs.blocks === 0 ? undefined : theirs)
   queueMissing(scene, theirs)
 }

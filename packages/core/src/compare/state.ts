@@ -148,8 +148,8 @@ export interface Reconciler extends Held {
   readonly listings: Listings
   /** Places of which this member has spare copies. */
   readonly strays: Map<Place, Stray>
-  /** Places that were whole until something new came, since when, and the version of the view then. */
-  readonly fresh: Map<Place, { sinceMs: number; view: number }>
+  /** Places that were whole until something new came, the oldest first. */
+  readonly fresh: Map<Place, Fresh>
   /** Places that lost blocks here lately, and when. */
   readonly fewer: Map<Place, number>
   /** The acting holders of each of our places when we last looked. They show whom a change has added. */
@@ -160,6 +160,15 @@ export interface Reconciler extends Held {
   nextRound: number
   lastTurnMs: number
   nextTurnMs: number
+}
+
+interface Fresh {
+  /** When the first blocks came, how many the place had with them, and the version of the view then. */
+  readonly sinceMs: number
+  readonly blocks: number
+  readonly view: number
+  /** When the last ones came. */
+  lastMs: number
 }
 
 export function peerOf(state: Reconciler, id: PeerId): Peer {

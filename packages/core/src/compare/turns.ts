@@ -26,7 +26,7 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
  * 100,000 small blocks that change all the time leave most of their time to who writes them. One with a
  * thousand doesn't notice.
  */
-const REST_MS_PER_PLACE = 0.1
+export const REST_MS_PER_PLACE = 0.1
 
 /** When the next round may begin. */
 export function turnAt({
@@ -35,18 +35,6 @@ export function turnAt({
   placesRead
 }: Pick<Reconciler, 'nextTurnMs' | 'lastTurnMs' | 'placesRead'>): number {
   return Math.max(nextTurnMs, lastTurnMs + Math.floor(REST_MS_PER_PLACE * placesRead))
-}
-
-/**
- * What a put sends to all holders comes to each at another moment, and is not known to be everywhere until it
- * was compared. Where nothing differed before, that is no shortage for so long, ms. Members have compared
- * what is new within 1.4 s when idle; a loaded machine takes longer.
- */
-const FRESH_MS = 3_000
-
-/** How long what is new here is no shortage: there may be a rest before it is compared, and another. */
-export function freshMs({ mine }: Pick<Reconciler, 'mine'>): number {
-  return FRESH_MS + Math.floor(2 * REST_MS_PER_PLACE * mine.size)
 }
 
 /** How many times longer a member that differs counts as having waited. A guess. */

@@ -8,8 +8,9 @@ import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
+import { isFresh } from '../compare/fresh.ts'
 import type { Reconciler } from '../compare/state.ts'
-import { freshMs, turnMs } from '../compare/turns.ts'
+import { turnMs } from '../compare/turns.ts'
 import {
   actingHolders,
   type Holders,
@@ -99,6 +100,10 @@ export function tally(scene: TallyScene, { nowMs, without = NOBODY }: TallyAsked
   total.rate = rateOf(fetches.repaired, nowMs)
   total.waitMs = vacantInMs(holders, nowMs)
   for (const { value, told } of toldPlaces(scene, without, nowMs)) {
+    if (told.isEcho === true) {
+      add(total.unconfirmed, value)
+      continue
+    }
     add(total, value)
     const short = portion(value, told.below)
     if (told.below > 0) addShort(total.short, told.copies, short)
@@ -135,7 +140,7 @@ function* toldPlaces(
     const acting = onlyCounted(holders, all)
     if (acting.length < all.length && !acting.includes(state.self) && all.includes(state.self)) continue
     const told = !acting.includes(state.self)
-      ? tellStray(state, acting, place, without)
+      ? tellStray(state, acting, { place, without, nowMs })
       : doubtful.has(place)
         ? tellSlot(state, acting, { place, value, without, nowMs })
         : tellAgreed(state, acting, value, without)
@@ -149,6 +154,8 @@ interface Told {
   copies: number
   /** Whether the slot changed and was not compared with some holder since. */
   unsure: boolean
+  /** It is new, and most likely counted by its first holder, of which nothing is known yet. */
+  isEcho?: boolean
 }
 
 function emptyTally(): Tally {
@@ -194,14 +201,17 @@ function countIn(acting: readonly PeerId[], without: ReadonlySet<PeerId>): numbe
 function tellStray(
   state: Reconciler,
   acting: readonly PeerId[],
-  place: number,
-  without: ReadonlySet<PeerId>
+  { place, without, nowMs }: { place: number; without: ReadonlySet<PeerId>; nowMs: number }
 ): Told | undefined {
   const settled = state.strays.get(place)?.settled.size ?? 0
   const has = (id: PeerId) => (state.peers.get(id)?.differing.get(place)?.blocks ?? 0) > 0
   if (settled > 0 || acting.some(has)) return undefined
   const { blocks, replicas } = state.mine.get(place) ?? { blocks: 0, replicas: 1 }
   const copies = without.has(state.self) ? 0 : 1
+  // A stand-in's copy. The holders were sent the same, and tell if one of them lacks it.
+  if (without.size === 0 && acting.length >= replicas && isFresh(state, place, nowMs)) {
+    return { below: 0, copies, unsure: true, isEcho: true }
+  }
   // If one copy is enough, nothing is lost. Whether a holder has another one is about to be compared.
   return { below: copies < replicas ? blocks : 0, copies, unsure: true }
 }
@@ -221,18 +231,14 @@ function tellSlot(
   const copies = left.filter(isWhole).length
   const unsure = acting.some((id) => state.peers.get(id)?.changed.has(place))
   if (copies >= replicas) return { below: 0, copies, unsure }
-  if (left.length >= replicas && isFresh(state, place, nowMs)) return { below: 0, copies, unsure: true }
+  if (left.length >= replicas && isFresh(state, place, nowMs)) {
+    return { below: 0, copies, unsure: true, isEcho: known[0] === 0 }
+  }
   // Blocks that the N-th best holder has not have less than N copies. If all have as many blocks, but not the
   // same ones or not the same claims, at least one block differs.
   const those = known.filter((_, i) => !without.has(acting[i] as PeerId))
   const nth = those.sort((a, b) => b - a)[replicas - 1] ?? 0
   return { below: Math.max(1, most - nth), copies, unsure }
-}
-
-/** Whether a place differs only since something new came to it a moment ago. */
-function isFresh(state: Reconciler, place: Place, nowMs: number): boolean {
-  const since = state.fresh.get(place)
-  return since !== undefined && since.view === state.viewVersion && nowMs < since.sinceMs + freshMs(state)
 }
 
 /** Whether a member has everything that we have of a shared place, as far as we have compared. */

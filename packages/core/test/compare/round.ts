@@ -44,6 +44,17 @@ rounds('while neither changes, what differs is told once', () => {
   assert.ok(traffic.missing.length > 1)
 })
 
+rounds('both learn of all differences and of no others, at whichever slot they begin to look', () => {
+  const lacking = Array.from({ length: 128 }, (_, i) => i * 512)
+  for (const cursor of [0, 60_000, 65_300]) {
+    const nodes = two(lacking)
+    for (const { state } of nodes) for (const other of state.peers.values()) other.cursor = cursor
+    compareFor(nodes, 15_000, { fetch: false })
+    const known = nodes.map(({ state }) => [...state.peers.values()][0]?.differing.size)
+    assert.equal(known, [128, 128], `from slot ${cursor}`)
+  }
+})
+
 rounds('what one loses of what was told, or the other gets, is told anew', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })

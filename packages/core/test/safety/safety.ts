@@ -77,6 +77,23 @@ safety('what came a moment ago is short once it is nowhere else after three seco
   assert.ok(at(21_000).short.length > 0, 'a member died: nothing is excused')
 })
 
+safety('thousands of new blocks are counted once, and short only where a holder is seen to lack them', () => {
+  const keys = Array.from({ length: 8_000 }, (_, i) => ({ key: keyIn(8 * i) }))
+  for (const lacking of [0, 50]) {
+    const three = group(3)
+    const at = (nowMs: number) => addTallies(three.map((one) => tallyOf(one, undefined, nowMs)))
+    compareFor(three, 20_000)
+    for (const [i, one] of three.entries()) keep(one, keys.slice(i === 2 ? lacking : 0), 20_000)
+    const waiting = at(30_000)
+    assert.equal(waiting.short, [], 'a loaded machine has not come to compare them')
+    assert.ok(waiting.unconfirmed.blocks > 0 && waiting.blocks <= 8_000 && waiting.blocks >= 8_000 - lacking)
+    assert.is(at(60_000).short.length, 1, 'what is never compared is not taken for safe')
+    compareFor(three, 5_000, { fetch: false, fromMs: 30_000 })
+    const { blocks, short } = at(35_000)
+    assert.equal([blocks, short[0]?.blocks ?? 0], [8_000, lacking])
+  }
+})
+
 safety('with fewer members than N every block is short', () => {
   const two = group(2)
   for (const one of two) keep(one, [{ key: keyIn(5) }, { key: keyIn(900) }])

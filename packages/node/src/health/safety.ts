@@ -115,8 +115,8 @@ function tell(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safe
   const counted = verdictOf(lacking, wanted)
   // Some slots may only be reported by a member that does not answer.
   const verdict = counted === 'healthy' && silent.length > 0 ? 'under-replicated' : counted
-  const fresh = tally.unconfirmed.blocks
-  const comparing = fresh === 0 ? '' : `; ${fresh} changed a moment ago and are being compared`
+  // Each holder tells of what it has not compared, so their number says little.
+  const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
   const reason =
     without === undefined
       ? reasonOf(shell, { verdict, wanted, fewer, short, silent }) + comparing
