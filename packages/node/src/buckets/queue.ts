@@ -22,13 +22,14 @@ const BATCHES_WAITING_MAX = 1_000
 
 /**
  * Who was just answered often comes back with the next change, such as a client that puts many objects. The
- * others wait for it as long as the last vote took, and at most so many ms. Whoever comes back sooner than
- * that would else wait for a vote of the others, and each vote costs all members the same work again.
+ * others wait for it so many times as long as the last vote took, and at most so many ms: a vote costs all
+ * members as much as a dozen requests do, and on a small machine the requests wait for that work, too.
  */
-const COME_BACK_MS_MAX = 100
+const COME_BACK_VOTES = 5
+const COME_BACK_MS_MAX = 150
 /**
  * Where those come later, a vote is better made meanwhile: half of them share it, and the other half the
- * next. So after a wait in vain so many votes wait for nobody. A guess.
+ * next. So after two waits in vain in a row so many votes wait for nobody. A guess.
  */
 const IMPATIENT_VOTES = 16
 
@@ -49,6 +50,7 @@ function gathering<T, R>(
   /** Who may be there for the next, as the last one ended: those whom it answered, and who waited already. */
   let expected = { count: 0, untilMs: 0 }
   let impatient = 0
+  let wasInVain = false
   /** Until all who are expected wait, or no more may go together, or the time is over. */
   const gathered = async (): Promise<void> => {
     const { count, untilMs } = expected
@@ -66,7 +68,8 @@ function gathering<T, R>(
       })
       added = () => {}
     }
-    impatient = isFull() ? 0 : IMPATIENT_VOTES
+    impatient = wasInVain && !isFull() ? IMPATIENT_VOTES : 0
+    wasInVain = !isFull()
   }
   const run = async (): Promise<void> => {
     while (waiting.length > 0) {
@@ -80,7 +83,7 @@ function gathering<T, R>(
         for (const { reject } of next) reject(error)
       }
       const nowMs = performance.now()
-      const restMs = Math.min(COME_BACK_MS_MAX, nowMs - startedMs)
+      const restMs = Math.min(COME_BACK_MS_MAX, COME_BACK_VOTES * (nowMs - startedMs))
       expected = { count: next.length + waiting.length, untilMs: nowMs + restMs }
     }
     busy = false

@@ -33,6 +33,23 @@ queue('writers that come back with their next change all share a vote', async ()
   assert.ok(votes.length <= ROUNDS + 3, `votes of ${votes.join(', ')}`)
 })
 
+queue('writers whose requests take longer than a vote share one, too', async () => {
+  let votes = 0
+  const { add } = changeQueue(async (callers) => {
+    votes++
+    await new Promise((resolve) => setTimeout(resolve, VOTE_MS))
+    return callers.map(() => undefined)
+  })
+  const write = async (writer: number): Promise<void> => {
+    for (let i = 0; i < ROUNDS; i++) {
+      await add([{ key: `${writer} ${i}` }])
+      await new Promise((resolve) => setTimeout(resolve, (2 * VOTE_MS * writer) / WRITERS))
+    }
+  }
+  await Promise.all(Array.from({ length: WRITERS }, (_, i) => write(i)))
+  assert.ok(votes <= ROUNDS + 1, `${votes} votes`)
+})
+
 queue('writers that come back late are not waited for each time', async () => {
   let [votes, waits, sinceMs] = [0, 0, 0]
   const { add } = changeQueue(async (callers) => {
@@ -47,7 +64,7 @@ queue('writers that come back late are not waited for each time', async () => {
     await new Promise((resolve) => setTimeout(resolve, writer % 2 === 0 ? 0 : VOTE_MS / 2))
     for (let i = 0; i < 2 * ROUNDS; i++) {
       await add([{ key: `${performance.now()}` }])
-      await new Promise((resolve) => setTimeout(resolve, 1.5 * VOTE_MS))
+      await new Promise((resolve) => setTimeout(resolve, 5 * VOTE_MS))
     }
   }
   await Promise.all(Array.from({ length: WRITERS }, (_, i) => write(i)))
