@@ -40,6 +40,7 @@ export { type Buffers, createBuffers } from './memory/buffers.ts'
 export { emptySealedBucket, type SealedChange, sealBucket } from './sealed/bucket.ts'
 export { joinSealed, sealFile } from './sealed/file.ts'
 export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './sealed/label.ts'
+export { sealedIn } from './sealed/node.ts'
 export {
   accessTo,
   createOpener,

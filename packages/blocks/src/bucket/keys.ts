@@ -3,7 +3,7 @@
  * names may hold neither slash nor NUL.
  */
 import { CairnError } from '@cairn/core'
-import { badDag, utf8 } from '../dag/dag-pb.ts'
+import { badDag, textLength } from '../dag/dag-pb.ts'
 
 /** The longest key, bytes. S3 has the same limit. */
 export const KEY_BYTES_MAX = 1024
@@ -43,7 +43,7 @@ function badKey(key: string): string | undefined {
   if (key === HIDDEN) return 'it leads to what lies below a bucket'
   if (!key.isWellFormed()) return 'it holds half a character'
   const max = key.startsWith(HIDDEN) ? HIDDEN_BYTES_MAX : KEY_BYTES_MAX
-  return utf8.encode(key).length > max ? `it has more than ${max} bytes` : undefined
+  return textLength(key) > max ? `it has more than ${max} bytes` : undefined
 }
 
 /** The name of the key's link: the key itself, as a rule, with `%2F` for each slash. */

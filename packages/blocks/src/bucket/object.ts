@@ -1,9 +1,9 @@
 /** An object of a bucket: a file under a key, and what is kept of it beside its bytes. */
-import { CairnError, fromHex, toHex } from '@cairn/core'
+import { CairnError, fromHex, toHex, toUtf8 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { CODECS } from '../dag/cid.ts'
-import { badDag, eachField, Fields, utf8 } from '../dag/dag-pb.ts'
+import { badDag, eachField, Fields } from '../dag/dag-pb.ts'
 
 /** What is kept of an object beside its bytes. */
 export interface ObjectFacts {
@@ -50,7 +50,7 @@ export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: Objec
   const facts = new Fields().bytes(1, fromHex(md5))
   if (parts !== undefined) facts.varint(2, Number(parts))
   facts.varint(3, Math.max(0, Math.floor(modifiedMs)))
-  if (type !== undefined) facts.bytes(4, utf8.encode(type))
+  if (type !== undefined) facts.bytes(4, toUtf8(type))
   addPairs(facts, 5, headers)
   addPairs(facts, 7, metadata)
   const bytes = facts.end()
@@ -63,7 +63,7 @@ export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: Objec
 /** Each name in one field, its value in the next. Sorted: the same facts are the same bytes. */
 function addPairs(facts: Fields, field: number, pairs: Readonly<Record<string, string>> = {}): void {
   for (const name of Object.keys(pairs).sort()) {
-    facts.bytes(field, utf8.encode(name)).bytes(field + 1, utf8.encode(pairs[name] as string))
+    facts.bytes(field, toUtf8(name)).bytes(field + 1, toUtf8(pairs[name] as string))
   }
 }
 

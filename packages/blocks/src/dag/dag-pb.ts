@@ -110,7 +110,7 @@ export function encodeNode(links: readonly Link[], data: Uint8Array): Uint8Array
 }
 
 /** Bytes of a text as UTF-8. Most names are ASCII, and are seen to be without an array for each. */
-function textLength(text: string): number {
+export function textLength(text: string): number {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return utf8.encode(text).length
   return text.length
 }

@@ -77,7 +77,8 @@ export async function openNode(
 /** What the data of a bucket's part begins with: its type, and the tag of the field that others lack. */
 const BUCKET_DATA = [0x08, 0x01, 0x7a]
 
-function sealedIn(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
+/** The encrypted text of a bucket's part. Undefined for all other blocks. */
+export function sealedIn(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
   if (cid.code !== CODECS['dag-pb']) return undefined
   let isBucket = false
   eachField(bytes, (field, data) => {

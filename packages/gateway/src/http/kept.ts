@@ -9,8 +9,14 @@ export const KEPT = [
   'expires'
 ] as const
 
+/** Whether it is printable ASCII, which is the same in every encoding. */
+export function isPlain(text: string): boolean {
+  return /^[ -~]*$/.test(text)
+}
+
 /** The text for a header of an answer. An object that came in another way may hold any text. */
 export function headerBytes(text: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
+  if (isPlain(text)) return text
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what a header cannot have
   return Buffer.from(text.replace(/[\u0000-\u0008\u000a-\u001f\u007f]/g, ' '), encoding).toString('latin1')
 }

@@ -46,6 +46,7 @@ export function queryValue({ query }: Pick<Address, 'query'>, name: string): str
 
 /** @throws S3Error InvalidURI */
 export function decode(text: string): string {
+  if (!/[%\0]/.test(text)) return text
   let decoded: string
   try {
     decoded = decodeURIComponent(text)
@@ -61,6 +62,7 @@ export function decode(text: string): string {
  * Escapes a text as S3 signs and lists it: all but letters, digits, `-._~`, and the slash where it divides.
  */
 export function encode(text: string, slash: '/' | '%2F' = '%2F'): string {
+  if ((slash === '/' ? /^[\w.~/-]*$/ : /^[\w.~-]*$/).test(text)) return text
   const encoded = encodeURIComponent(text.toWellFormed()).replace(/[!'()*]/g, (one) => {
     return `%${one.charCodeAt(0).toString(16).toUpperCase()}`
   })

@@ -1,7 +1,7 @@
 /** What is kept of an object beside its bytes, and how it goes through HTTP's headers. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectFacts, StoredObject } from '@cairn/node'
-import { headerBytes, KEPT } from '../http/kept.ts'
+import { headerBytes, isPlain, KEPT } from '../http/kept.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature.ts'
@@ -65,11 +65,12 @@ function withoutChunks(value: string | undefined): string | undefined {
 /** Node gives a character for each byte; clients mean UTF-8, old ones Latin-1. */
 function textOf(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headerText(headers, name)
-  if (value === undefined) return undefined
+  if (value === undefined || isPlain(value)) return value
   return isUtf8(value) ? Buffer.from(value, 'latin1').toString('utf8') : value
 }
 
 function isUtf8(value: string): boolean {
+  if (isPlain(value)) return true
   const bytes = Buffer.from(value, 'latin1')
   return Buffer.from(bytes.toString('utf8')).equals(bytes)
 }
@@ -94,6 +95,7 @@ const MISSING = [
 /** @throws S3Error NotImplemented, InvalidStorageClass */
 export function refuseUnknown(headers: IncomingHttpHeaders): void {
   for (const name of Object.keys(headers)) {
+    if (!name.startsWith('x-amz-')) continue
     const value = headerText(headers, name) ?? ''
     const allowed = ALLOWED[name]
     if (allowed?.includes(value)) continue

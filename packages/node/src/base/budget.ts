@@ -41,6 +41,10 @@ export function budget(total: number): Budget {
     take(wanted, signal) {
       const amount = Math.min(wanted, total)
       if (signal?.aborted) return Promise.reject(signal.reason)
+      if (waiters.length === 0 && amount <= free) {
+        free -= amount
+        return Promise.resolve()
+      }
       return new Promise((resolve, reject) => {
         const leave = (): void => {
           waiters.splice(waiters.indexOf(waiter), 1)

@@ -17,7 +17,8 @@ import {
   openPart,
   readNode,
   recordCids,
-  sealBucket
+  sealBucket,
+  sealedIn
 } from '@cairn/blocks'
 import { CairnError, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -104,7 +105,8 @@ export function contentReader({ reads, secrets }: Pick<Shell, 'reads' | 'secrets
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const kept = new Uint8Array(await reads.get(cid, signal))
-    const part = await openPart(await secrets(), cid, kept)
+    // Secrets are read from their files each time.
+    const part = sealedIn(cid, kept) && (await openPart(await secrets(), cid, kept))
     if (part !== undefined) openedWith.set(part.bytes, part.secret)
     const bytes = part?.bytes ?? kept
     remember(cid, bytes)

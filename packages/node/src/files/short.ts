@@ -20,7 +20,7 @@ export async function readShort(
     length += piece.length
     if (length > CARRIED_BYTES_MAX) return { longer: joined(read, pieces) }
   }
-  return { whole: concat(read) } // in memory of its own, since it is kept for long
+  return { whole: read.length === 1 ? (read[0] as Uint8Array) : concat(read) }
 }
 
 async function* joined(

@@ -8,6 +8,7 @@ import { NOTED_ROOTS_MAX, type NotedRoot } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import { readIfThere, writeUnsynced } from '../base/files.ts'
+import { parseCid } from './trees.ts'
 
 /** Roots of one name that are in memory alone: the name's own history has as many. */
 const UNWRITTEN_MAX = 8
@@ -18,6 +19,7 @@ const FILE = /^([0-9a-f]{64})\.claimed$/
 const notedFile = z.object({
   claimed: z.array(z.object({ root: z.string(), sequence: z.int(), replicas: z.int() }))
 })
+type Texts = z.infer<typeof notedFile>['claimed']
 
 /** Calls for one name must come one after the other. */
 export interface ClaimNotes {
@@ -39,42 +41,48 @@ export function openClaimNotes(directory: string): ClaimNotes {
     files ??= readdir(directory).then((names) => new Set(names.flatMap((name) => FILE.exec(name)?.[1] ?? [])))
     return files
   }
-  const notes: ClaimNotes = {
+  const write = async (id: string, claimed: Texts): Promise<void> => {
+    const known = await written()
+    if (claimed.length > 0) {
+      known.add(id)
+      await writeUnsynced(pathOf(id), JSON.stringify({ claimed }))
+    } else if (known.delete(id)) await rm(pathOf(id), { force: true })
+    unwritten.delete(id)
+  }
+  return {
     async of(id) {
-      const onDisk = (await written()).has(id) ? await readNoted(pathOf(id)) : []
+      const onDisk = (await written()).has(id) ? (await readTexts(pathOf(id))).flatMap(ofText) : []
       return [...onDisk, ...(unwritten.get(id) ?? [])]
     },
-    async keep(id, noted) {
-      const known = await written()
-      if (noted.length > 0) {
-        known.add(id)
-        await writeUnsynced(pathOf(id), encodeNoted(noted))
-      } else if (known.delete(id)) await rm(pathOf(id), { force: true })
-      unwritten.delete(id)
-    },
+    keep: (id, noted) => write(id, noted.map(asText)),
     async add(id, noted) {
       const recent = [...(unwritten.get(id) ?? []), ...noted]
       unwritten.set(id, recent)
-      if (recent.length > UNWRITTEN_MAX || unwritten.size > UNWRITTEN_NAMES_MAX)
-        await notes.keep(id, (await notes.of(id)).slice(-NOTED_ROOTS_MAX))
+      if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
+      // A busy bucket has hundreds, which stay texts.
+      const before = (await written()).has(id) ? await readTexts(pathOf(id)) : []
+      await write(id, [...before, ...recent.map(asText)].slice(-NOTED_ROOTS_MAX))
     },
     names: async () => [...(await written())]
   }
-  return notes
 }
 
 /** A note that can't be read is none: the whole tree is claimed again. */
-async function readNoted(path: string): Promise<NotedRoot[]> {
+async function readTexts(path: string): Promise<Texts> {
   const content = await readIfThere(path)
   if (content === undefined) return []
   try {
-    const { claimed } = notedFile.parse(JSON.parse(content.toString()))
-    return claimed.map((one) => ({ ...one, root: CID.parse(one.root).bytes }))
+    return notedFile.parse(JSON.parse(content.toString())).claimed
   } catch {
     return []
   }
 }
 
-function encodeNoted(noted: readonly NotedRoot[]): string {
-  return JSON.stringify({ claimed: noted.map((one) => ({ ...one, root: `${CID.decode(one.root)}` })) })
+function ofText(one: Texts[number]): NotedRoot[] {
+  const root = parseCid(one.root)
+  return root === undefined ? [] : [{ ...one, root }]
+}
+
+function asText(one: NotedRoot): Texts[number] {
+  return { ...one, root: `${CID.decode(one.root)}` }
 }

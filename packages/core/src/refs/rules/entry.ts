@@ -4,7 +4,7 @@
  * order.
  */
 import type { PeerId } from '../../base/block.ts'
-import { toHex, toUtf8 } from '../../base/bytes.ts'
+import { equalBytes, toHex, toUtf8 } from '../../base/bytes.ts'
 import { bytes, type Decoded, list, struct } from '../../base/codec.ts'
 import type { Crypto } from '../../base/crypto.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
@@ -72,7 +72,7 @@ export function readEntry(
     const record = same?.record ?? readRef(raw, network, crypto)
     const receipts = new Map<PeerId, RefReceipt>()
     for (const bytes of votes) {
-      const seen = same && [...same.receipts.values()].find((one) => toHex(one.bytes) === toHex(bytes))
+      const seen = same && [...same.receipts.values()].find((one) => equalBytes(one.bytes, bytes))
       const vote = seen ?? readVote(bytes, network, crypto)
       const isAsked = record.voters.some((group) => group.includes(vote.voter))
       if (isAsked && vote.hash === record.hash) receipts.set(vote.voter, vote)
