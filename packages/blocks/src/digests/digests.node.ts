@@ -4,9 +4,11 @@
  * Short contents are hashed at once, since a thread's answer takes longer. The browser's half is
  * digests.web.ts; package.json's `#digests` chooses.
  */
+
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { CairnError } from '@cairn/core'
+import { copyInto } from '../memory/copy.ts'
 import { DIGEST_NAMES, type Digester, type DigestName, type Digests } from './digests.ts'
 import { hashNow } from './hashing.node.ts'
 import type { FromWorker, ToWorker, WorkerStart } from './worker.ts'
@@ -133,7 +135,7 @@ class ThreadDigester implements Digester {
   }
 
   #take(current: Filling, part: Uint8Array): void {
-    this.#memory(current.piece * PIECE_BYTES + current.length, part.length).set(part)
+    copyInto(this.#memory(current.piece * PIECE_BYTES + current.length, part.length), part)
     current.length += part.length
     if (current.length === PIECE_BYTES) this.#handOver()
   }

@@ -4,11 +4,13 @@
  * with more copying: 3.3 ms of processor time for a MiB, where this took 2.8 with one copy, on a core without
  * SHA instructions.)
  */
+
 import { hash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { keepYoung } from '#young'
+import { copyInto } from '../memory/copy.ts'
 import { type Asked, type Hashed, work } from './aside-work.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
 import { createLanes, hashBeside, hasShaInstructions, type Lanes } from './lanes.ts'
@@ -108,7 +110,7 @@ function tell({ worker, jobs }: Thread, job: Job): void {
 /** Copies bytes to memory that threads can see. */
 function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = blockBuffers.take(Math.max(bytes.length, SHARED_BYTES_MIN))
-  copy.set(bytes)
+  copyInto(copy, bytes)
   return copy.subarray(0, bytes.length)
 }
 
@@ -127,7 +129,7 @@ function startThread(nicer: number): Thread {
   }
   const beside = lanes === undefined ? 'undefined' : `(${hashBeside})(${MODULES[0]}.workerData)`
   const text = `(${work})(${MODULES}, ${nicer}, ${beside})`
-  const worker = new Worker(text, { eval: true, workerData: lanes })
+  const worker = new Worker(text, { eval: true, execArgv: [], workerData: lanes })
   const thread: Thread = { worker, jobs: [] }
   worker.once('online', keepYoung)
   worker.on('message', (hashed: Hashed) => finish(thread, hashed))

@@ -140,7 +140,7 @@ function startThread(place: Place): Thread {
   const text = `const [threads, crypto, zlib] = [${MODULES}]
     const means = { createHash: crypto.createHash, crc32: zlib.crc32, crcBy: ${crcBy} }
     ;(${work})(threads, (${summer})(means))`
-  const started: Thread = { worker: new Worker(text, { eval: true }), jobs: [] }
+  const started: Thread = { worker: new Worker(text, { eval: true, execArgv: [] }), jobs: [] }
   threads.set(place, started)
   const { worker, jobs } = started
   const giveUp = (cause?: unknown): void => {

@@ -5,11 +5,13 @@
  *
  * Spec: https://ipld.io/specs/transport/car/
  */
+
 import { BLOCK_BYTES_MAX, CairnError, concat, equalBytes, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type Block, HASHES, loadHashOf, verifyBlock } from '../dag/cid.ts'
 import { utf8, varintBytes } from '../dag/dag-pb.ts'
 import { USUAL_CID_BYTES, usualCid } from '../dag/usual-cid.ts'
+import { copyInto } from '../memory/copy.ts'
 import type { ByteSource } from './file.ts'
 
 /** The longest header. A thousand roots take about 40 KiB. */
@@ -268,7 +270,7 @@ class Input {
     for (let at = from; at < whole.length; ) {
       if (!(await this.#more())) badCar('it is cut short')
       const part = this.#cut(Math.min(whole.length - at, this.#piece.length))
-      whole.set(part, at)
+      copyInto(whole, part, at)
       at += part.length
     }
     return whole

@@ -4,11 +4,13 @@
  *
  * Memory is one chunk and the links of one node a level, whatever the file's size.
  */
+
 import { BLOCK_BYTES_MAX, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type Block, type CodecName, cidOf, type HashName } from '../dag/cid.ts'
 import type { Link } from '../dag/dag-pb.ts'
 import { encodeFile } from '../dag/unixfs.ts'
+import { copyInto } from '../memory/copy.ts'
 
 /** The length of a chunk in IPIP-0499, bytes. */
 export const CHUNK_BYTES = 1024 * 1024
@@ -108,7 +110,7 @@ function filled(
     whole = memory(bytes)
     whole.set(part.subarray(0, have))
   }
-  whole.set(more, have)
+  copyInto(whole, more, have)
   return whole
 }
 

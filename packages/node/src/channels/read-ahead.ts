@@ -2,6 +2,7 @@
  * What a channel has received. Bytes go straight into the buffer of a waiting reader. The rest is kept up to
  * a limit, at which the sender has to stop. Also notices when a reader waits for a stalled sender.
  */
+import { copyInto } from '@cairn/blocks/hashing'
 import type { CairnError } from '@cairn/core'
 
 /** With this many bytes received and not read, the sender has to stop. With the second number it goes on. */
@@ -74,7 +75,7 @@ export class ReadAhead {
     const due = this.#due
     const part = due === undefined ? 0 : Math.min(piece.length, due.target.length - due.filled)
     if (due !== undefined && part > 0) {
-      due.target.set(part === piece.length ? piece : piece.subarray(0, part), due.filled)
+      copyInto(due.target, part === piece.length ? piece : piece.subarray(0, part), due.filled)
       this.#advance(due, part)
     }
     if (part < piece.length) this.#keep(part === 0 ? piece : piece.subarray(part))
@@ -132,7 +133,7 @@ export class ReadAhead {
     let at = 0
     for (let piece = this.#pieces[0]; piece !== undefined && at < target.length; piece = this.#pieces[0]) {
       const part = piece.subarray(this.#offset, this.#offset + target.length - at)
-      target.set(part, at)
+      copyInto(target, part, at)
       at += part.length
       this.#offset += part.length
       if (this.#offset < piece.length) break

@@ -6,7 +6,7 @@
  */
 import fs from 'node:fs'
 import { promisify } from 'node:util'
-import { isPaged, paged } from '@cairn/blocks/hashing'
+import { copyInto, isPaged, paged } from '@cairn/blocks/hashing'
 import { isErrno } from './fault.ts'
 import { ALIGN_BYTES } from './format.ts'
 
@@ -88,7 +88,10 @@ function wholePages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
     if (to % ALIGN_BYTES === 0 && isPaged(bytes)) {
       gathered()
       pieces.push(bytes)
-    } else to += bytes.copy(slab, to)
+    } else {
+      copyInto(slab, bytes, to)
+      to += bytes.length
+    }
   }
   gathered()
   return pieces

@@ -1,0 +1,29 @@
+import { runInNewContext } from 'node:vm'
+import { pick, seeded } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { paged } from '../../src/hashing/buffers.ts'
+import { copyInto } from '../../src/memory/copy.ts'
+
+const copy = suite('copying into shared memory')
+
+copy('it does what `set` does, wherever both begin and whichever realm made the bytes', () => {
+  const random = seeded(1)
+  const own = Uint8Array.from({ length: 5_000 }, () => pick(random, 256))
+  for (const all of [own, runInNewContext('Uint8Array.from(own)', { own }) as Uint8Array]) {
+    const [shared, plain] = [paged(8_192), Buffer.alloc(8_192)]
+    for (let i = 0; i < 500; i++) {
+      const source = all.subarray(pick(random, 16), pick(random, all.length))
+      const [from, at] = [pick(random, 16), pick(random, 3_000)]
+      copyInto(shared.subarray(from), source, at)
+      plain.subarray(from).set(source, at)
+      assert.ok(shared.equals(plain), `${source.length} bytes at ${from} + ${at}`)
+    }
+  }
+})
+
+copy('nothing is written behind the end of a view', () => {
+  assert.throws(() => copyInto(paged(8_192).subarray(0, 2_048), new Uint8Array(2_048), 1), /out of bounds/)
+})
+
+copy.run()
