@@ -8,11 +8,12 @@ import { fileURLToPath } from 'node:url'
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   transfer:
-    'put on three nodes and get through a fourth; without a name beside others, in five rounds ' +
+    'put on three nodes and get through a fourth; without a name beside others, for five minutes ' +
     '[--mib N] [--files N] [--rounds N] [--only large|small] [--smoke] [--json] [--svg FILE] [--profile]',
   audits: 'who is accused and who is found, in virtual time [rounds] [liars] [first seed]',
   faults: 'what lying members and damaged disks cost a reader: wrong bytes, added time, healing [blocks]',
   encryption: 'put and get of encrypted data beside plain [--mib N] [--rounds N]',
+  hashing: 'SHA-256 on one core: by Node, and four blocks side by side [--rounds N]',
   digests: 'what MD5, SHA-1, SHA-256 and SHA-512 cost a put [MiB]',
   store: 'blocks on one disk, beside its limits and other stores [SIZE...] [--own] [--churn] [--million]',
   repair:

@@ -2,7 +2,7 @@
  * The whole path, every node and the client a process of its own: put on three of three nodes, all
  * receipts in, get by way of a fourth that holds nothing (blocks come straight from the holders), add to a
  * network of one; a large file and many small ones. Beside it the limits of the same run, and with `--all`
- * (what `npm run bench` without a name gives) five rounds, what the digests of a put cost, a get of which
+ * (what `npm run bench` without a name gives) rounds for five minutes, what the digests of a put cost, a get of which
  * each byte goes through the fourth node, and others of the field. With other work on the machine, trust
  * CPU seconds, not MB/s.
  *
@@ -31,6 +31,9 @@ const PROFILES = 'cairn-profiles'
 const NOTE_CHARACTERS = 300
 /** How long one put or get may take before it is given up, ms. */
 const STAGE_MS = 300_000
+/** Unless rounds were asked for, none begins that would end later than this, ms. One may take a fifth longer. */
+const ALL_MS = 300_000
+const SLOWER = 1.2
 /** How files are put and got; a get does the same work after either way of a put. */
 const PLAIN = { who: 'Cairn', verb: 'put' }
 const THROUGH = { who: 'Cairn, through one node', verb: 'get-through' }
@@ -41,8 +44,8 @@ const PASSES: Record<string, readonly [hash: number, socket: number, tls: number
   // the client and three nodes hash; it goes from the client to one of them, which sends it to the others
   'put on three': [4, 1, 2, 3],
   'add to one': [2, 1, 0, 1],
-  // The holder reads and hashes the bytes again, and so does the client, which gets them over a socket.
-  get: [2, 1, 0, 0]
+  // The client hashes the bytes, which it gets over a socket.
+  get: [1, 1, 0, 0]
 }
 const NAMES = ['hashing', 'its socket', 'TLS', 'writing']
 
@@ -100,15 +103,17 @@ async function processorOf(): Promise<string> {
   const has = ['sha_ni', 'avx2', 'avx512f', 'aes'].filter((flag) =>
     new RegExp(`^flags.* ${flag}( |$)`, 'm').test(about)
   )
-  return [cpus()[0]?.model.trim() ?? '', ...has].join(', ')
+  const masked =
+    process.env.OPENSSL_ia32cap === undefined ? [] : [`OPENSSL_ia32cap=${process.env.OPENSSL_ia32cap}`]
+  return [cpus()[0]?.model.trim() ?? '', ...has, ...masked].join(', ')
 }
 
 async function measureAll(): Promise<Found> {
   const { peers, notes } = full ? findPeers() : { peers: [], notes: [] }
   const result: Found = {
     ...{ node: process.version, processor: await processorOf(), cores: availableParallelism() },
-    mib: Number(flags.mib ?? (flags.smoke ? 4 : 1_024)),
-    files: Number(flags.files ?? 10_000),
+    mib: Number(flags.mib ?? (flags.smoke ? 4 : full ? 256 : 1_024)),
+    files: Number(flags.files ?? (full ? 1_000 : 10_000)),
     rounds: Number(flags.rounds ?? (full ? 5 : 1)),
     ...{ notes, samples: [] }
   }
@@ -117,10 +122,13 @@ async function measureAll(): Promise<Found> {
     if (flags.profile) await mkdir(PROFILES, { recursive: true })
     const inputs = await makeInputs(directory, result)
     for (let round = 1; round <= result.rounds; round++) {
+      const startedMs = performance.now()
       await measureRound(join(directory, 'round'), inputs, result, peers).catch((error) => {
         if (!full) throw error
         notes.push(`round ${round} of ${result.rounds} was given up: ${reasonOf(error)}`)
       })
+      const nowMs = performance.now()
+      if (flags.rounds === undefined && nowMs + SLOWER * (nowMs - startedMs) > ALL_MS) result.rounds = round
       console.error(`round ${round} of ${result.rounds}`)
     }
   } finally {

@@ -95,7 +95,9 @@ api_bind_addr = "${s3}"
 `
   )
   // it tells of each request otherwise
-  const daemon = await startDaemon('garage', ['-c', config, 'server'], { RUST_LOG: 'garage=warn' })
+  // Else each tells at length that it misses those that were ended before it.
+  const quiet = { RUST_LOG: 'garage=error,garage_net=off' }
+  const daemon = await startDaemon('garage', ['-c', config, 'server'], quiet)
   daemon.stdout.resume()
   const garage = (...args: string[]) => run('garage', ['-c', config, ...args])
   return { ...daemon, garage, url: `http://${s3}` }
