@@ -1,13 +1,16 @@
 // limit: 120 s
 /** What `put` and `get` make of the files that people have, against one real node. */
-import { chmod, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFile, chmod, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { digestsOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { jsonLines } from '../support/run.ts'
+import { COMMAND, cleanEnv, jsonLines } from '../support/run.ts'
 import { FILES, inScope } from '../support/scope.ts'
 
+const MIB = 1024 * 1024
 const taken = suite('taken')
 /** Files that say that they are empty, and are not: the only ones that root can't read. */
 const UNREADABLE = '/proc/sys/kernel/random'
@@ -32,6 +35,37 @@ taken('what can not be read costs itself and exit code 10, or with --strict the 
     assert.match(cid, /^bafy/)
     const strict = await cairn('put', UNREADABLE, '--strict')
     assert.equal([strict.exit, strict.stdout], [1, ''])
+  })
+})
+
+taken('a sparse file takes no room for its holes, in the network or when it is back', async () => {
+  await inScope(async ({ folder, cairn, put, node }) => {
+    const [path, back] = [join(folder, 'disk.img'), join(folder, 'back.img')]
+    await writeFile(path, 'start')
+    await truncate(path, 20 * MIB)
+    await appendFile(path, 'middle')
+    await truncate(path, 40 * MIB)
+    if (512 * (await stat(path)).blocks > MIB) return console.log('SKIPPED: this file system has no holes')
+    assert.is((await cairn('get', await put(path), '-o', back)).exit, 0)
+    assert.ok((await readFile(back)).equals(await readFile(path)))
+    assert.ok(512 * (await stat(back)).blocks < 4 * MIB)
+    assert.ok((await node.status()).usage.bytes < 4 * MIB)
+  })
+})
+
+taken('Ctrl-C in a put says that the same command goes on', async () => {
+  await inScope(async ({ folder, url, node }) => {
+    const args = [COMMAND, 'put', '-', '--home', join(folder, 'home'), '--node', url]
+    const child = spawn(process.execPath, args, {
+      env: cleanEnv({ CAIRN_TOKEN: node.token }),
+      detached: true
+    })
+    const [said, closed] = [child.stderr.toArray(), once(child, 'close')]
+    // More than a pipe holds: once that is taken, the put is under way.
+    await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
+    process.kill(-(child.pid as number), 'SIGINT') // as a terminal does
+    assert.equal(await closed, [130, null])
+    assert.match((await said).join(''), 'stopped; the same command goes on from here')
   })
 })
 

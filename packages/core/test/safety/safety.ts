@@ -94,6 +94,29 @@ safety('thousands of new blocks are counted once, and short only where a holder 
   }
 })
 
+safety('after a partition nothing is called safe before the holders of the other side have it', () => {
+  const five = group(5)
+  const sides = [five.slice(0, 3), five.slice(3)] as [Node[], Node[]]
+  const seeOthers = (state: 'left' | 'alive'): void => {
+    for (const [i, one] of five.entries()) {
+      for (const other of i < 3 ? [3, 4] : [0, 1, 2]) become(one.holders, other, { state })
+      onView(one.state, one.holders)
+    }
+  }
+  const shortAt = (nowMs: number) => addTallies(five.map((one) => tallyOf(one, undefined, nowMs))).short
+  seeOthers('left')
+  const keys = Array.from({ length: 4_000 }, (_, i) => ({ key: keyIn(16 * i) }))
+  for (const one of sides[0]) keep(one, keys, 0)
+  compareFor(sides[0], 2_000)
+  assert.equal(shortAt(2_000), [])
+  seeOthers('alive')
+  for (let nowMs = 2_000; nowMs < 5_000; nowMs += 500) {
+    assert.ok(shortAt(nowMs).length > 0, `after ${nowMs} ms`)
+    compareFor(five, 500, { fromMs: nowMs, fetch: false })
+  }
+  assert.equal(shortAt(compareFor(five, 60_000, { fromMs: 5_000 }).nowMs), [])
+})
+
 safety('with fewer members than N every block is short', () => {
   const two = group(2)
   for (const one of two) keep(one, [{ key: keyIn(5) }, { key: keyIn(900) }])

@@ -1,5 +1,13 @@
-import { type Block, keyOf } from '@cairn/blocks'
-import { type BlockKey, CairnError, claimantOf, createHolders, type PeerId, placeMember } from '@cairn/core'
+import { type Block, keyOf, linksOf, treeBlocks } from '@cairn/blocks'
+import {
+  type BlockKey,
+  CairnError,
+  claimantOf,
+  createHolders,
+  type PeerId,
+  placeMember,
+  slotOf
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -55,5 +63,37 @@ ending(
     }
   }
 )
+
+ending('no block ends before what it links to, and directories of files end slot after slot', async () => {
+  const home = await temporary()
+  try {
+    const paths = Array.from({ length: 1_500 }, (_, i) => `${i % 3}/${i}/file`).sort()
+    const files = paths.map((path) => ({
+      type: 'file' as const,
+      path: path.split('/'),
+      content: [Buffer.from(path)]
+    }))
+    const blocks: Block[] = []
+    for await (const block of treeBlocks(files)) blocks.push(block)
+    const batches: (readonly BlockKey[])[] = []
+    const shell = shellOf(blocks, (keys) => batches.push(keys), new Set())
+    const root = (blocks.at(-1) as Block).cid
+    const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+    await createEnding(() => shell, home.path).end({ ...about, roots: [root.bytes], except: [] })
+    const order = batches.flat()
+    assert.equal([order.length, batches.at(-1)], [blocks.length, [keyOf(root)]])
+    for (const { cid, bytes } of blocks) {
+      const at = order.indexOf(keyOf(cid))
+      assert.ok(linksOf(cid, bytes).every((link) => order.indexOf(keyOf(link.cid)) < at))
+    }
+    const slots = order.slice(paths.length, 2 * paths.length).map(slotOf)
+    assert.equal(
+      slots,
+      slots.toSorted((a, b) => a - b)
+    )
+  } finally {
+    await home[Symbol.asyncDispose]()
+  }
+})
 
 ending.run()

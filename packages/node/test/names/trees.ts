@@ -31,7 +31,7 @@ trees('a file that is a copy of a directory does not hide what the directory hol
 
   const found = createFound()
   const met: string[] = []
-  for await (const some of findBelow(root, found, get)) met.push(...some.map(keyOf))
+  for await (const some of findBelow(root, found, get)) met.push(...some.cids.map(keyOf))
   assert.equal(met.sort(), [root, folder, cidOf(letter)].map(keyOf).sort(), 'each block once')
   for await (const some of findBelow(folder, found, get)) assert.equal(some, [], 'all of it was found')
 })
