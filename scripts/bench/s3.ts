@@ -1,7 +1,7 @@
 /**
  * S3 on three nodes, each a process with a disk of its own, three copies: one large object by curl, many
  * of 4 KiB by rclone with 32 transfers, and single puts into a small and a large bucket. Beside the disk
- * alone, and Garage, synced as Cairn is, where it is on PATH.
+ * alone, rclone alone, and Garage, synced as Cairn is, where it is on PATH.
  *
  * Run: npm run bench -- s3 [--mib 1024] [--objects 10000] [--bucket 100000]
  */
@@ -17,6 +17,7 @@ import { MIB } from './inputs.ts'
 import { readFromDisk, writeSynced } from './limits.ts'
 import { run } from './peers/daemons.ts'
 import { withGarage } from './peers/garage.ts'
+import { withNothing } from './peers/nothing.ts'
 import { ask, type Bucket, headersOf } from './peers/s3.ts'
 import { cpuSecondsOf, endedCpuSeconds } from './processes.ts'
 import { timed } from './table.ts'
@@ -102,6 +103,9 @@ async function measure(who: string, bucket: Bucket, folder: string): Promise<voi
     return
   }
   const many = `${objects} objects of 4 KiB`
+  await withNothing((nothing) =>
+    told(`rclone alone: put ${many}`, () => rclone(nothing, small, `bench:${NAME}/small`))
+  )
   await told(`${who}: put ${many}`, () => rclone(bucket, small, `bench:${NAME}/small`))
   await told(`${who}: get ${many}`, () => rclone(bucket, `bench:${NAME}/small`, join(folder, 'many')))
 }
