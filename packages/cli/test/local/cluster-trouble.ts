@@ -3,7 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readyLimitMs } from '../../src/local/cluster.ts'
+import { readyLimitMs } from '../../src/local/cluster-node.ts'
 import { EXIT } from '../../src/shown/failure.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
