@@ -60,7 +60,7 @@ function goneText(name: string, without: Safety): string {
   const below = belowText(without)
   return below === ''
     ? `${name} has left`
-    : `${name} has left, and of ${plural(without.blocks, 'block')}: ${below}`
+    : `${name} has left, and of ${plural(without.blocks, 'block')}: ${below} of the ${plural(without.wanted, 'copy', 'copies')} wanted`
 }
 
 /** What stopping it for good, with nothing handed over, would do. */

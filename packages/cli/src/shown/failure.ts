@@ -120,10 +120,9 @@ export function failureText(failure: Failure, out: Pick<Output, 'prose'>): strin
   const [first = '', ...rest] = safeProse(failure.message).split('\n')
   const head = `error: ${first}`
   const gap = ' '.repeat(Math.max(2, CODE_COLUMN - head.length))
-  const lines = [
-    `${out.prose('red', 'error:')} ${first}${gap}${out.prose('dim', failure.code)}`,
-    ...rest.map((line) => `  ${line}`)
-  ]
+  // The system's own codes tell a person nothing that the message does not.
+  const code = Object.hasOwn(SYSTEM, failure.code) ? '' : gap + out.prose('dim', failure.code)
+  const lines = [`${out.prose('red', 'error:')} ${first}${code}`, ...rest.map((line) => `  ${line}`)]
   if (failure.hint !== undefined) {
     const [hint = '', ...more] = safeProse(failure.hint).split('\n')
     lines.push(`  try: ${hint}`, ...more.map((line) => `       ${line}`))

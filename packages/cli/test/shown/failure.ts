@@ -33,6 +33,7 @@ failure('errors of the system keep their code and get an exit code that fits', (
     [describeFailure(missing).code, describeFailure(missing).exit, describeFailure(missing).hint],
     ['ENOENT', 4, 'check the path']
   )
+  assert.not.match(failureText(describeFailure(missing), plain), 'ENOENT', 'it is for programs')
   assert.match(describeFailure(Object.assign(missing, { path: '' })).message, /^the empty path: /)
   const full = Object.assign(new Error('ENOSPC'), { code: 'ENOSPC', syscall: 'write' })
   assert.is(describeFailure(full).exit, 9)

@@ -112,7 +112,7 @@ export function supposedReason(
     ...(none === 0 ? [] : [`${counted(none, 'block')} would have no copy left`]),
     ...(below === 0
       ? []
-      : [`${none === 0 ? `${counted(below, 'block')} would have` : below} fewer than ${wanted}`])
+      : [`${none === 0 ? `${counted(below, 'block')} would have` : below} fewer than ${wanted} copies`])
   ]
   const left = parts.length === 0 ? `every block would have ${copiesText(wanted, fewer)}` : parts.join(', ')
   return `without ${who}: ${left}${quiet}`
