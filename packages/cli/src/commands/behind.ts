@@ -18,8 +18,9 @@ export function goesBehind(command: Command): boolean {
 export async function behind({ home, out, signal }: Session, stdin?: string): Promise<number> {
   const args = process.argv.slice(2)
   const start = () => startBehind(home, args, { signal, stdin })
-  const { pid, url, log } = await during(out.live, 'starting the node', start)
-  out.result({ pid, url, log }, () => `runs as process ${pid}, at ${url}`)
+  const { pid, url, s3, log } = await during(out.live, 'starting the node', start)
+  out.result({ pid, url, s3, log }, () => `runs as process ${pid}, at ${url}`)
+  if (s3 !== undefined) out.note(`S3 is at ${s3}; its key and secret: cairn s3 keys`)
   out.note(`what it says is in ${log}; cairn stop ends it; cairn service install starts it with the machine`)
   return EXIT.ok
 }

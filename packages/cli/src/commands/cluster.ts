@@ -53,7 +53,7 @@ function addClusterStart(cluster: Command, program: Program): void {
     .summary('start N nodes (5), in the foreground unless -d; or those that were killed')
     .argument('[N]', 'how many', String(NODES_DEFAULT))
     .option('-d, --detach', 'return once they run; they go on until `cairn cluster stop`')
-    .option('--s3', 'serve the names as S3 buckets, too: the first at port 7480')
+    .option('--s3', 'serve the names as S3 buckets, too: at port 7480 and the next')
     .addOption(replicasOption())
     .option('--port <PORT>', 'HTTP port of the first (7401)', (text) => parsePort(text))
     .option('--repair-delay <TIME>', 'before each node repairs a block that lacks one copy (15s)', (text) =>
@@ -76,7 +76,7 @@ async function start(session: Session, count: string, command: Command): Promise
   const back = await during(out.live, 'starting nodes', () => returnNodes(options))
   if (back !== undefined) {
     const value = { event: 'ready', home, nodes: back.map(withoutToken) }
-    out.result(value, () => table(['NODE', 'NAME', 'INTERFACE'], back.map(row)))
+    out.result(value, () => tableOf(back))
     return EXIT.ok
   }
   const startedMs = performance.now()
@@ -133,11 +133,12 @@ async function reportStart(
 ): Promise<void> {
   const { network } = await (await clientOf(targetsOf(nodes))).node()
   const value = { event: 'ready', home, network, tookMs: Math.round(tookMs), nodes: nodes.map(withoutToken) }
-  out.result(value, () => table(['NODE', 'NAME', 'INTERFACE'], nodes.map(row)))
+  out.result(value, () => tableOf(nodes))
   const ready = `${plural(nodes.length, 'node')}, replication ${network.replicas}, data in ${home}/cluster`
   const stop = detached ? 'cairn cluster stop' : 'Ctrl-C, or cairn cluster stop'
   out.note(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
   out.note(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
+  if (nodes[0]?.s3 !== undefined) out.note('  The key and secret for S3: cairn s3 keys')
 }
 
 function withoutToken({ token: _token, ...node }: ClusterNode): Omit<ClusterNode, 'token'> {
@@ -145,6 +146,13 @@ function withoutToken({ token: _token, ...node }: ClusterNode): Omit<ClusterNode
 }
 
 const row = ({ k, name, url }: ClusterNode): string[] => [`n${k}`, safe(name), url]
+
+function tableOf(nodes: readonly ClusterNode[], withProcess = false): string {
+  const hasS3 = nodes.some(({ s3 }) => s3 !== undefined)
+  const more = (pid: string, s3 = '-'): string[] => [...(withProcess ? [pid] : []), ...(hasS3 ? [s3] : [])]
+  const rows = nodes.map((node) => [...row(node), ...more(`${node.pid}`, node.s3)])
+  return table(['NODE', 'NAME', 'INTERFACE', ...more('>PROCESS', 'S3')], rows)
+}
 
 async function stop({ out, home }: Session, command: Command): Promise<void> {
   const { wipe } = command.opts<{ wipe?: boolean }>()
@@ -168,16 +176,14 @@ async function kill({ out, home }: Session, text: string): Promise<void> {
 async function add(session: Session, command: Command): Promise<void> {
   const adding = () => addNode(clusterOptions(session, command))
   const node = await during(session.out.live, 'starting one more node', adding)
-  session.out.result({ event: 'ready', ...withoutToken(node) }, () => `added ${row(node).join('  ')}`)
+  session.out.result(
+    { event: 'ready', ...withoutToken(node) },
+    () => `added ${[...row(node), node.s3 ?? ''].join('  ').trimEnd()}`
+  )
 }
 
 async function status({ out, home }: Session): Promise<void> {
   const nodes = await runningNodes(home)
   if (nodes.length === 0) throw noCluster(home)
-  out.result({ nodes: nodes.map(withoutToken) }, () =>
-    table(
-      ['NODE', 'NAME', 'INTERFACE', '>PROCESS'],
-      nodes.map((node) => [...row(node), String(node.pid)])
-    )
-  )
+  out.result({ nodes: nodes.map(withoutToken) }, () => tableOf(nodes, true))
 }

@@ -4,7 +4,7 @@ import { mkdir, open, readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import { CLUSTER_FOLDER, readRunning, readToken } from '../session/home.ts'
 import { codeOfNode, type Failure } from '../shown/failure.ts'
 import { JSON_VERSION } from '../shown/output.ts'
@@ -30,6 +30,8 @@ export interface ClusterNode {
   home: string
   pid: number
   url: string
+  /** Where it serves S3, if it does. */
+  s3?: string
   token: string | undefined
 }
 
@@ -38,7 +40,7 @@ export interface ClusterOptions {
   home: string
   replicas?: number
   repairDelayMs?: number
-  /** Whether they serve S3, too: n1 at 7480, the others at any free port. */
+  /** Whether they serve S3, too: n1 at 7480, the others at the ports after it if those are free. */
   s3?: boolean
   /** The HTTP port of n1. The others get the ports after it if those are free. */
   port?: number
@@ -61,7 +63,15 @@ export async function readNode(k: number, home: string): Promise<ClusterNode | u
   if (running === undefined) return undefined
   const token = await readToken(home)
   const name = await readName(home)
-  return { k, name: name ?? `n${k}`, home, pid: running.pid, url: running.url, token }
+  return {
+    k,
+    name: name ?? `n${k}`,
+    home,
+    pid: running.pid,
+    url: running.url,
+    ...given({ s3: running.s3 }),
+    token
+  }
 }
 
 /** The name that the node goes by, from its settings; they are there before it runs. */
@@ -77,6 +87,15 @@ export function readyLimitMs(nodes: number, cores = availableParallelism()): num
 
 export const logPath = (home: string): string => `${home}.log`
 
+/** As the gateway has it, which this process does not load. */
+const S3_PORT = 7_480
+
+/** 0 lets the system choose. */
+interface Ports {
+  http: number
+  s3: number
+}
+
 type StartOptions = ClusterOptions & { nodes?: number }
 
 /** Spawns node K and waits until it answers. */
@@ -89,22 +108,26 @@ export async function startNode(
   const home = join(options.home, CLUSTER_FOLDER, `n${k}`)
   await mkdir(home, { recursive: true, mode: 0o700 })
   const untilMs = performance.now() + readyLimitMs(options.nodes ?? k)
-  for (let port = await freePort((options.port ?? HTTP_PORT) + k - 1); ; ) {
+  const usual = {
+    http: await freePort((options.port ?? HTTP_PORT) + k - 1),
+    s3: options.s3 === true ? await freePort(S3_PORT + k - 1) : 0
+  }
+  for (let ports = usual; ; ) {
     try {
-      return await startAt(port, { k, home, invite }, options)
+      return await startAt(ports, { k, home, invite }, options)
     } catch (error) {
       // Another process, as of a second cluster, may take the port after we have looked.
-      const isTaken = port !== 0 && CairnError.is(error, 'PORT_IN_USE')
+      const isTaken = ports === usual && CairnError.is(error, 'PORT_IN_USE')
       // Where many start at once, those that are there may be too busy to let one in.
       const isLate = CairnError.is(error, 'UNREACHABLE') && performance.now() < untilMs
       if (options.signal?.aborted === true || !(isTaken || isLate)) throw error
-      if (isTaken) port = 0
+      if (isTaken) ports = { http: 0, s3: 0 }
     }
   }
 }
 
 async function startAt(
-  port: number,
+  ports: Ports,
   { k, home, invite }: { k: number; home: string; invite: string | undefined },
   options: StartOptions
 ): Promise<ClusterNode> {
@@ -113,7 +136,7 @@ async function startAt(
   let child: ChildProcess
   try {
     await log.write(`${JSON.stringify({ started: k, ...(whilePid === undefined ? {} : { whilePid }) })}\n`)
-    child = spawnNode({ home, port, invite, logFd: log.fd, options })
+    child = spawnNode({ home, ports, invite, logFd: log.fd, options })
   } finally {
     await log.close()
   }
@@ -126,19 +149,19 @@ async function startAt(
 
 interface Spawn {
   home: string
-  port: number
+  ports: Ports
   invite: string | undefined
   logFd: number
   options: ClusterOptions
 }
 
-function spawnNode({ home, port, invite, logFd, options }: Spawn): ChildProcess {
+function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess {
   const { replicas, repairDelayMs, whilePid } = options
   const { CAIRN_JOIN: _join, CAIRN_HOME: _home, ...env } = process.env
-  const flags = ['--home', home, '--json', '--port', String(port)]
+  const flags = ['--home', home, '--json', '--port', String(ports.http)]
   if (invite === undefined && replicas !== undefined) flags.push('--replicas', String(replicas))
   if (repairDelayMs !== undefined) flags.push('--repair-delay', `${repairDelayMs}ms`)
-  if (options.s3 === true) flags.push('--s3')
+  if (options.s3 === true) flags.push('--s3', '--s3-port', String(ports.s3))
   if (whilePid !== undefined) flags.push('--while-pid', String(whilePid))
   const { command, args } = ownCommand()
   return spawn(command, [...args, 'start', ...flags], {

@@ -1,7 +1,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import { CLUSTER_FOLDER, clusterHomes, makeHome, type Target } from '../session/home.ts'
 import { clientOf } from '../session/session.ts'
 import {
@@ -117,11 +117,9 @@ export async function returnNodes(options: ClusterOptions): Promise<ClusterNode[
   const away = (await clusterHomes(options.home)).filter(({ k }) => !running.some((node) => node.k === k))
   if (running.length === 0 || away.length === 0) return undefined
   const invite = await (await clientOf(targetsOf(running))).invite()
-  const whilePid = await watchedBy(running)
+  const alike = await likeOthers(running, options)
   const back: ClusterNode[] = []
-  for (const { k } of away) {
-    back.push(await startNode(k, invite, { ...options, ...(whilePid === undefined ? {} : { whilePid }) }))
-  }
+  for (const { k } of away) back.push(await startNode(k, invite, alike))
   return back
 }
 
@@ -131,14 +129,16 @@ export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
   if (running.length === 0) throw noCluster(options.home)
   const invite = await (await clientOf(targetsOf(running))).invite()
   const taken = await clusterHomes(options.home)
-  const whilePid = await watchedBy(running)
-  return startNode(Math.max(...taken.map(({ k }) => k)) + 1, invite, {
-    ...options,
-    ...(whilePid === undefined ? {} : { whilePid })
-  })
+  return startNode(Math.max(...taken.map(({ k }) => k)) + 1, invite, await likeOthers(running, options))
 }
 
-/** The process that the running nodes were started for, so that one added stops with them. */
+/** A node that comes to those that run serves what they do, and stops with them. */
+async function likeOthers(running: readonly ClusterNode[], options: ClusterOptions): Promise<ClusterOptions> {
+  const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
+  return { ...options, s3, ...given({ whilePid: await watchedBy(running) }) }
+}
+
+/** The process that the running nodes were started for. */
 async function watchedBy(running: readonly ClusterNode[]): Promise<number | undefined> {
   for (const { home } of running) {
     const log = await readFile(logPath(home), 'utf8').catch(() => '')

@@ -101,21 +101,23 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   try {
     const served = await servePlanned(node, plan, serveNode, () => ended.resolve('asked to stop'))
     let files: ServingFiles | undefined
+    let s3: RunningS3 | undefined
     try {
       files = plan.files && (await servedFiles(node, plan.files, plan.origin))
+      s3 = plan.s3 === true ? await serveS3(node, plan, out) : undefined
       node.announceHttp(served.url)
       const addresses = node.addresses()
       await writeRunning(plan.home, {
         pid: process.pid,
         url: served.url,
         addresses,
-        ...(files && { files: files.url })
+        ...given({ files: files?.url, s3: s3?.url })
       })
       await noteMount(plan.home, node.name).catch((error: Error) => {
         out.note(`a later start will not notice when this disk is not mounted: ${error.message}`)
       })
       report(node, { served, files: files?.url, startedMs, out })
-      const s3 = plan.s3 === true ? await serveS3(node, plan, out) : undefined
+      if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       const own = tellEvents(node.events(), out)
       const over = new AbortController()
       const { home, notify: receivers } = plan
@@ -126,11 +128,11 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         out.note(`stopping: ${why}`)
       } finally {
         over.abort()
-        await withinLimit(Promise.all([watched, s3?.close()]))
+        if (watched) await withinLimit(watched)
       }
     } finally {
       await removeRunning(plan.home)
-      await withinLimit(Promise.all([served.close(), files?.close()]))
+      await withinLimit(Promise.all([served.close(), files?.close(), s3?.close()]))
     }
   } finally {
     await withinLimit(node.stop())
@@ -150,9 +152,7 @@ async function serveS3(
   out: Output
 ): Promise<RunningS3> {
   if (encrypt) await needSecret(home, out)
-  const s3 = await runS3(node, given({ encrypt, host, port: s3Port }))
-  void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
-  return s3
+  return await runS3(node, given({ encrypt, host, port: s3Port }))
 }
 
 function nodeOptions(plan: NodePlan): NodeOptions {

@@ -44,10 +44,12 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
     }
     return undefined
   }
+  const key = firstKey()
+  key.catch(() => {}) // whoever asks for it hears why, which may be after it has failed
   return {
     url: serving.url,
     region: S3_REGION,
-    key: firstKey(),
+    key,
     async close() {
       over.abort()
       await serving.close()

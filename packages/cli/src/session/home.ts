@@ -20,6 +20,8 @@ export interface Running {
   addresses: string[]
   /** Where files are served by URL, if they are. */
   files?: string
+  /** Where S3 is served, if it is. */
+  s3?: string
 }
 
 export interface Target {
@@ -93,9 +95,15 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, addresses, files } = JSON.parse(text) as Partial<Running>
+    const { pid, url, addresses, files, s3 } = JSON.parse(text) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
-    return { pid: pid as number, url, addresses, ...(typeof files === 'string' && { files }) }
+    return {
+      pid: pid as number,
+      url,
+      addresses,
+      ...(typeof files === 'string' && { files }),
+      ...(typeof s3 === 'string' && { s3 })
+    }
   } catch {
     return undefined // half-written: it is replaced whole, so only a foreign hand leaves it so
   }

@@ -18,6 +18,7 @@ interface Node {
   k: number
   pid: number
   url: string
+  s3?: string
 }
 
 type Run = (...args: string[]) => Promise<Ended>
@@ -25,13 +26,23 @@ type Run = (...args: string[]) => Promise<Ended>
 /** A detached cluster in a home of its own; whatever the test does, no process of it is left. */
 async function withCluster(
   n: number,
-  use: (run: Run, nodes: Node[], home: string) => Promise<void>
+  use: (run: Run, nodes: Node[], home: string) => Promise<void>,
+  flags: readonly string[] = []
 ): Promise<void> {
   await inTempFolder(async (folder) => {
     const home = join(folder, 'home')
     const run: Run = (...args) => cairn(args, { env: { CAIRN_HOME: home } })
     try {
-      const started = await run('cluster', 'start', String(n), '-d', '--repair-delay', '1s', '--json')
+      const started = await run(
+        'cluster',
+        'start',
+        String(n),
+        '-d',
+        '--repair-delay',
+        '1s',
+        '--json',
+        ...flags
+      )
       assert.is(started.exit, 0, started.stdout + started.stderr)
       const [ready] = jsonLines(started.stdout)
       await use(run, ready?.nodes as Node[], home)
@@ -217,6 +228,19 @@ cluster('in the foreground, a signal stops all of it', async () => {
 
 cluster('in the foreground, nothing outlives a command that was killed', async () => {
   await inForeground(({ main }) => process.kill(main, 'SIGKILL'))
+})
+
+cluster('with --s3 each node tells where it serves that, also one that comes back or is added', async () => {
+  const use = async (run: Run, nodes: Node[]): Promise<void> => {
+    ok(await run('cluster', 'kill', '2'))
+    assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
+    ok(await run('cluster', 'add'))
+    const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
+    assert.is(now.length, 3)
+    for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
+    if (nodes[1]?.s3?.endsWith(':7481')) assert.is(now[1]?.s3, nodes[1].s3)
+  }
+  await withCluster(2, use, ['--s3'])
 })
 
 cluster.run()
