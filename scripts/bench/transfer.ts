@@ -1,10 +1,10 @@
 /**
- * The whole path, every node and the client a process of its own: put on three of three nodes, all
- * receipts in, get by way of a fourth that holds nothing (blocks come straight from the holders), add to a
- * network of one; a large file and many small ones. Beside it the limits of the same run, and with `--all`
- * (what `npm run bench` without a name gives) rounds for five minutes, what the digests of a put cost, a get of which
- * each byte goes through the fourth node, and others of the field. With other work on the machine, trust
- * CPU seconds, not MB/s.
+ * The whole path, every node and the client a process of its own: put on three of three nodes, all receipts
+ * in, get by way of a fourth that holds nothing (blocks come straight from the holders), add to a network of
+ * one; a large file and many small ones. Beside it the limits of the same run, and with `--all` (what `npm
+ * run bench` without a name gives) rounds for five minutes, what the digests of a put cost, a get of which
+ * each byte goes through the fourth node, and others of the field. With other work on the machine, trust CPU
+ * seconds, not MB/s.
  *
  * Run: npm run bench -- [transfer] [--all] [--mib N] [--files N] [--rounds N] [--only large|small]
  *   [--smoke] [--json] [--svg FILE] [--docs FILE] [--from JSON] [--profile]
@@ -31,8 +31,9 @@ const PROFILES = 'cairn-profiles'
 const NOTE_CHARACTERS = 300
 /** How long one put or get may take before it is given up, ms. */
 const STAGE_MS = 300_000
-/** Unless rounds were asked for, none begins that would end later than this, ms. One may take a fifth longer. */
+/** Unless rounds were asked for, none begins that would end later than this, ms, … */
 const ALL_MS = 300_000
+/** … even if it took so much longer than the last. */
 const SLOWER = 1.2
 /** How files are put and got; a get does the same work after either way of a put. */
 const PLAIN = { who: 'Cairn', verb: 'put' }

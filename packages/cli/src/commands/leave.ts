@@ -58,9 +58,10 @@ async function leave(session: Session, command: Command): Promise<number> {
 /** What became of the blocks of a member that left by force. */
 function goneText(name: string, without: Safety): string {
   const below = belowText(without)
+  const wanted = plural(without.wanted, 'copy', 'copies')
   return below === ''
     ? `${name} has left`
-    : `${name} has left, and of ${plural(without.blocks, 'block')}: ${below} of the ${plural(without.wanted, 'copy', 'copies')} wanted`
+    : `${name} has left, and of ${plural(without.blocks, 'block')}: ${below} of the ${wanted} wanted`
 }
 
 /** What stopping it for good, with nothing handed over, would do. */

@@ -1,3 +1,10 @@
+/**
+ * Several real nodes on this machine: one process and one directory each under HOME/cluster, loopback,
+ * one private network. n1 makes the network, the others join by its invite.
+ *
+ * In the foreground, every node watches the process that started the cluster and stops when it is gone,
+ * however it went; so nothing is left behind even by SIGKILL. Detached nodes watch nobody.
+ */
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'

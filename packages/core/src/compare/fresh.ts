@@ -1,7 +1,7 @@
 /**
  * What a put sends to all holders comes to each at another moment, and is not known to be everywhere until it
- * was compared. Where nothing differed before, it is fresh, and no shortage: until a holder is seen to lack it
- * that has had time to tell of it, or until comparing should long have come to it.
+ * was compared. Where nothing differed before, it is fresh, and no shortage: until a holder is seen to lack
+ * it that has had time to tell of it, or until comparing should long have come to it.
  */
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { type Place, placeOf } from '../placement/place.ts'

@@ -51,8 +51,8 @@ export interface Round {
 /**
  * Chooses the blocks of the next round, and notes them in `asked`. Those that others should ask about, or for
  * which there is no room, are passed over. A round passes over as many as it may be about: so what it costs
- * does not grow with the blocks that wait. They keep their turn, since the others are about to ask about them,
- * unless they leave a round next to nothing to do.
+ * does not grow with the blocks that wait. They keep their turn, since the others are about to ask about
+ * them, unless they leave a round next to nothing to do.
  */
 export function chosen(state: Asking, network: Network, nowMs: number): Round {
   const round: Round = { questions: new Map(), full: new Set(), alone: [] }

@@ -1,7 +1,7 @@
 /**
- * What sums and collecting need of each block that is held, in memory. A long put changes a slot here and there, again and
- * again, and to read these slots reads most of the index each time. There is room for as many small blocks as
- * a node of a few machines has. Beyond that slots are read as they change.
+ * What sums and collecting need of each block that is held, in memory. A long put changes a slot here and
+ * there, again and again, and to read these slots reads most of the index each time. There is room for as
+ * many small blocks as a node of a few machines has. Beyond that slots are read as they change.
  */
 import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
 import { Endings } from './endings.ts'

@@ -1,6 +1,6 @@
 /**
- * The claims of unclaimed blocks, by a number. What is removed together has the same ones, which are kept once
- * for all of it.
+ * The claims of unclaimed blocks, by a number. What is removed together has the same ones, which are kept
+ * once for all of it.
  */
 import { isUnchanged } from '@cairn/core'
 import type { Fingerprinted } from './sum.ts'
