@@ -157,6 +157,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
     return audit
   }
   core.lives.delete(member.id)
+  core.reconciler.lostMs = dataMs
   reconcileForget(core.reconciler, member.id)
   freeingForget(core.freeing, member.id)
   return [

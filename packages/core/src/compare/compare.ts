@@ -46,7 +46,7 @@ export function createReconciler(
   nowMs: number
 ): Reconciler {
   const maps = { peers: new Map(), strays: new Map(), knownActing: new Map() }
-  const lately = { fresh: new Map(), fewer: new Map() }
+  const lately = { fresh: new Map(), fewer: new Map(), lostMs: Number.NEGATIVE_INFINITY }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createHeld(), listings: createListings() }
   const turns = { nextTurnMs: nowMs, lastTurnMs: nowMs - config.compareIntervalMs }

@@ -32,6 +32,8 @@ export function isFresh(state: Reconciler, place: Place, nowMs: number): boolean
 
 /** Blocks came to a place. One that they come to again and again is compared in between, or is short. */
 export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: number, nowMs: number): void {
+  // They are summed up a while after they came, and may have been sent to the one that is gone.
+  if (nowMs < state.lostMs + toldMs(state)) return
   const place = placeOf(value)
   const fresh = state.fresh.get(place)
   const isOpen = ({ differing, changed }: Peer): boolean =>

@@ -150,6 +150,8 @@ export interface Reconciler extends Held {
   readonly strays: Map<Place, Stray>
   /** Places that were whole until something new came, the oldest first. */
   readonly fresh: Map<Place, Fresh>
+  /** When a member last died or left. */
+  lostMs: number
   /** Places that lost blocks here lately, and when. */
   readonly fewer: Map<Place, number>
   /** The acting holders of each of our places when we last looked. They show whom a change has added. */
