@@ -92,7 +92,7 @@ function markdownOf(found: Found, rows: readonly Row[], plot: string): string {
   ])
   const { cores, processor, node, rounds, notes } = found
   return [
-    `${rounds} rounds, ${cores} cores (${processor}), Node ${node.slice(1)}.`,
+    `${rounds} ${rounds === 1 ? 'round' : 'rounds'}, ${cores} cores (${processor}), Node ${node.slice(1)}.`,
     `\n${line(HEAD)}\n|${'---|'.repeat(HEAD.length)}`,
     ...parts,
     '',
