@@ -94,8 +94,7 @@ s3_region = "${REGION}"
 api_bind_addr = "${s3}"
 `
   )
-  // it tells of each request otherwise
-  // Else each tells at length that it misses those that were ended before it.
+  // Else each tells of every request, and that it misses those that were ended before it.
   const quiet = { RUST_LOG: 'garage=error,garage_net=off' }
   const daemon = await startDaemon('garage', ['-c', config, 'server'], quiet)
   daemon.stdout.resume()

@@ -143,6 +143,7 @@ function partition(keys: readonly BlockKey[]): { slot: number; keys: BlockKey[] 
   return leaves
 }
 
+/** Written out: there is one for each block, and spreading takes longer. */
 function proved(
   { claimant, sequence, live, replicas }: Omit<HeldClaim, 'proof'>,
   proof: Uint8Array

@@ -78,7 +78,7 @@ function* bySlots(run: readonly Uint8Array[], limit: number): Generator<BlockKey
   const numbers = run.flatMap((piece, i) =>
     startsIn(piece).map((at) => (slotAt(piece, at) * SORTED_PIECES_MAX + i) * PIECE_BYTES + at)
   )
-  const sorted = new Float64Array(numbers.splice(0)).sort()
+  const sorted = new Float64Array(numbers.splice(0)).sort() // emptied, or the generator would keep both
   for (let from = 0; from < sorted.length; from += limit) {
     yield Array.from(sorted.subarray(from, from + limit), (number) => {
       const piece = run[Math.floor(number / PIECE_BYTES) % SORTED_PIECES_MAX] as Uint8Array

@@ -138,7 +138,7 @@ async function endBelow(
   let ended = 0
   // A block that two roots share is found, and ended, only once.
   for await (const { cids, isTwig } of findBelow(root, keep, get)) {
-    const nodes = isTwig && blocks > 0 ? ends.twigs : ends.nodes
+    const nodes = isTwig && blocks > 0 ? ends.twigs : ends.nodes // the root is found first, and ends last
     for (const cid of cids) await (isLeaf(cid) ? ends.leaves : nodes).add(cid)
     blocks += cids.length
     onProgress?.({ blocks })
