@@ -1,23 +1,37 @@
 /**
- * SHA-256 on one core: by Node, and four blocks side by side, as processors without SHA instructions have it.
- * On one with them, OPENSSL_ia32cap=':~0x20000000' makes Node do without.
+ * SHA-256 on one core: by Node, and four and eight blocks side by side, as processors without SHA
+ * instructions have it. On one with them, OPENSSL_ia32cap=':~0x20000000' makes Node do without.
  *
  * Run: npm run bench -- hashing [--rounds 100]
  */
 import { hash, randomFillSync } from 'node:crypto'
-import { createLanes, hashBeside, hasShaInstructions, paged } from '@cairn/blocks/hashing'
+import { chooseLanes, createLanes, hashBeside, hasShaInstructions, paged } from '@cairn/blocks/hashing'
 import { flagsOf } from './flags.ts'
 import { MIB } from './inputs.ts'
 import { median, timed } from './table.ts'
 
 const { rounds } = flagsOf({ rounds: 100 })
-const blocks = Array.from({ length: 4 }, () => randomFillSync(paged(MIB)))
-const beside = hashBeside(createLanes())
-const [aloneMs, besideMs]: [number[], number[]] = [[], []]
+const startedMs = performance.now()
+const chosen = chooseLanes()
+const choosingMs = performance.now() - startedMs
+const blocks = Array.from({ length: 8 }, () => randomFillSync(paged(MIB)))
+const [four, eight] = [hashBeside(createLanes(4)), hashBeside(createLanes(8))]
+const ways = [
+  {
+    name: `Node, ${hasShaInstructions() ? 'with' : 'without'} SHA instructions`,
+    work: () => blocks.map((bytes) => hash('sha256', bytes))
+  },
+  { name: 'four side by side', work: () => [four(blocks.slice(0, 4)), four(blocks.slice(4))] },
+  { name: 'eight side by side', work: () => eight(blocks) }
+].map((way) => ({ ...way, ms: [] as number[] }))
 for (let round = 0; round < rounds; round++) {
-  aloneMs.push(await timed(async () => blocks.map((bytes) => hash('sha256', bytes))))
-  besideMs.push(await timed(async () => beside(blocks)))
+  for (const { work, ms } of ways) ms.push(await timed(async () => work()))
 }
-const rate = (ms: number[]): string => `${((1_000 * blocks.length) / median(ms)).toFixed(0)} MiB/s`
-console.log(`Node, ${hasShaInstructions() ? 'with' : 'without'} SHA instructions: ${rate(aloneMs)}`)
-console.log(`side by side: ${rate(besideMs)}, ${(median(aloneMs) / median(besideMs)).toFixed(2)} times that`)
+for (const { name, ms } of ways) {
+  const times = median(ways[0]?.ms ?? []) / median(ms)
+  console.log(
+    `${name}: ${((1_000 * blocks.length) / median(ms)).toFixed(0)} MiB/s, ${times.toFixed(2)} of Node's`
+  )
+}
+const choice = chosen && `${chosen.lanes.width} side by side, from ${chosen.least} blocks on`
+console.log(`chosen in ${choosingMs.toFixed(0)} ms: ${choice ?? 'Node'}`)

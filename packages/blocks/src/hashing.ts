@@ -4,7 +4,7 @@
 export { ASIDE_BYTES_MIN, type HashName, hashAside, sha256Soon } from './hashing/aside.ts'
 export { blockBuffers, freeNow, isPaged, isShared, paged } from './hashing/buffers.ts'
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'
-export { createLanes, hashBeside, hasShaInstructions } from './hashing/lanes.ts'
+export { chooseLanes, createLanes, hashBeside, hasShaInstructions } from './hashing/lanes.ts'
 export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } from './hashing/sums.ts'
 export { copyInto } from './memory/copy.ts'
 export { type LeavesOptions, leavesAhead } from './tree/leaves-ahead.ts'

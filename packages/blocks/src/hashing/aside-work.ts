@@ -14,29 +14,28 @@ export interface Asked {
 /** Hex. */
 export type Hashed = string
 
-/** @param beside hashes several blocks of one length at once, where that is quicker than one by one */
+/** Hashes so many blocks of one length at once, or more, sooner than one by one. */
+export interface Beside {
+  least: number
+  hash(blocks: readonly Uint8Array[]): Hashed[]
+}
+
+/** Each message has some blocks, no more than `beside` takes, and is answered with their digests. */
 export function work(
-  { parentPort, receiveMessageOnPort }: typeof import('node:worker_threads'),
+  { parentPort }: typeof import('node:worker_threads'),
   { hash }: typeof import('node:crypto'),
   { getPriority, setPriority }: typeof import('node:os'),
   nicer: number,
-  beside?: (blocks: readonly Uint8Array[]) => Hashed[]
+  beside?: Beside
 ): void {
   // on Linux 0 means this thread, elsewhere the process
   if (process.platform === 'linux') setPriority(0, Math.min(19, getPriority(0) + nicer))
-  parentPort?.on('message', (first: Asked) => {
-    const asked = [first]
-    while (beside !== undefined && asked.length < 4) {
-      const next = receiveMessageOnPort(parentPort) as { message: Asked } | undefined
-      if (next === undefined) break
-      asked.push(next.message)
-    }
-    const blocks = asked.map(({ memory, offset, length }) => new Uint8Array(memory, offset, length))
-    const isAlike = asked.every(({ name, length }) => name === 'sha256' && length === first.length)
-    // two take as long one by one as four at once
-    const digests: Hashed[] | undefined = asked.length > 2 && isAlike ? beside?.(blocks) : undefined
-    for (const [i, { name }] of asked.entries()) {
-      parentPort.postMessage(digests?.[i] ?? hash(name, blocks[i] as Uint8Array))
-    }
+  parentPort?.on('message', (asked: Asked[]) => {
+    const bytesOf = ({ memory, offset, length }: Asked) => new Uint8Array(memory, offset, length)
+    // All but the last block of a file are as long as the longest.
+    const longest = Math.max(...asked.map(({ length }) => length))
+    const alike = asked.filter(({ name, length }) => name === 'sha256' && length === longest)
+    const found = beside !== undefined && alike.length >= beside.least ? beside.hash(alike.map(bytesOf)) : []
+    parentPort.postMessage(asked.map((one) => found[alike.indexOf(one)] ?? hash(one.name, bytesOf(one))))
   })
 }

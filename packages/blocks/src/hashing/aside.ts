@@ -13,7 +13,8 @@ import { keepYoung } from '#young'
 import { copyInto } from '../memory/copy.ts'
 import { type Asked, type Hashed, work } from './aside-work.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
-import { createLanes, hashBeside, hasShaInstructions, type Lanes } from './lanes.ts'
+import { Gathering } from './gathering.ts'
+import { type Chosen, chooseLanes, hashBeside } from './lanes.ts'
 
 export type HashName = Asked['name']
 
@@ -27,12 +28,10 @@ const THREADS_MAX = 2
  * these threads have it: a low priority in libuv's or V8's threads would hold up whoever waits for them.
  */
 const NICER = 10
-/** Jobs that each thread is given ahead, because the event loop may be late by one hash, … */
-const JOBS_A_THREAD = 2
-/** … or by one of four blocks side by side. */
-const JOBS_BESIDE = 8
-/** Blocks that somebody waits to read have a thread with full priority, up to this many at a time. */
-const READ_JOBS_MAX = 8
+/** Batches that each thread is given ahead, because the event loop may be late by one hash. */
+const BATCHES_A_THREAD = 2
+/** Blocks that somebody waits to read have a thread with full priority, while no more wait for it. */
+const READS_WAITING_MAX = 8
 /** Jobs that may wait for a thread. Their callers hold the bytes already. Further ones are refused. */
 const WAITING_MAX = 65_536
 
@@ -47,16 +46,26 @@ interface Job {
 interface Thread {
   worker: Worker
   /** In the order in which the thread got them, which is that of its answers. */
-  jobs: (Job & { shared: Uint8Array })[]
+  batches: (Job & { shared: Uint8Array })[][]
 }
 
-const threads: Thread[] = []
-let reading: Thread | undefined
-/** Undefined until the first thread starts, and where the processor has instructions for SHA-256. */
-let lanes: Lanes | undefined
-let jobsMax = JOBS_A_THREAD
-const threadsMax = Math.min(THREADS_MAX, availableParallelism())
-const waiting: Job[] = []
+/** Threads of one priority, and the jobs that wait for them. */
+interface Crew {
+  threads: Thread[]
+  threadsMax: number
+  nicer: number
+  waiting: Gathering<Job>
+}
+
+interface Crews {
+  /** Undefined where Node alone hashes as quickly. Else a batch has as many blocks as go side by side. */
+  chosen: Chosen | undefined
+  reads: Crew
+  others: Crew
+}
+
+/** Undefined until the first block comes. */
+let crews: Crews | undefined
 /** A thread could not be started, or has ended. From then on the event loop does the hashing. */
 let broken = false
 
@@ -67,18 +76,14 @@ let broken = false
  */
 export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
   if (broken || bytes.length > BLOCK_BYTES_MAX) return Promise.resolve(hash(name, bytes))
-  if (isRead) {
-    reading ??= startThread(0)
-    const thread = reading
-    if (thread.jobs.length < READ_JOBS_MAX)
-      return new Promise((resolve) => tell(thread, { name, bytes, resolve }))
-  }
-  if (waiting.length >= WAITING_MAX) {
+  crews ??= createCrews()
+  const crew = isRead && crews.reads.waiting.length < READS_WAITING_MAX ? crews.reads : crews.others
+  if (crew.waiting.length >= WAITING_MAX) {
     throw new CairnError('BUSY', `${WAITING_MAX} blocks wait to be hashed`, { hint: 'send fewer at once' })
   }
   return new Promise((resolve) => {
-    waiting.push({ name, bytes, resolve })
-    dispatch()
+    crew.waiting.add({ name, bytes, resolve })
+    dispatch(crew)
   })
 }
 
@@ -90,20 +95,42 @@ export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<str
   return bytes.length < ASIDE_BYTES_MIN ? hash('sha256', bytes) : await hashAside('sha256', bytes, isRead)
 }
 
-function dispatch(): void {
-  while (waiting.length > 0) {
-    const thread = leastBusy()
-    if (thread.jobs.length === jobsMax) return
-    tell(thread, waiting.shift() as Job)
+/** How many blocks a thread hashes at once, as far as is known by now. */
+export function batchBlocks(): number {
+  return crews?.chosen?.lanes.width ?? 1
+}
+
+function createCrews(): Crews {
+  const chosen = chooseLanes()
+  const crewOf = (threadsMax: number, nicer: number): Crew => {
+    const waiting = new Gathering<Job>(chosen?.lanes.width ?? 1, () => dispatch(crew))
+    const crew: Crew = { threads: [], threadsMax, nicer, waiting }
+    return crew
+  }
+  return { chosen, reads: crewOf(1, 0), others: crewOf(Math.min(THREADS_MAX, availableParallelism()), NICER) }
+}
+
+function dispatch(crew: Crew): void {
+  const { threads, waiting } = crew
+  while (waiting.isDue) {
+    // Part of a batch takes as long as a whole one, and may yet fill up while a thread works.
+    if (!waiting.isWhole && threads.some(({ batches }) => batches.length > 0)) return
+    const thread = leastBusy(crew)
+    if (thread.batches.length === BATCHES_A_THREAD) return
+    tell(thread, waiting.take())
   }
 }
 
-function tell({ worker, jobs }: Thread, job: Job): void {
-  const shared = isShared(job.bytes.buffer) ? job.bytes : copyOf(job.bytes)
-  if (jobs.length === 0) worker.ref() // a busy thread keeps the process alive, an idle one does not
-  jobs.push({ ...job, shared })
-  const { buffer: memory, byteOffset: offset, length } = shared
-  const asked: Asked = { name: job.name, memory: memory as SharedArrayBuffer, offset, length }
+function tell({ worker, batches }: Thread, jobs: readonly Job[]): void {
+  const batch = jobs.map((job) => ({
+    ...job,
+    shared: isShared(job.bytes.buffer) ? job.bytes : copyOf(job.bytes)
+  }))
+  if (batches.length === 0) worker.ref() // a busy thread keeps the process alive, an idle one does not
+  batches.push(batch)
+  const asked = batch.map(({ name, shared: { buffer, byteOffset: offset, length } }): Asked => {
+    return { name, memory: buffer as SharedArrayBuffer, offset, length }
+  })
   worker.postMessage(asked)
 }
 
@@ -114,45 +141,40 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return copy.subarray(0, bytes.length)
 }
 
-function leastBusy(): Thread {
-  const [least] = threads.toSorted((a, b) => a.jobs.length - b.jobs.length)
-  if (least !== undefined && (least.jobs.length === 0 || threads.length === threadsMax)) return least
-  const thread = startThread(NICER)
+function leastBusy(crew: Crew): Thread {
+  const { threads, threadsMax } = crew
+  const [least] = threads.toSorted((a, b) => a.batches.length - b.batches.length)
+  if (least !== undefined && (least.batches.length === 0 || threads.length === threadsMax)) return least
+  const thread = startThread(crew)
   threads.push(thread)
   return thread
 }
 
-function startThread(nicer: number): Thread {
-  if (threads.length === 0 && reading === undefined && !hasShaInstructions()) {
-    lanes = createLanes()
-    jobsMax = JOBS_BESIDE
-  }
-  const beside = lanes === undefined ? 'undefined' : `(${hashBeside})(${MODULES[0]}.workerData)`
-  const text = `(${work})(${MODULES}, ${nicer}, ${beside})`
-  const worker = new Worker(text, { eval: true, execArgv: [], workerData: lanes })
-  const thread: Thread = { worker, jobs: [] }
+function startThread(crew: Crew): Thread {
+  const chosen = crews?.chosen
+  const beside = chosen && `{ least: ${chosen.least}, hash: (${hashBeside})(${MODULES[0]}.workerData) }`
+  const text = `(${work})(${MODULES}, ${crew.nicer}, ${beside})`
+  const worker = new Worker(text, { eval: true, execArgv: [], workerData: chosen?.lanes })
+  const thread: Thread = { worker, batches: [] }
   worker.once('online', keepYoung)
-  worker.on('message', (hashed: Hashed) => finish(thread, hashed))
-  worker.on('error', () => giveUp(thread)) // the event loop does its jobs instead
-  worker.on('exit', () => giveUp(thread))
+  worker.on('message', (digests: Hashed[]) => {
+    for (const [i, job] of (thread.batches.shift() ?? []).entries()) settle(job, digests[i] as Hashed)
+    if (thread.batches.length === 0) worker.unref()
+    dispatch(crew)
+  })
+  worker.on('error', () => giveUp(crew, thread)) // the event loop does its jobs instead
+  worker.on('exit', () => giveUp(crew, thread))
   worker.unref()
   return thread
 }
 
-function finish(thread: Thread, digest: Hashed): void {
-  const job = thread.jobs.shift()
-  if (thread.jobs.length === 0) thread.worker.unref()
-  if (job !== undefined) settle(job, digest)
-  dispatch()
-}
-
-function settle({ bytes, shared, resolve }: Thread['jobs'][number], digest: string): void {
+function settle({ bytes, shared, resolve }: Thread['batches'][number][number], digest: string): void {
   if (shared !== bytes) blockBuffers.give(shared)
   resolve(digest)
 }
 
-function giveUp({ jobs }: Thread): void {
+function giveUp({ waiting }: Crew, { batches }: Thread): void {
   broken = true
-  for (const job of jobs.splice(0)) settle(job, hash(job.name, job.bytes))
-  for (const { name, bytes, resolve } of waiting.splice(0)) resolve(hash(name, bytes))
+  for (const job of batches.splice(0).flat()) settle(job, hash(job.name, job.bytes))
+  while (waiting.length > 0) for (const { name, bytes, resolve } of waiting.take()) resolve(hash(name, bytes))
 }

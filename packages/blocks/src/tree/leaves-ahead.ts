@@ -3,16 +3,17 @@
  * chunks are gathered in the buffers that blocks pass through.
  */
 import { type Block, CODECS, cidOfDigest } from '../dag/cid.ts'
+import { batchBlocks } from '../hashing/aside.ts'
 import { blockBuffers } from '../hashing/buffers.ts'
 import { type ByteSource, CHUNK_BYTES, chunks } from './file.ts'
 
-/** Chunks that are hashed at once: four are what a thread hashes side by side where that is quicker. */
+/** Chunks that are hashed at once, so that the threads have the next ones when the event loop is late. */
 const AHEAD = 4
 
 export interface LeavesOptions {
   /** The SHA-256 of a chunk, in hex. */
   sha256(bytes: Uint8Array): Promise<string>
-  /** How many chunks may be hashed at once now, where that is fewer than four. */
+  /** How many chunks may be hashed at once now, where that is fewer than threads have use for. */
   ahead?: () => number
   /** Something else that is done with each chunk before it is given. */
   beside?: (bytes: Uint8Array, start: number) => Promise<unknown>
@@ -23,7 +24,7 @@ export interface LeavesOptions {
 /** As `leaves`, by SHA-256. */
 export async function* leavesAhead(
   source: ByteSource,
-  { sha256, ahead = () => AHEAD, beside, reuse = false }: LeavesOptions
+  { sha256, ahead = () => Number.POSITIVE_INFINITY, beside, reuse = false }: LeavesOptions
 ): AsyncGenerator<Block> {
   const leafOf = async (bytes: Uint8Array, start: number): Promise<Block> => {
     const [digest] = await Promise.all([sha256(bytes), beside?.(bytes, start)])
@@ -41,7 +42,7 @@ export async function* leavesAhead(
     leaf.catch(() => {}) // it is awaited below, unless the source fails before
     hashed.push(leaf)
     start += bytes.length
-    while (hashed.length >= Math.min(AHEAD, ahead())) yield* first()
+    while (hashed.length >= Math.min(Math.max(AHEAD, 2 * batchBlocks()), ahead())) yield* first()
   }
   while (hashed.length > 0) yield* first()
 }

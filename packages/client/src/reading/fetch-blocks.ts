@@ -3,10 +3,9 @@
  * is compared with the CID that was asked for; what is wrong, missing, cut off or late is asked of the next
  * node. Nothing is believed: not the order, not the length, not the end.
  */
-import { type Block, readCar } from '@cairn/blocks'
+import type { Block } from '@cairn/blocks'
 import { askedOnce, CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { verifySoon } from '#aside'
 import { createDirect, REST_MS, slotFor } from '#direct'
 import { landings } from '../nodes/landings.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
@@ -15,6 +14,7 @@ import { type Batch, FIRST_BLOCKS, soonest, sourcesFor, takeBatch } from './choo
 import type { Source } from './direct.ts'
 import { blame, failureOf, passOver } from './failures.ts'
 import { askSecond } from './hedge.ts'
+import { takeVerified } from './verified.ts'
 import { addWanted, give, type Queue, type Wanted } from './wanted.ts'
 
 const BLOCKS_PATH = '/v1/blocks'
@@ -138,20 +138,14 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     })
     begun = true
     startedMs = performance.now() // what a question costs by itself says nothing of its blocks
-    let verdict: Promise<void> | undefined
-    const verify = (cid: CID, bytes: Uint8Array): void => {
-      verdict = verifySoon(cid, bytes)
-    }
-    const car = await readCar(guard.over(pieces), { reused: !lasts, verify })
-    for await (const block of car.blocks) {
-      await verdict
+    await takeVerified({ pieces: guard.over(pieces), lasts }, (block) => {
       check(node, block, wanted[got])
       const one = wanted[got++] as Wanted
       if (!one.settled) landings.share(block.bytes)
       give(queue, one, block.bytes)
       guard.progress()
       if (source !== undefined) source.blocks--
-    }
+    })
     if (got < wanted.length) throw new Error(`it ended after ${got} of ${wanted.length} blocks`)
     if (source !== undefined) queue.direct?.noteGap(guard.gapMs)
   } catch (cause) {

@@ -1,0 +1,184 @@
+/**
+ * SHA-256 of several blocks side by side, as WebAssembly: each vector has one word of four blocks, so that
+ * one instruction works on all four. It is assembled here, because neither Node nor a library has it for long
+ * blocks. FIPS 180-4 has the names: a … h, W, K, the sigmas, Ch and Maj.
+ *
+ * For eight blocks everything is done twice, with vectors that lie next to each other in memory. V8 can make
+ * one instruction of AVX2 of each such pair. It finds them by the two stores that they lead to, within one
+ * turn of a loop: so nothing stays in a local from one turn to the next.
+ */
+import { type Code, constant, list, program, unsigned } from './wasm.ts'
+
+export type Width = 4 | 8
+
+/** Where the memory has what. K, W and the state have each word once for each block. */
+export interface Places {
+  constants: number
+  state: number
+  /** The piece of the first block. Those of the others follow, `apart` bytes each. */
+  pieces: number
+  apart: number
+  /** Bytes of each block that are copied in at once: small enough for the processor's nearest caches. */
+  bytes: number
+}
+
+/** The pieces are a line of the cache further apart than they are long, or all would want the same lines. */
+export const PLACES: Places = { constants: 0, state: 4_096, pieces: 8_192, apart: 16_448, bytes: 16_384 }
+const SCHEDULE_AT = 2_048
+/** a … h between two turns. */
+const WORKING_AT = 4_352
+const MEMORY_PAGES = 3
+/** Rounds in one turn. After so many a … h have their own letters again. More are no faster. */
+const ROUNDS_A_TURN = 8
+
+const times = (n: number, make: (i: number) => Code): Code =>
+  Array.from({ length: n }, (_, i) => make(i)).flat()
+const vector = (code: number, ...operands: Code[]): Code => [0xfd, ...unsigned(code), ...operands.flat()]
+
+const ADD = vector(0xae)
+const XOR = vector(0x51)
+const OR = vector(0x50)
+const AND = vector(0x4e)
+const ADD_NUMBERS = 0x6a
+const MULTIPLY_NUMBERS = 0x6c
+const IS_LESS = 0x49
+const LOOP: Code = [0x03, 0x40]
+const REPEAT_IF: Code = [0x0d, 0]
+const END = 0x0b
+const [I32, V128] = [0x7f, 0x7b]
+
+// The locals. Numbers: how far to go, where we are in the pieces, in W, and which bytes are read. Then
+// vectors: a … h of the first four blocks and of the others, and spare ones.
+const [UNTIL, PLACE, WORD, READ] = [0, 1, 2, 3]
+const STATE = 4
+const SPARE = STATE + 16
+const SPARES = 8
+
+const get = (local: number): Code => [0x20, local]
+const set = (local: number): Code => [0x21, local]
+const keep = (local: number): Code => [0x22, local]
+const START = constant(0)
+const load = (from: Code, at: number): Code => [...from, ...vector(0x00, [0], unsigned(at))]
+const store = (from: Code, at: number, value: Code): Code => [
+  ...[...from, ...value],
+  ...vector(0x0b, [4], unsigned(at))
+]
+const right = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xad)]
+const left = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xab)]
+const turned = (of: number, bits: number): Code => [...right(of, bits), ...left(of, 32 - bits), ...OR]
+const sum = (first: Code, ...others: Code[]): Code => [...first, ...others.flatMap((one) => [...one, ...ADD])]
+
+/** Runs the body with the local at 0, at `step`, and so on while it is below `until`. */
+const loop = (local: number, step: number, until: Code, body: Code): Code => [
+  ...[...START, ...set(local), ...LOOP, ...body],
+  ...[...get(local), ...constant(step), ADD_NUMBERS, ...keep(local), ...until, IS_LESS, ...REPEAT_IF, END]
+]
+
+/** The large sigmas end with a third rotation, the small ones with a shift. */
+const sigma = (of: number, [x, y, z]: readonly [number, number, number], last = turned): Code => [
+  ...[...turned(of, x), ...turned(of, y), ...XOR],
+  ...[...last(of, z), ...XOR]
+]
+
+/** Two vectors mixed: 0 … 3 are the words of the first, 4 … 7 those of the second. */
+const mixed = (one: number, other: number, words: Code): Code => {
+  const bytes = words.flatMap((word) => times(4, (byte) => [4 * word + byte]))
+  return [...get(one), ...get(other), ...vector(0x0d, bytes)]
+}
+
+/** Where word `i` of all blocks is, from the beginning of K, W or the state: its first vector or its second. */
+const wordAt = (width: Width, i: number, half = 0): number => 4 * width * i + 16 * half
+const eachHalf = (width: Width, make: (half: number) => Code): Code => times(width / 4, make)
+const eachOfState = (width: Width, make: (local: number, at: number) => Code): Code =>
+  times(8, (i) => eachHalf(width, (half) => make(STATE + 8 * half + i, wordAt(width, i, half))))
+
+/** Reads 64 bytes of each block, and makes of them the first 16 words of W: the table turned on its side. */
+function readWords(width: Width): Code {
+  const [a, b, c, d] = [SPARE + 4, SPARE + 5, SPARE + 6, SPARE + 7]
+  // as a swizzle, since V8 makes five instructions of this shuffle
+  const bigEndian = [
+    ...vector(
+      0x0c,
+      times(16, (i) => [i ^ 3])
+    ),
+    ...vector(0x0e)
+  ]
+  const quarter = (i: number): Code => [
+    ...[a, b, c, d].flatMap((to, lane) => [
+      ...load(get(READ), PLACES.pieces + lane * PLACES.apart + 16 * i),
+      ...[...bigEndian, ...set(to)]
+    ]),
+    ...[...mixed(a, b, [0, 4, 1, 5]), ...set(SPARE), ...mixed(a, b, [2, 6, 3, 7]), ...set(SPARE + 1)],
+    ...[...mixed(c, d, [0, 4, 1, 5]), ...set(SPARE + 2), ...mixed(c, d, [2, 6, 3, 7]), ...set(SPARE + 3)],
+    ...times(4, (n) => {
+      const word = mixed(SPARE + (n >> 1), SPARE + 2 + (n >> 1), n % 2 === 0 ? [0, 1, 4, 5] : [2, 3, 6, 7])
+      return store(get(WORD), SCHEDULE_AT + wordAt(width, 4 * i + n), word)
+    })
+  ]
+  // A turn for each four blocks. WORD goes on by a vector of 16 bytes, READ by four pieces.
+  const first = [...get(WORD), ...constant(PLACES.apart / 4), MULTIPLY_NUMBERS, ...get(PLACE), ADD_NUMBERS]
+  return loop(WORD, 16, constant(4 * width), [...first, ...set(READ), ...times(4, quarter)])
+}
+
+/** The word of W that is 16 after that of this turn. */
+function nextWord(width: Width): Code {
+  const at = (n: number, half: number): number => SCHEDULE_AT + wordAt(width, n, half)
+  const made = (half: number): Code => {
+    const w = (n: number): Code => load(get(WORD), at(n, half))
+    const [x, y] = [SPARE, SPARE + 1]
+    const word = sum(w(0), sigma(x, [7, 18, 3], right), w(9), sigma(y, [17, 19, 10], right))
+    return [...w(1), ...set(x), ...w(14), ...set(y), ...word, ...set(SPARE + 2 + half)]
+  }
+  const stored = (half: number): Code => store(get(WORD), at(16, half), get(SPARE + 2 + half))
+  return [...eachHalf(width, made), ...eachHalf(width, stored)]
+}
+
+/** One of the 64 rounds. Instead of moving a … h on, each round calls the locals by other letters. */
+function round(width: Width, i: number, half: number): Code {
+  const [a, b, c, d, e, f, g, h] = times(8, (n) => [STATE + 8 * half + ((n - i) & 7)]) as [
+    ...[number, number, number, number],
+    ...[number, number, number, number]
+  ]
+  const word = (at: number): Code => load(get(WORD), at + wordAt(width, i, half))
+  const choice = [...get(f), ...get(g), ...XOR, ...get(e), ...AND, ...get(g), ...XOR]
+  const majority = [...get(a), ...get(b), ...XOR, ...get(b), ...get(c), ...XOR, ...AND, ...get(b), ...XOR]
+  const first = sum(get(h), sum(word(SCHEDULE_AT), word(PLACES.constants)), choice, sigma(e, [6, 11, 25]))
+  return [
+    ...[...first, ...keep(SPARE), ...get(d), ...ADD, ...set(d)],
+    ...[...sum(get(SPARE), majority, sigma(a, [2, 13, 22])), ...set(h)]
+  ]
+}
+
+/** Takes the next 64 bytes of each piece into the state. */
+function compress(width: Width): Code {
+  const words = (step: number, count: number, body: Code): Code =>
+    loop(WORD, wordAt(width, step), constant(wordAt(width, count)), body)
+  const rounds = [
+    ...eachOfState(width, (local, at) => [...load(START, WORKING_AT + at), ...set(local)]),
+    ...times(ROUNDS_A_TURN, (i) => eachHalf(width, (half) => round(width, i, half))),
+    ...eachOfState(width, (local, at) => store(START, WORKING_AT + at, get(local)))
+  ]
+  return [
+    ...eachOfState(width, (_, at) => store(START, WORKING_AT + at, load(START, PLACES.state + at))),
+    ...readWords(width),
+    ...words(1, 48, nextWord(width)),
+    ...words(ROUNDS_A_TURN, 64, rounds),
+    ...eachOfState(width, (_, at) => {
+      return store(
+        START,
+        PLACES.state + at,
+        sum(load(START, PLACES.state + at), load(START, WORKING_AT + at))
+      )
+    })
+  ]
+}
+
+/** Exports `memory`, and `run(bytes)`, which takes so many bytes of each piece into the state. */
+export function lanesProgram(width: Width): Uint8Array<ArrayBuffer> {
+  const locals = list([
+    [STATE - 1, I32],
+    [16 + SPARES, V128]
+  ])
+  const body = [...locals, ...loop(PLACE, 64, get(UNTIL), compress(width)), END]
+  return program({ pages: MEMORY_PAGES, takes: [I32], gives: [], body })
+}
