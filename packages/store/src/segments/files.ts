@@ -11,6 +11,7 @@ import { after, type DirectWriter, directWriter } from './direct.ts'
 import { fault, isErrno } from './fault.ts'
 import { ALIGN_BYTES, IDENTITY_NAME } from './format.ts'
 import { type Change, type Expected, Presence, statIfThere } from './presence.ts'
+import { type Readable, ReadOnce } from './read-once.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 const openFd = promisify(fs.open)
@@ -21,13 +22,13 @@ const truncateFd = promisify(fs.ftruncate)
 const statFd = promisify(fs.fstat)
 const syncFd = promisify(fs.fdatasync)
 
-/** Segments that are open at a time. 128 of 256 MiB are 32 GiB. Opening one takes some 20 us. */
+/** Segments that are open at a time, some twice. 128 of 256 MiB are 32 GiB. Opening one takes some 20 us. */
 const OPEN_FILES_MAX = 128
 /** So many bytes are copied in some 10 us. */
 const AT_ONCE_BYTES = 64 * 1024
 const SEGMENT_NAME = /^(\d{8})\.car$/
 
-interface OpenFile {
+interface OpenFile extends Readable {
   fd: Promise<number>
   users: number
   closing: boolean
@@ -37,6 +38,7 @@ export class Files {
   readonly directory: string
   readonly #open = new Map<number, OpenFile>()
   readonly #direct: DirectWriter | undefined
+  readonly #once: ReadOnce | undefined
   readonly #atOnce = new AtOnce()
   readonly #presence = new Presence()
   readonly #directory: fs.Stats
@@ -47,9 +49,10 @@ export class Files {
     this.directory = directory
     this.#directory = found
     this.#direct = direct ? directWriter() : undefined
+    this.#once = direct ? new ReadOnce() : undefined
   }
 
-  /** `direct`: long writes go past the page cache if the file system can do that. */
+  /** `direct`: long writes and reads go past the page cache if the file system can do that. */
   static async open(directory: string, { direct = true }: { direct?: boolean } = {}): Promise<Files> {
     try {
       await mkdir(directory, { recursive: true })
@@ -101,10 +104,11 @@ export class Files {
   /** Fills the buffer as far as there are bytes. */
   async readInto<T extends Uint8Array>(bytes: T, segment: number, offset: number): Promise<T> {
     const { length } = bytes
-    return this.#using(segment, `cannot read segment ${segment}`, async (fd) => {
+    return this.#using(segment, `cannot read segment ${segment}`, async (fd, file) => {
       let done = 0
       if (length <= AT_ONCE_BYTES)
         done = this.#atOnce.read(() => fs.readSync(fd, bytes, 0, length, offset)) ?? 0
+      else if (await this.#once?.read(file, bytes, { segment, offset })) done = length
       while (done < length) {
         const { bytesRead } = await readFd(fd, bytes, done, length - done, offset + done)
         if (bytesRead === 0) break
@@ -157,7 +161,7 @@ export class Files {
       await this.#direct?.close() // closes the segment before, which is sealed now
       this.#mayOpen(segment)
       const fd = await openFd(this.path(segment), 'wx+')
-      this.#open.set(segment, { fd: Promise.resolve(fd), users: 0, closing: false })
+      this.#open.set(segment, openFile(this.path(segment), Promise.resolve(fd)))
       this.#presence.note(this.path(segment), await statFd(fd))
     } catch (cause) {
       throw fault(cause, `cannot make segment ${segment}`)
@@ -201,11 +205,15 @@ export class Files {
     for (const segment of [...this.#open.keys()]) await this.#close(segment)
   }
 
-  async #using<T>(segment: number, doing: string, work: (fd: number) => Promise<T>): Promise<T> {
+  async #using<T>(
+    segment: number,
+    doing: string,
+    work: (fd: number, file: OpenFile) => Promise<T>
+  ): Promise<T> {
     while (!this.#mayOpen(segment)) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     const file = this.#acquire(segment)
     try {
-      return await work(await file.fd)
+      return await work(await file.fd, file)
     } catch (cause) {
       throw fault(cause, doing)
     } finally {
@@ -216,7 +224,7 @@ export class Files {
   }
 
   #acquire(segment: number): OpenFile {
-    const file = this.#open.get(segment) ?? { fd: openSegment(this.path(segment)), users: 0, closing: false }
+    const file = this.#open.get(segment) ?? openFile(this.path(segment))
     file.users++
     file.fd.catch(() => this.#forget(segment, file))
     this.#open.delete(segment) // add it again: the map is in the order of last use
@@ -232,7 +240,7 @@ export class Files {
       if (file.users > 0) continue
       this.#forget(other, file)
       file.closing = true
-      file.fd.then(closeFd).catch(() => undefined) // it was only read from
+      closeUnused(file).catch(() => undefined) // it was only read from
     }
     return this.#open.size < OPEN_FILES_MAX
   }
@@ -253,8 +261,14 @@ export class Files {
 async function closeUnused(file: OpenFile): Promise<void> {
   if (!file.closing || file.users > 0) return
   file.users = Number.NEGATIVE_INFINITY // so that it is closed only once
-  const fd = await file.fd.catch(() => undefined)
-  if (fd !== undefined) await closeFd(fd)
+  for (const opened of [file.direct, file.fd]) {
+    const fd = await opened?.catch(() => undefined)
+    if (fd !== undefined) await closeFd(fd)
+  }
+}
+
+function openFile(path: string, fd = openSegment(path)): OpenFile {
+  return { path, fd, direct: undefined, users: 0, closing: false }
 }
 
 async function openSegment(path: string): Promise<number> {
