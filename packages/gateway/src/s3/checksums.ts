@@ -19,6 +19,12 @@ export function checksumHeader(algorithm: Algorithm): string {
   return PREFIX + algorithm
 }
 
+/** `x-amz-checksum-crc32` is `ChecksumCRC32` in XML. */
+export function sumElement(header: string): string {
+  const name = header.slice(PREFIX.length)
+  return name === 'type' ? 'ChecksumType' : `Checksum${name.toUpperCase()}`
+}
+
 /** `CRC32` as S3 writes it, in whatever letters. @throws S3Error */
 export function parseAlgorithm(text: string): Algorithm {
   const found = ALGORITHMS.find((each) => each === text.toLowerCase())

@@ -14,12 +14,14 @@ import {
   checksumHeader,
   checksumType,
   joinSums,
-  parseAlgorithm
+  parseAlgorithm,
+  sumElement
 } from './checksums.ts'
 import { failedCondition } from './conditions.ts'
 import { S3Error } from './errors.ts'
 import { checksumHeaders, factsOf } from './facts.ts'
 import { copySource, objectOf, partNumber, storeBody, sumHeaders } from './objects.ts'
+import { writePartSums } from './part-sums.ts'
 import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
 import {
   createUploadId,
@@ -168,11 +170,6 @@ async function completed({ s3, bucket, key }: Asked, etag: string): Promise<Stor
   return object?.etag === etag ? object : undefined
 }
 
-/** `x-amz-checksum-crc32` is `ChecksumCRC32` in XML. */
-function sumElement(header: string): string {
-  return header === TYPE ? 'ChecksumType' : `Checksum${header.slice('x-amz-checksum-'.length).toUpperCase()}`
-}
-
 interface Completing {
   upload: StoredObject
   named: readonly NamedPart[]
@@ -284,5 +281,5 @@ function wholeSum(
   // MinIO's Go client leaves out the number of parts behind it
   const said = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
   if (expected !== undefined) checkSum(algorithm, expected, said)
-  return { [name]: sum, [TYPE]: type }
+  return { [name]: sum, [TYPE]: type, ...writePartSums(sums.map(({ checksum }) => checksum ?? '')) }
 }

@@ -3,6 +3,7 @@
  * so.
  */
 import { type Asked, headerOf, queryOf } from './asked.ts'
+import { getObjectAttributes } from './attributes.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { S3Error } from './errors.ts'
 import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'
@@ -56,6 +57,7 @@ const OPERATIONS: readonly Operation[] = [
   { method: 'GET', on: 'object', query: 'uploadId', run: listParts },
   { method: 'GET', on: 'object', query: 'acl', run: getObjectAcl },
   { method: 'GET', on: 'object', query: 'tagging', run: getObjectTagging },
+  { method: 'GET', on: 'object', query: 'attributes', run: getObjectAttributes },
   { method: 'GET', on: 'object', bulk: true, run: getObject },
   { method: 'HEAD', on: 'object', run: getObject },
   {

@@ -49,10 +49,7 @@ export function partOf({ headers, size }: Pick<StoredObject, 'headers' | 'size'>
   }
   if (text.startsWith('#'))
     throw new S3Error('NotImplemented', 'The parts of this object are of too many sizes to be told apart.')
-  const runs = text.split(',').map((run) => {
-    const [size, count = '1'] = run.split('*').reverse()
-    return { size: Number(size), count: Number(count) }
-  })
+  const runs = runsOf(text)
   const count = runs.reduce((sum, run) => sum + run.count, 0)
   let start = 0
   let left = number - 1
@@ -65,6 +62,28 @@ export function partOf({ headers, size }: Pick<StoredObject, 'headers' | 'size'>
     start += run.count * run.size
   }
   throw noPart(count)
+}
+
+export interface Parts {
+  count: number
+  /** Bytes of each. Undefined where they were of too many sizes to be kept. */
+  sizes: number[] | undefined
+}
+
+/** Undefined for an object that was not put in parts. */
+export function partSizesOf({ headers }: Pick<StoredObject, 'headers'>): Parts | undefined {
+  const text = headers?.[PARTS_HEADER]
+  if (text === undefined) return undefined
+  if (text.startsWith('#')) return { count: Number(text.slice(1)), sizes: undefined }
+  const sizes = runsOf(text).flatMap(({ size, count }) => Array<number>(count).fill(size))
+  return { count: sizes.length, sizes }
+}
+
+function runsOf(text: string): { size: number; count: number }[] {
+  return text.split(',').map((run) => {
+    const [size, count = '1'] = run.split('*').reverse()
+    return { size: Number(size), count: Number(count) }
+  })
 }
 
 function noPart(count: number): S3Error {

@@ -1,0 +1,98 @@
+/** GetObjectAttributes: those facts of an object that are asked for, and its parts page by page. */
+import type { StoredObject } from '@cairn/node'
+import { type Asked, headerOf, objectAt, sendNothing, sendXml } from './asked.ts'
+import { sumElement } from './checksums.ts'
+import { judge } from './conditions.ts'
+import { S3Error } from './errors.ts'
+import { checksumHeaders } from './facts.ts'
+import { PAGE_MAX } from './listing.ts'
+import { partSumsOf } from './part-sums.ts'
+import { partSizesOf } from './range.ts'
+import { element, type Written } from './xml.ts'
+
+const NAMES_HEADER = 'x-amz-object-attributes'
+
+interface Page {
+  /** The number of the last part that the client has. */
+  after: number
+  limit: number
+}
+
+/** What is in each attribute, in the order of S3's answer. An object may have no checksum, and no parts. */
+const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => (Written | string)[]>> = {
+  ETag: ({ etag }) => [etag], // here alone S3 tells it without quotes
+  Checksum: (object) => tellSums(checksumHeaders(object)),
+  ObjectParts: tellParts,
+  StorageClass: () => ['STANDARD'],
+  ObjectSize: ({ size }) => [String(size)]
+}
+
+export async function getObjectAttributes(asked: Asked): Promise<void> {
+  const names = namesOf(asked)
+  const page = {
+    after: numberIn(asked, 'x-amz-part-number-marker') ?? 0,
+    limit: Math.min(numberIn(asked, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
+  }
+  const object = await objectAt(asked.s3, asked.bucket, asked.key)
+  const verdict = judge(asked, object)
+  if (verdict === 'failed')
+    throw new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
+  asked.res.setHeader('last-modified', new Date(object.modifiedMs).toUTCString())
+  if (verdict === 'unchanged') return sendNothing(asked, 304)
+  const told = Object.entries(ATTRIBUTES).flatMap(([name, tell]) => {
+    const contents = names.includes(name) ? tell(object, page) : []
+    return contents.length === 0 ? [] : [element(name, ...contents)]
+  })
+  sendXml(asked, 'GetObjectAttributesResponse', told)
+}
+
+/** @throws S3Error InvalidArgument for none, or one that is not known */
+function namesOf(asked: Asked): string[] {
+  const text = headerOf(asked, NAMES_HEADER) ?? ''
+  const names = text.split(',').map((name) => name.trim())
+  if (names.every((name) => Object.hasOwn(ATTRIBUTES, name))) return names
+  const known = Object.keys(ATTRIBUTES).join(', ')
+  throw new S3Error('InvalidArgument', `${NAMES_HEADER} names one or more of ${known}.`, {
+    ArgumentName: NAMES_HEADER,
+    ArgumentValue: text
+  })
+}
+
+/** @throws S3Error InvalidArgument */
+function numberIn(asked: Asked, header: string): number | undefined {
+  const text = headerOf(asked, header)
+  if (text === undefined || text === '') return undefined
+  if (/^\d{1,10}$/.test(text)) return Number(text)
+  throw new S3Error('InvalidArgument', `${header} is a whole number, not below 0.`, { ArgumentName: header })
+}
+
+function tellSums(headers: Readonly<Record<string, string>> = {}): Written[] {
+  return Object.entries(headers).map(([name, value]) => element(sumElement(name), value))
+}
+
+/** Parts are numbered from 1 without gaps, as a GET of one has them. */
+function tellParts(object: StoredObject, { after, limit }: Page): Written[] {
+  const parts = partSizesOf(object)
+  if (parts === undefined) return []
+  const { count, sizes } = parts
+  if (sizes === undefined) return [element('PartsCount', count)]
+  const sums = partSumsOf(object)
+  const page = sizes.slice(after, after + limit)
+  const last = after + page.length
+  return [
+    element('PartsCount', count),
+    element('PartNumberMarker', after),
+    element('NextPartNumberMarker', last),
+    element('MaxParts', limit),
+    element('IsTruncated', last < count),
+    ...page.map((size, i) => {
+      const number = after + i + 1
+      return element(
+        'Part',
+        element('PartNumber', number),
+        element('Size', size),
+        ...tellSums(sums[number - 1])
+      )
+    })
+  ]
+}

@@ -1,0 +1,25 @@
+/** The checksums of an object's parts, which stay with it once the parts are gone. */
+import type { StoredObject } from '@cairn/node'
+import { ALGORITHMS, checksumHeader } from './checksums.ts'
+
+/** The header that keeps them: in base64, with commas between. */
+const SUMS_HEADER = 'x-amz-mp-sums'
+/**
+ * The longest such text; beyond it none is kept. Every change near the key writes it again, and an object's
+ * facts have 16 KiB in all. It is enough for 455 parts by CRC32, and for 91 by SHA-256.
+ */
+const SUMS_TEXT_MAX = 4_096
+
+/** What to keep among the object's headers. */
+export function writePartSums(sums: readonly string[]): Record<string, string> {
+  const text = sums.join(',')
+  return text.length <= SUMS_TEXT_MAX ? { [SUMS_HEADER]: text } : {}
+}
+
+/** Of each part its checksum as a header, in order. None where they were not kept. */
+export function partSumsOf({ headers = {} }: Pick<StoredObject, 'headers'>): Record<string, string>[] {
+  const name = ALGORITHMS.map(checksumHeader).find((each) => headers[each] !== undefined)
+  const text = headers[SUMS_HEADER]
+  if (name === undefined || text === undefined) return []
+  return text.split(',').map((sum) => ({ [name]: sum }))
+}

@@ -1,0 +1,152 @@
+import { createHash } from 'node:crypto'
+import {
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  GetObjectAttributesCommand,
+  type GetObjectAttributesRequest,
+  HeadObjectCommand,
+  type ObjectAttributes,
+  PutObjectCommand,
+  UploadPartCommand
+} from '@aws-sdk/client-s3'
+import type { StoredObject } from '@cairn/node'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { partSumsOf, writePartSums } from '../../src/s3/part-sums.ts'
+import { PARTS_HEADER } from '../../src/s3/range.ts'
+import { codeOf, type TestS3, withBucket } from '../support/s3.ts'
+
+const Bucket = 'photos'
+const Key = 'a/b c'
+const MIB = 1024 * 1024
+const ALL: ObjectAttributes[] = ['ETag', 'Checksum', 'ObjectParts', 'StorageClass', 'ObjectSize']
+
+const sha256 = (data: Buffer | string): string => createHash('sha256').update(data).digest('base64')
+
+async function ask({ client }: Pick<TestS3, 'client'>, more: Partial<GetObjectAttributesRequest> = {}) {
+  const command = new GetObjectAttributesCommand({ Bucket, Key, ObjectAttributes: ALL, ...more })
+  const { $metadata: _, LastModified, ...told } = await client.send(command)
+  assert.instance(LastModified, Date)
+  return told
+}
+
+/** An object that says of itself that it came in these parts, which would take gigabytes to send. */
+async function withParts({ client, buckets }: TestS3, text: string): Promise<void> {
+  await client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
+  const { key, ...object } = (await buckets.get(Bucket, Key)) as StoredObject
+  await buckets.change(Bucket, [{ key, object: { ...object, headers: { [PARTS_HEADER]: text } } }])
+}
+
+const attributes = suite('attributes of objects')
+
+attributes(
+  'what is asked for is told and nothing else, also to a key that only reads',
+  withBucket(async (s3) => {
+    await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: 'hello', ChecksumAlgorithm: 'SHA256' }))
+    assert.equal(await ask({ client: s3.clientOf('READER') }), {
+      ETag: '5d41402abc4b2a76b9719d911017c592',
+      Checksum: { ChecksumSHA256: sha256('hello'), ChecksumType: 'FULL_OBJECT' },
+      StorageClass: 'STANDARD',
+      ObjectSize: 5
+    })
+    await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: '' }))
+    assert.equal(await ask(s3, { ObjectAttributes: ['ObjectSize'] }), { ObjectSize: 0 })
+  })
+)
+
+attributes(
+  'parts are told page by page, each with its size and checksum',
+  withBucket(async (s3) => {
+    const { client } = s3
+    const begun = { Bucket, Key, ChecksumAlgorithm: 'SHA256' } as const
+    const { UploadId } = await client.send(new CreateMultipartUploadCommand(begun))
+    const data = [Buffer.alloc(5 * MIB, 1), Buffer.alloc(5 * MIB, 2), Buffer.from('end')]
+    const Parts = []
+    for (const [i, Body] of data.entries()) {
+      const part = { ...begun, UploadId, PartNumber: i + 1, Body }
+      Parts.push({ PartNumber: i + 1, ETag: (await client.send(new UploadPartCommand(part))).ETag })
+    }
+    const upload = { Bucket, Key, UploadId, MultipartUpload: { Parts } }
+    const { ChecksumSHA256 } = await client.send(new CompleteMultipartUploadCommand(upload))
+    const parts = data.map((each, i) => ({
+      PartNumber: i + 1,
+      Size: each.length,
+      ChecksumSHA256: sha256(each)
+    }))
+    const whole = await ask(s3)
+    assert.equal(whole.Checksum, { ChecksumSHA256, ChecksumType: 'COMPOSITE' })
+    assert.equal([whole.ObjectParts?.Parts, whole.ObjectParts?.IsTruncated], [parts, false])
+    assert.equal((await ask(s3, { MaxParts: 1, PartNumberMarker: '1' })).ObjectParts, {
+      TotalPartsCount: 3,
+      PartNumberMarker: '1',
+      NextPartNumberMarker: '2',
+      MaxParts: 1,
+      IsTruncated: true,
+      Parts: [parts[1]]
+    })
+    const beyond = (await ask(s3, { PartNumberMarker: '7' })).ObjectParts
+    assert.equal([beyond?.Parts, beyond?.IsTruncated], [undefined, false])
+    assert.equal((await client.send(new HeadObjectCommand({ Bucket, Key }))).Metadata, {})
+  })
+)
+
+attributes(
+  'a page has a thousand parts at most, and of parts in too many sizes the number is told',
+  withBucket(async (s3) => {
+    await withParts(s3, '1000*7,2')
+    const first = (await ask(s3, { MaxParts: 5_000 })).ObjectParts
+    assert.equal([first?.Parts?.length, first?.IsTruncated], [1_000, true])
+    const second = (await ask(s3, { PartNumberMarker: first?.NextPartNumberMarker })).ObjectParts
+    assert.equal([second?.Parts, second?.IsTruncated], [[{ PartNumber: 1_001, Size: 2 }], false])
+    await withParts(s3, '#412')
+    assert.equal((await ask(s3)).ObjectParts, { TotalPartsCount: 412 })
+  })
+)
+
+attributes('the checksums of parts are kept all or none', () => {
+  const kept = (count: number): number => {
+    const sums = Array.from({ length: count }, (_, i) => sha256(`${i}`))
+    return partSumsOf({ headers: { 'x-amz-checksum-sha256': 'any', ...writePartSums(sums) } }).length
+  }
+  assert.equal([kept(1), kept(91), kept(92), kept(10_000)], [1, 91, 0, 0])
+})
+
+attributes(
+  'what is not there, or no attribute, or no number is refused',
+  withBucket(async (s3) => {
+    assert.is(await codeOf(ask(s3)), 'NoSuchKey')
+    assert.is(await codeOf(ask(s3, { Bucket: 'other' })), 'NoSuchBucket')
+    await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
+    assert.is(await codeOf(ask(s3, { VersionId: '1' })), 'NoSuchVersion')
+    const wrong: Partial<GetObjectAttributesRequest>[] = [
+      { ObjectAttributes: [] },
+      { ObjectAttributes: ['ETag', 'constructor' as ObjectAttributes] },
+      { MaxParts: -1 },
+      { PartNumberMarker: 'one' }
+    ]
+    for (const more of wrong) assert.is(await codeOf(ask(s3, more)), 'InvalidArgument', JSON.stringify(more))
+  })
+)
+
+attributes(
+  'conditions are heeded as by a GET',
+  withBucket(async (s3) => {
+    const { ETag = '' } = await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
+    const codeIf = (name: string, value: string): Promise<string> => {
+      const command = new GetObjectAttributesCommand({ Bucket, Key, ObjectAttributes: ALL })
+      command.middlewareStack.add(
+        (next) => (args) => {
+          ;(args.request as { headers: Record<string, string> }).headers[name] = value
+          return next(args)
+        },
+        { step: 'build' }
+      )
+      return codeOf(s3.client.send(command))
+    }
+    assert.is(await codeIf('if-match', ETag), 'none')
+    assert.is(await codeIf('if-match', '"other"'), 'PreconditionFailed')
+    assert.is(await codeIf('if-none-match', ETag), '304')
+  })
+)
+
+attributes.run()
