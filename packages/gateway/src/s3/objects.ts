@@ -10,6 +10,7 @@ import { type Algorithm, checksumHeader } from './checksums.ts'
 import { changeOne, judge } from './conditions.ts'
 import { S3Error } from './errors.ts'
 import { checksumHeaders, type Facts, factsOf, headersOf } from './facts.ts'
+import { partChecksumHeaders } from './part-sums.ts'
 import { parseRange, partOf } from './range.ts'
 import { mayOpen } from './rights.ts'
 import { element } from './xml.ts'
@@ -86,10 +87,11 @@ export async function getObject(asked: Asked): Promise<void> {
     res.end()
     return
   }
-  const { range, status, parts } = askedBytes(asked, object)
+  const { range, status, parts, number } = askedBytes(asked, object)
   const whole = range === undefined || range.end - range.start + 1 === object.size
-  const checksum = whole && headerOf(asked, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
-  const headers = headersOf(object, checksum)
+  const checksum = headerOf(asked, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
+  const headers = headersOf(object, checksum && whole)
+  if (checksum && number !== undefined) Object.assign(headers, partChecksumHeaders(object, number))
   for (const name of OVERRIDES) {
     const value = queryOf(asked, `response-${name}`)
     if (value) headers[name] = headerBytes(value)
@@ -113,17 +115,20 @@ interface AskedBytes {
   range: ReturnType<typeof parseRange>
   status: number
   parts?: number | undefined
+  /** Of the part that is asked for. */
+  number?: number
 }
 
 function askedBytes(asked: Asked, object: StoredObject): AskedBytes {
-  const number = queryOf(asked, 'partNumber')
-  if (number === undefined) {
+  const text = queryOf(asked, 'partNumber')
+  if (text === undefined) {
     const isSame = isOfVersion(headerOf(asked, 'if-range'), object)
     const range = isSame ? parseRange(headerOf(asked, 'range'), object.size) : undefined
     return { range, status: range === undefined ? 200 : 206 }
   }
-  const { range, count } = partOf(object, partNumber(number))
-  return { range, status: 206, parts: count }
+  const number = partNumber(text)
+  const { range, count } = partOf(object, number)
+  return { range, status: 206, parts: count, number }
 }
 
 /** @throws S3Error InvalidArgument */

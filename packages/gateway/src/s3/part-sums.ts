@@ -1,6 +1,7 @@
 /** The checksums of an object's parts, which stay with it once the parts are gone. */
 import type { StoredObject } from '@cairn/node'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
+import { checksumHeaders } from './facts.ts'
 
 /** The header that keeps them: in base64, with commas between. */
 const SUMS_HEADER = 'x-amz-mp-sums'
@@ -22,4 +23,13 @@ export function partSumsOf({ headers = {} }: Pick<StoredObject, 'headers'>): Rec
   const text = headers[SUMS_HEADER]
   if (name === undefined || text === undefined) return []
   return text.split(',').map((sum) => ({ [name]: sum }))
+}
+
+/** For the answer to a GET of one part: its own checksum, with the type of the object's. */
+export function partChecksumHeaders(
+  object: Pick<StoredObject, 'headers'>,
+  number: number
+): Record<string, string> {
+  const sum = partSumsOf(object)[number - 1]
+  return sum === undefined ? {} : { ...checksumHeaders(object), ...sum }
 }

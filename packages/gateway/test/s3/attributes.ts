@@ -4,6 +4,7 @@ import {
   CreateMultipartUploadCommand,
   GetObjectAttributesCommand,
   type GetObjectAttributesRequest,
+  GetObjectCommand,
   HeadObjectCommand,
   type ObjectAttributes,
   PutObjectCommand,
@@ -84,6 +85,13 @@ attributes(
       IsTruncated: true,
       Parts: [parts[1]]
     })
+    const got = await client.send(
+      new GetObjectCommand({ Bucket, Key, PartNumber: 3, ChecksumMode: 'ENABLED' })
+    )
+    assert.equal(
+      [await got.Body?.transformToString(), got.ChecksumSHA256, got.ChecksumType],
+      ['end', sha256('end'), 'COMPOSITE']
+    )
     const beyond = (await ask(s3, { PartNumberMarker: '7' })).ObjectParts
     assert.equal([beyond?.Parts, beyond?.IsTruncated], [undefined, false])
     assert.equal((await client.send(new HeadObjectCommand({ Bucket, Key }))).Metadata, {})
