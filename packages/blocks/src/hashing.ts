@@ -6,5 +6,4 @@ export { blockBuffers, freeNow, isPaged, isShared, paged } from './hashing/buffe
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'
 export { chooseLanes, createLanes, hashBeside, hasShaInstructions } from './hashing/lanes.ts'
 export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } from './hashing/sums.ts'
-export { copyInto } from './memory/copy.ts'
 export { type LeavesOptions, leavesAhead } from './tree/leaves-ahead.ts'

@@ -1,3 +1,4 @@
+import { randomFillSync } from 'node:crypto'
 import { runInNewContext } from 'node:vm'
 import { pick, seeded } from '@cairn/core'
 import { suite } from 'uvu'
@@ -5,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { paged } from '../../src/hashing/buffers.ts'
 import { copyInto } from '../../src/memory/copy.ts'
 
-const copy = suite('copying into shared memory')
+const copy = suite('copying into and out of shared memory')
 
 copy('it does what `set` does, wherever both begin and whichever realm made the bytes', () => {
   const random = seeded(1)
@@ -19,6 +20,15 @@ copy('it does what `set` does, wherever both begin and whichever realm made the 
       plain.subarray(from).set(source, at)
       assert.ok(shared.equals(plain), `${source.length} bytes at ${from} + ${at}`)
     }
+  }
+})
+
+copy('what lies in shared memory is copied out of it as `set` does', () => {
+  const shared = randomFillSync(paged(8_192))
+  for (let from = 0; from < 8; from++) {
+    const plain = Buffer.alloc(8_192)
+    copyInto(plain, shared.subarray(from, 5_000), 3)
+    assert.ok(plain.equals(Buffer.concat([Buffer.alloc(3), shared.subarray(from, 5_000)], 8_192)))
   }
 })
 

@@ -2,7 +2,7 @@
  * One batch of an upload: blocks written as they come into one buffer that is the CAR to send. The buffers
  * are few and used again: touching fresh memory costs more than the copy.
  */
-import { type Block, carOf } from '@cairn/blocks'
+import { type Block, carOf, copyInto } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
@@ -87,7 +87,7 @@ export function addBlock(batch: Batch, { cid, bytes }: Block): void {
   varint.encodeTo(length, buffer, at)
   at += varint.encodingLength(length)
   buffer.set(cid.bytes, at)
-  buffer.set(bytes, at + cid.bytes.length)
+  copyInto(buffer, bytes, at + cid.bytes.length)
   batch.cids.push(cid)
   batch.ends.push(at + length)
   batch.bytes += bytes.length

@@ -2,7 +2,7 @@
  * What a channel has received. Bytes go straight into the buffer of a waiting reader. The rest is kept up to
  * a limit, at which the sender has to stop. Also notices when a reader waits for a stalled sender.
  */
-import { copyInto } from '@cairn/blocks/hashing'
+import { copyInto } from '@cairn/blocks'
 import type { CairnError } from '@cairn/core'
 
 /** With this many bytes received and not read, the sender has to stop. With the second number it goes on. */

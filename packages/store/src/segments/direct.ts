@@ -6,7 +6,8 @@
  */
 import fs from 'node:fs'
 import { promisify } from 'node:util'
-import { copyInto, isPaged, paged } from '@cairn/blocks/hashing'
+import { copyInto } from '@cairn/blocks'
+import { isPaged, paged } from '@cairn/blocks/hashing'
 import { isErrno } from './fault.ts'
 import { ALIGN_BYTES } from './format.ts'
 
