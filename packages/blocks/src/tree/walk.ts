@@ -18,6 +18,7 @@ import { listing, type ShardPart } from '../dag/listing.ts'
 import { type LeaveOut, NESTING_MAX } from '../dag/names.ts'
 import { FILE_DEPTH_MAX } from '../dag/read-file.ts'
 import { checkReadable, readNode, type UnixfsNode } from '../dag/unixfs.ts'
+import { nodesAhead } from './nodes-ahead.ts'
 
 /** The most files, directories and symlinks in a tree, by default. A guess, above any tree that was seen. */
 export const TREE_ENTRIES_MAX = 10_000_000
@@ -78,13 +79,14 @@ export async function* walk(
   }
   const nodes = new Map<Step, UnixfsNode | 'no file'>()
   checkReadable(cid)
+  const ahead = nodesAhead(getBlock)
   const steps = depthFirst<Step, Uint8Array | undefined>(
     { path: [], part: { cid, depth: 0, bits: undefined, places: [] }, dagSize: undefined },
     {
       fetch: ({ part, dagSize }) =>
         part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined
           ? undefined
-          : bytesAt(part.cid, getBlock),
+          : bytesAt(part.cid, ahead.getBlock),
       expand(step, bytes) {
         if (bytes === undefined) return []
         const node = nodeAt(step, bytes)
@@ -98,15 +100,19 @@ export async function* walk(
     }
   )
   let count = 0
-  for await (const { item: step } of steps) {
-    const node = nodes.get(step)
-    nodes.delete(step)
-    if (step.part.depth > 0) continue // a shard: its directory was given before
-    if (++count > entriesMax) throw tooMany(cid, entriesMax)
-    const { path, part } = step
-    if (node === 'no file') onLeftOut(path.join('/'), 'it is no file')
-    else if (node?.type !== 'bucket') yield entryOf(step, node)
-    else yield* walkFolder({ ...below, cid: part.cid, folder: { bucket: part.cid, prefix: '' }, path })
+  try {
+    for await (const { item: step } of steps) {
+      const node = nodes.get(step)
+      nodes.delete(step)
+      if (step.part.depth > 0) continue // a shard: its directory was given before
+      if (++count > entriesMax) throw tooMany(cid, entriesMax)
+      const { path, part } = step
+      if (node === 'no file') onLeftOut(path.join('/'), 'it is no file')
+      else if (node?.type !== 'bucket') yield entryOf(step, node)
+      else yield* walkFolder({ ...below, cid: part.cid, folder: { bucket: part.cid, prefix: '' }, path })
+    }
+  } finally {
+    ahead.end()
   }
   left.check()
 }

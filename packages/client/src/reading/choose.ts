@@ -22,8 +22,8 @@ const BATCH_MS = 50
  * doubled each time. Who reads in order would wait for all that a slow one was asked for, while others idle.
  */
 export const FIRST_BLOCKS = 1
-/** Below it what waits is not shared out over more requests, ms: each costs both ends about one. */
-const SPLIT_MS = 5
+/** Below it what waits is not shared out over more requests, ms: each costs both ends a few. */
+const SPLIT_MS = 25
 
 /** Whom to ask: a node that was given, or a holder straight. */
 export interface Choice {
