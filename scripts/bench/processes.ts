@@ -9,6 +9,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type Client, createClient } from '@cairn/client'
 import { eventually } from '../../test/support/eventually.ts'
@@ -74,6 +75,22 @@ export async function addNodes(
   const first = nodes[0] as Running<NodeSaid>
   await allAlive(first, nodes.length)
   return first
+}
+
+/** Nodes are at rest when together they take no more than so much of a core, over so many ms. */
+const RESTING_CORES = 0.1
+const RESTING_MS = 500
+/** After so long a measurement begins all the same, ms. */
+const REST_MS_MAX = 8_000
+
+/** Waits until nodes are done with what came before, such as meeting each other or comparing a put. */
+export async function atRest(nodes: readonly Running<NodeSaid>[]): Promise<void> {
+  const cpuSeconds = (): number => nodes.reduce((sum, node) => sum + node.cpuSeconds(), 0)
+  for (let waitedMs = 0; waitedMs < REST_MS_MAX; waitedMs += RESTING_MS) {
+    const before = cpuSeconds()
+    await wait(RESTING_MS)
+    if (cpuSeconds() - before <= (RESTING_CORES * RESTING_MS) / 1_000) return
+  }
 }
 
 /** So many nodes in a folder of their own. `end` ends them all, those that were stopped too. */

@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util'
 import { MIB, writeRandom, writeSmall } from './inputs.ts'
 import { LIMITS, measureLimits } from './limits.ts'
 import { findPeers, type Peer, type Round, type Source } from './peers.ts'
-import { addNodes, type NodeSaid, type Running, start } from './processes.ts'
+import { addNodes, atRest, type NodeSaid, type Running, start } from './processes.ts'
 import { type Found, median, rowsOf, type Sample, svgOf, textOf, writeDocs } from './table.ts'
 
 const FILE_BYTES = 4_096
@@ -261,6 +261,7 @@ async function measure(
   { nodes, samples, stage, who, at }: Where & { stage: string; who: string }
 ): Promise<ClientSaid> {
   const profile = (process: string): string => join(PROFILES, `${who}, ${stage}, ${process}.cpuprofile`)
+  if (!flags.smoke) await atRest(nodes)
   if (flags.profile) for (const [i, node] of nodes.entries()) node.tell(profile(`node ${i}`))
   const before = nodes.map((node) => node.cpuSeconds())
   const client = await start<ClientSaid>('client-process.ts', [at.said.url, at.said.token, ...task], {
