@@ -12,6 +12,8 @@ import { fault, isErrno } from './fault.ts'
 import { ALIGN_BYTES, IDENTITY_NAME } from './format.ts'
 import { type Change, type Expected, Presence, statIfThere } from './presence.ts'
 import { type Readable, ReadOnce } from './read-once.ts'
+import type { Position } from './record.ts'
+import { STRETCH_BYTES, Stretches } from './stretches.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 const openFd = promisify(fs.open)
@@ -40,6 +42,9 @@ export class Files {
   readonly #direct: DirectWriter | undefined
   readonly #once: ReadOnce | undefined
   readonly #atOnce = new AtOnce()
+  readonly #stretches = new Stretches()
+  /** What is read only so that the page cache has it goes here, all over each other. */
+  #unwanted: Buffer | undefined
   readonly #presence = new Presence()
   readonly #directory: fs.Stats
   /** Callers that wait to open a segment, because all that may be open are in use. */
@@ -106,15 +111,24 @@ export class Files {
     const { length } = bytes
     return this.#using(segment, `cannot read segment ${segment}`, async (fd, file) => {
       let done = 0
-      if (length <= AT_ONCE_BYTES)
-        done = this.#atOnce.read(() => fs.readSync(fd, bytes, 0, length, offset)) ?? 0
-      else if (await this.#once?.read(file, bytes, { segment, offset })) done = length
+      if (length <= AT_ONCE_BYTES) {
+        const atOnce = (): number => fs.readSync(fd, bytes, 0, length, offset)
+        done = this.#atOnce.read(atOnce) ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
+      } else if (await this.#once?.read(file, bytes, { segment, offset })) done = length
       while (done < length) {
         const { bytesRead } = await readFd(fd, bytes, done, length - done, offset + done)
         if (bytesRead === 0) break
         done += bytesRead
       }
       return done === length ? bytes : (bytes.subarray(0, done) as T)
+    })
+  }
+
+  /** Whether a small block is in the page cache now, with its neighbours. The last may end after them. */
+  #cache(fd: number, at: Position): Promise<boolean> {
+    return this.#stretches.fetch(at, (from) => {
+      this.#unwanted ??= Buffer.allocUnsafeSlow(STRETCH_BYTES + AT_ONCE_BYTES)
+      return readFd(fd, this.#unwanted, 0, this.#unwanted.length, from)
     })
   }
 
