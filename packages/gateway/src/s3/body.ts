@@ -107,26 +107,28 @@ export function openBody(
       value = base64Of(found.of(expected.algorithm))
       compare(expected, value, trailers, req)
     },
-    giveUp: () => void sums.end().catch(() => {}),
+    giveUp: sums.giveUp,
     checksum: () => (expected && value !== undefined ? { algorithm: expected.algorithm, value } : undefined)
   }
 }
 
 /** The sums of one body. Those of a long one are computed on other threads. */
-function openSums(names: readonly (Algorithm | undefined)[]) {
+export function openSums(names: readonly (Algorithm | undefined)[]) {
   const sums = new Map<Algorithm, RunningSum>()
   for (const name of names) if (name !== undefined) sums.set(name, openSum(name))
   let bytes = 0
+  const end = async () => {
+    const ended = [...sums].map(async ([name, sum]) => [name, await sum.end()] as const)
+    const found = new Map(await Promise.all(ended))
+    return { bytes, of: (name: Algorithm): string => found.get(name) ?? '' }
+  }
   return {
     add(part: Uint8Array) {
       bytes += part.length
       return Promise.all([...sums.values()].map((sum) => sum.add(part)))
     },
-    async end() {
-      const ended = [...sums].map(async ([name, sum]) => [name, await sum.end()] as const)
-      const found = new Map(await Promise.all(ended))
-      return { bytes, of: (name: Algorithm): string => found.get(name) ?? '' }
-    }
+    end,
+    giveUp: () => void end().catch(() => {})
   }
 }
 

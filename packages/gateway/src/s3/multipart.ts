@@ -1,14 +1,15 @@
 /** Objects that come in parts, in any order and through any nodes: begun, sent, finished or given up. */
 import { createHash } from 'node:crypto'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
 import { shownBucket } from './address.ts'
 import { type Asked, carriedOf, headerOf, keeping, queryOf, sendNothing, sendXml } from './asked.ts'
-import { openBody, readWhole } from './body.ts'
+import { openBody, openSums, readWhole } from './body.ts'
 import {
   ALGORITHMS,
   type Algorithm,
+  base64Of,
   type ChecksumType,
   checkSum,
   checksumHeader,
@@ -97,20 +98,26 @@ export async function uploadPartCopy(asked: Asked): Promise<void> {
   const { s3, bucket, signal } = asked
   const number = partNumber(queryOf(asked, 'partNumber'))
   const { id } = uploadOf(asked)
-  await findUpload(s3.buckets, bucket, uploadOf(asked))
+  const algorithm = algorithmOf(await findUpload(s3.buckets, bucket, uploadOf(asked)))?.algorithm
   const { object: source } = await copySource(asked)
   const range = copyRange(headerOf(asked, 'x-amz-copy-source-range'), source.size)
   // it is read through: a part's ETag is the MD5 of its bytes
   const bytes =
     source.size === 0 ? nothing() : s3.files.get(source.cid, range ? { range, signal } : { signal })
-  const part = await keeping(s3, s3.files.put(bytes, { signal }), async (file) => {
-    const object = objectOf(file, {}, s3.now())
+  const sums = openSums([algorithm])
+  const storing = s3.files.put(bytes, { signal, beside: sums.add })
+  storing.catch(sums.giveUp)
+  const part = await keeping(s3, storing, async (file) => {
+    const { of } = await sums.end()
+    const headers = algorithm && { [checksumHeader(algorithm)]: base64Of(of(algorithm)) }
+    const object = objectOf(file, given({ headers }), s3.now())
     await s3.buckets.change(bucket, [{ key: partKey(id, number), object }])
     return object
   })
   sendXml(asked, 'CopyPartResult', [
     element('ETag', `"${part.etag}"`),
-    element('LastModified', new Date(part.modifiedMs).toISOString())
+    element('LastModified', new Date(part.modifiedMs).toISOString()),
+    ...Object.entries(part.headers ?? {}).map(([name, value]) => element(sumElement(name), value))
   ])
 }
 

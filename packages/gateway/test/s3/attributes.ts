@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import {
   CompleteMultipartUploadCommand,
   CreateMultipartUploadCommand,
@@ -8,7 +8,8 @@ import {
   HeadObjectCommand,
   type ObjectAttributes,
   PutObjectCommand,
-  UploadPartCommand
+  UploadPartCommand,
+  UploadPartCopyCommand
 } from '@aws-sdk/client-s3'
 import type { StoredObject } from '@cairn/node'
 import { suite } from 'uvu'
@@ -154,6 +155,27 @@ attributes(
     assert.is(await codeIf('if-match', ETag), 'none')
     assert.is(await codeIf('if-match', '"other"'), 'PreconditionFailed')
     assert.is(await codeIf('if-none-match', ETag), '304')
+  })
+)
+
+attributes(
+  'a part that is copied has the checksum that its upload asks for, and so has the object',
+  withBucket(async (s3) => {
+    const { client } = s3
+    const Body = randomBytes(2 * MIB + 5)
+    await client.send(new PutObjectCommand({ Bucket, Key: 'source', Body }))
+    const begun = await client.send(
+      new CreateMultipartUploadCommand({ Bucket, Key, ChecksumAlgorithm: 'SHA256' })
+    )
+    const upload = { Bucket, Key, UploadId: begun.UploadId }
+    const from = { CopySource: `${Bucket}/source`, CopySourceRange: `bytes=3-${Body.length - 1}` }
+    const copied = await client.send(new UploadPartCopyCommand({ ...upload, ...from, PartNumber: 1 }))
+    const { ETag, ChecksumSHA256 } = copied.CopyPartResult ?? {}
+    assert.is(ChecksumSHA256, sha256(Body.subarray(3)))
+    const MultipartUpload = { Parts: [{ PartNumber: 1, ETag, ChecksumSHA256 }] }
+    await client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload }))
+    const whole = sha256(Buffer.from(ChecksumSHA256 ?? '', 'base64'))
+    assert.is((await ask(s3)).Checksum?.ChecksumSHA256, `${whole}-1`)
   })
 )
 
