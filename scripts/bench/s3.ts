@@ -1,7 +1,7 @@
 /**
  * S3 on three nodes, each a process with a disk of its own, three copies: one large object by curl, many
  * of 4 KiB by rclone with 32 transfers, and single puts into a small and a large bucket. Beside the disk
- * alone, rclone alone, and Garage, synced as Cairn is, where it is on PATH.
+ * alone, curl and rclone alone, and Garage, synced as Cairn is, where it is on PATH.
  *
  * Run: npm run bench -- s3 [--mib 1024] [--objects 10000] [--bucket 100000]
  */
@@ -98,12 +98,15 @@ async function measure(who: string, bucket: Bucket, folder: string): Promise<voi
   await told(`${who}: put ${mib} MiB`, () => curl(bucket, 'PUT', large))
   await told(`${who}: get ${mib} MiB`, () => curl(bucket, 'GET', got))
   if ((await stat(got)).size !== (await stat(large)).size) throw new Error('what came back has another size')
+  await rm(got)
+  await withNothing(mib, (nothing) => told(`curl alone: get ${mib} MiB`, () => curl(nothing, 'GET', got)))
+  await rm(got)
   if (spawnSync('rclone', ['version']).error !== undefined) {
     console.log('there is no rclone: objects of 4 KiB were not measured')
     return
   }
   const many = `${objects} objects of 4 KiB`
-  await withNothing((nothing) =>
+  await withNothing(0, (nothing) =>
     told(`rclone alone: put ${many}`, () => rclone(nothing, small, `bench:${NAME}/small`))
   )
   await told(`${who}: put ${many}`, () => rclone(bucket, small, `bench:${NAME}/small`))

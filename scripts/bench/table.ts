@@ -37,12 +37,15 @@ interface Row {
   peakMiB: number | undefined
   /** The median time as a part of the peer's in the same stage, if that took part. */
   toPeer: number | undefined
+  /** In the row of another system: Cairn's median time as a part of this one. */
+  cairnTakes: number | undefined
 }
 
 /** The system with which the others are compared. */
 const PEER = 'Kubo'
+const OWN = 'Cairn'
 
-const HEAD = ['', 'median', `of ${PEER}'s`, 'least to most', 'rate', 'CPU s', 'peak MiB']
+const HEAD = ['', 'median', `of ${PEER}'s`, `${OWN} takes`, 'least to most', 'rate', 'CPU s', 'peak MiB']
 
 export function rowsOf({ samples, files }: Found, order: readonly string[]): Row[] {
   const rows = [...Map.groupBy(samples, ({ stage, who }) => `${stage}\n${who}`).values()].map((all) => {
@@ -55,27 +58,28 @@ export function rowsOf({ samples, files }: Found, order: readonly string[]): Row
       ...{ stage, who, cpuSeconds: median(all.map((one) => one.cpuSeconds)) },
       seconds: { least: Math.min(...seconds), median: middle, most: Math.max(...seconds) },
       rate: small ? `${(files / middle).toFixed(0)} files/s` : `${(bytes / 1e6 / middle).toFixed(0)} MB/s`,
-      peakMiB: peaks.length === 0 ? undefined : Math.max(...peaks),
-      toPeer: undefined
+      peakMiB: peaks.length === 0 ? undefined : Math.max(...peaks)
     }
   })
-  const peers = new Map(rows.filter(({ who }) => who === PEER).map((row) => [row.stage, row.seconds.median]))
   const compared = rows.map((row) => {
-    const peer = peers.get(row.stage)
-    return peer === undefined ? row : { ...row, toPeer: row.seconds.median / peer }
+    const secondsOf = (who: string) =>
+      rows.find((other) => other.stage === row.stage && other.who === who)?.seconds.median
+    const [peer, own] = [secondsOf(PEER), row.who.startsWith(OWN) ? undefined : secondsOf(OWN)]
+    const { median: seconds } = row.seconds
+    return { ...row, toPeer: peer && seconds / peer, cairnTakes: own && own / seconds }
   })
   return compared.sort((a, b) => order.indexOf(a.stage) - order.indexOf(b.stage))
 }
 
-function cellsOf({ who, seconds, rate, cpuSeconds, peakMiB, toPeer }: Row): string[] {
+function cellsOf({ who, seconds, rate, cpuSeconds, peakMiB, toPeer, cairnTakes }: Row): string[] {
   const { least, median: middle, most } = seconds
   const range = `${least.toFixed(2)} to ${most.toFixed(2)} s`
-  const time = [`${middle.toFixed(2)} s`, toPeer?.toFixed(2) ?? '-', range]
+  const time = [`${middle.toFixed(2)} s`, toPeer?.toFixed(2) ?? '-', cairnTakes?.toFixed(2) ?? '-', range]
   return [who, ...time, rate, cpuSeconds.toFixed(2), peakMiB?.toFixed(0) ?? '-']
 }
 
 export function textOf(rows: readonly Row[]): string {
-  const widths = [24, 10, 11, 18, 14, 8, 9]
+  const widths = [24, 10, 11, 13, 18, 14, 8, 9]
   const line = (cells: readonly string[]): string =>
     cells.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join('')
   const stages = [...Map.groupBy(rows, ({ stage }) => stage)]
@@ -126,7 +130,7 @@ export function svgOf(rows: readonly Row[]): string {
     for (const { who, seconds } of all) {
       const x = (value: number): string => (LEFT + value * scale).toFixed(1)
       const width = (seconds.median * scale).toFixed(1)
-      const fill = who.startsWith('Cairn') ? '#27c' : '#999'
+      const fill = who.startsWith(OWN) ? '#27c' : '#999'
       parts.push(
         `<text x="${LEFT - 8}" y="${y + 12}" text-anchor="end">${who}</text>`,
         `<rect x="${LEFT}" y="${y + 2}" width="${width}" height="${LINE - 5}" fill="${fill}"/>`,
