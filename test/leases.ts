@@ -19,6 +19,8 @@ const RULES = ['ageing=1m', 'round=10s', 'lease-least=1m', 'lease-most=1m'].flat
 const SEATS_MS = 90_000
 /** A lease, and some looks of 2 s. The rest is for a busy machine. */
 const GONE_MS = 150_000
+/** Blocks that a put keeps beside its tree: the record of its checksums. */
+const RECORDS_MAX = 1
 
 const ask = (node: Node, ...args: string[]) => cairn([...args, '--home', node.home])
 
@@ -53,15 +55,15 @@ leases(
     }
     const [stays, goes] = [await put(first, 1), await put(third, 2)]
     await stop([third])
+    const own = new Set(stays.keys)
     await eventually('what the third put is let go of', GONE_MS, async (tell) => {
       const now = await Promise.all([first, second].map(blocksOn))
-      tell(`${now} blocks, of which ${stays.keys.length} stay`)
-      return now.every((blocks) => blocks < stays.keys.length + goes.keys.length / 2) ? true : undefined
+      tell(`${now} blocks, of which ${own.size} stay`)
+      return now.every((blocks) => blocks <= own.size + RECORDS_MAX) ? true : undefined
     })
     await stop([first, second])
     for (const node of [first, second]) {
       const held = await heldIn(node.home, [...stays.keys, ...goes.keys])
-      const own = new Set(stays.keys)
       assert.equal(
         goes.keys.filter((key) => held.has(key) && !own.has(key)),
         [],
