@@ -86,7 +86,7 @@ const mixed = (one: number, other: number, words: Code): Code => {
   return [...get(one), ...get(other), ...vector(0x0d, bytes)]
 }
 
-/** Where word `i` of all blocks is, from the beginning of K, W or the state: its first vector or its second. */
+/** Where the first or second vector of word `i` is, from the beginning of K, W or the state. */
 const wordAt = (width: Width, i: number, half = 0): number => 4 * width * i + 16 * half
 const eachHalf = (width: Width, make: (half: number) => Code): Code => times(width / 4, make)
 const eachOfState = (width: Width, make: (local: number, at: number) => Code): Code =>

@@ -99,7 +99,7 @@ function isBefore(one: readonly number[], other: readonly number[]): boolean {
   return at < 0 || (one[at] as number) < (other[at] ?? -1)
 }
 
-/** What a walk reads of a directory's entries: all but leaves. None of one that is broken: the walk says why. */
+/** What a walk reads of a directory's entries: all but leaves. None if it is broken: the walk says why. */
 function nodesBelow(cid: CID, bytes: Uint8Array): CID[] {
   try {
     const node = readNode(cid, bytes)

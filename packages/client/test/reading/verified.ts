@@ -12,7 +12,7 @@ const BLOCKS: Block[] = Array.from({ length: 20 }, (_, i) => {
   return { cid: cidOf(bytes), bytes }
 })
 
-/** What is taken of an answer with these blocks, of which the last `lost` bytes never come; and why no more. */
+/** What is taken of an answer whose last `lost` bytes never come, and why no more. */
 async function takenOf(blocks: readonly Block[], lost = 0) {
   const parts: Uint8Array[] = []
   for await (const part of carOf([], blocks)) parts.push(part.slice())
