@@ -19,7 +19,7 @@ import { mirrorsOnUse } from './mirrors-on-use.ts'
 import { shownWith, withHiddenNames } from './names/hidden.ts'
 import { keptBelow } from './names/kept.ts'
 import type { RefKey } from './names/keys.ts'
-import { type Meant, meantBy } from './names/meant.ts'
+import { keyAsTyped, type Meant, meantBy } from './names/meant.ts'
 import { createPins, keptBy } from './names/pins.ts'
 import { createRefs, isRefWhere } from './names/refs.ts'
 import { createS3Keys } from './names/s3.ts'
@@ -128,9 +128,9 @@ export function clientOver(
       const written = await writtenAt(rootOf(where), pathOf(where), signal)
       return written === undefined ? where : [rootOf(where), ...written].join('/')
     }
-    const { root, path, ref } = await meant(where, signal)
+    const { root, path, key, ref } = await meant(where, signal)
     named = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
-    return [root, ...path].join('/')
+    return [root, ...(key === undefined ? path : [key])].join('/')
   }
   const writtenAt = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
     asWritten(root, path, (cid) => reading.fetchBlock(cid, { signal }))
@@ -138,7 +138,9 @@ export function clientOver(
     const found = isCidPath(where)
       ? { root: rootOf(where), path: pathOf(where) }
       : await meantBy({ refs, pins }, where, signal)
-    return { ...found, path: (await writtenAt(found.root, found.path, signal)) ?? found.path }
+    const path = (await writtenAt(found.root, found.path, signal)) ?? found.path
+    const key = keyAsTyped(where, path)
+    return { ...found, path, ...(key === undefined ? {} : { key }) }
   }
   const cidAt = async (where: CID | string, signal?: AbortSignal) =>
     reading.stored(await placeOf(where, signal), signal)

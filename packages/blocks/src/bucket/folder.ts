@@ -28,15 +28,19 @@ export function cidOfFolder({ bucket, prefix }: Folder): CID {
   return cid
 }
 
-/** What a path leads to in a folder: an object's file, or a folder. */
+/**
+ * What a path leads to in a folder: an object's file, or a folder. An empty object whose key ends in a slash
+ * is how S3 clients mark a folder.
+ */
 export async function findIn(
   { bucket, prefix }: Folder,
   path: string,
   getBlock: GetBlock
 ): Promise<CID | undefined> {
   const object = await getObject(bucket, prefix + path, getBlock)
-  if (object !== undefined) return object.cid
-  const below = { bucket, prefix: `${prefix}${path}/` }
+  const isFolder = path.endsWith('/')
+  if (object !== undefined && !(isFolder && object.size === 0)) return object.cid
+  const below = { bucket, prefix: `${prefix}${path}${isFolder ? '' : '/'}` }
   const { entries } = await pageOf(bucket, getBlock, { prefix: below.prefix, limit: 1 })
   return entries.length === 0 ? undefined : cidOfFolder(below)
 }

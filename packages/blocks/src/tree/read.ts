@@ -76,16 +76,17 @@ export async function resolvePath(
   path: string | readonly string[],
   getBlock: GetBlock
 ): Promise<CID> {
-  const names = typeof path === 'string' ? path.split('/').filter((name) => name !== '') : path
+  const names =
+    typeof path === 'string' ? path.split('/').filter((name) => name !== '' && name !== '.') : path
   let at = cid
   for (const [depth, name] of names.entries()) {
     const link = folderOf(at) ?? (await lookUp(at, name, getBlock))
     if (link === undefined) throw notFound(cid, names.slice(0, depth + 1))
     if (link === 'bucket' || 'bucket' in link) {
       const folder = link === 'bucket' ? { bucket: at, prefix: '' } : link
-      // A key of a bucket may contain what no path does, as in `a//b`, so it is looked for as it was written.
+      // A key of a bucket may contain what no path does, as in `a//b`, so it is looked for as written first.
       const written = typeof path === 'string' && depth === 0 ? [path] : []
-      for (const key of [names.slice(depth).join('/'), ...written]) {
+      for (const key of new Set([...written, names.slice(depth).join('/')])) {
         const found = await findIn(folder, key, getBlock)
         if (found !== undefined) return found
       }

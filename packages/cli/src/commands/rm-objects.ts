@@ -16,16 +16,20 @@ export type MeantByName = Meant & { ref: NonNullable<Meant['ref']> }
 export async function removeObjects(
   { out, signal }: Session,
   client: Client,
-  { what, ref, path }: { what: string } & Pick<MeantByName, 'ref' | 'path'>
+  { what, ref, path, key: typed }: { what: string } & Pick<MeantByName, 'ref' | 'path' | 'key'>
 ): Promise<{ removed: string; name: string; objects: number }> {
-  const written = asWritten(what, path)
-  if (/@\d+$/.test(written.name)) {
-    throw new CairnError('BAD_REQUEST', `${safe(written.name)} is what ${safe(ref.name)} was, and stays so`, {
+  const called = what
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .slice(0, -path.length)
+    .join('/')
+  if (/@\d+$/.test(called)) {
+    throw new CairnError('BAD_REQUEST', `${safe(called)} is what ${safe(ref.name)} was, and stays so`, {
       hint: `of what it is now: cairn rm ${operand(`${ref.name}/${path.join('/')}`)}`
     })
   }
   const bucket = client.bucket(ref.hiddenAs ?? ref.name)
-  for (const key of new Set([written.key, path.join('/')])) {
+  for (const key of new Set([typed ?? path.join('/'), path.join('/')])) {
     // some S3 clients keep an empty object that is called like the folder: that goes with the rest
     if (!key.endsWith('/') && (await bucket.info(key, { signal })) !== undefined) {
       await remove(bucket, [key], signal)
@@ -49,14 +53,6 @@ export async function removeObjects(
   throw new CairnError('NOT_FOUND', `${safe(ref.name)} holds no ${safe(path.join('/'))}`, {
     hint: `list what there is: cairn ls ${operand(ref.name)}`
   })
-}
-
-/** A key may hold what no path does, as `a//b` and `2024/` do. */
-function asWritten(what: string, path: readonly string[]): { name: string; key: string } {
-  const parts = what.split('/')
-  const words = parts.filter((part) => part !== '').length
-  const end = parts.findIndex((part) => part !== '') + words - path.length
-  return { name: parts.slice(0, end).join('/'), key: parts.slice(end).join('/') }
 }
 
 async function remove(bucket: Bucket, keys: readonly string[], signal: AbortSignal): Promise<void> {

@@ -22,10 +22,12 @@ export async function find(text: string, client: Client, signal: AbortSignal): P
   const place = `${await client.place(text, { signal })}`
   const { cid: word, path } = parseDagPath(place)
   const root = parseCid(word)
-  const name = path.at(-1) ?? (place === text ? `${root}` : nameOfRef(text))
+  const name = path.findLast((one) => one !== '.') ?? (place === text ? `${root}` : nameOfRef(text))
   if (path.length === 0) return { cid: root, root, path, name }
   try {
-    return { cid: await resolvePath(root, path, getBlock), root, path, name }
+    // as it was typed: a key of a bucket may be no path
+    const below = place.slice(place.indexOf(word) + word.length + 1)
+    return { cid: await resolvePath(root, below, getBlock), root, path, name }
   } catch (error) {
     if (place === text || !CairnError.is(error, 'NOT_FOUND')) throw error
     // whoever typed a name does not know its CID

@@ -13,6 +13,8 @@ export interface Meant {
   root: CID
   /** The path below the root. */
   path: string[]
+  /** The path as it was typed, where that is another text: a bucket may have the keys `a//b` and `./a`. */
+  key?: string
   /** The ref, if it is a name. */
   ref?: Resolved['ref']
   /** The pin, if it is no name. */
@@ -36,6 +38,17 @@ export async function meantBy(
     if (titled === undefined) throw error
     return titled
   }
+}
+
+/** What follows the name in `where`, if that has slashes or dots which `path` has not. */
+export function keyAsTyped(where: string, path: readonly string[]): string | undefined {
+  const parts = where.split('/')
+  const words = parts.flatMap((part, i) => (part === '' || part === '.' ? [] : [i]))
+  const nameEnds = words.at(-path.length - 1)
+  if (path.length === 0 || nameEnds === undefined) return undefined
+  const isSame = words.slice(-path.length).every((at, i) => parts[at] === path[i])
+  const key = parts.slice(nameEnds + 1).join('/')
+  return isSame && key !== path.join('/') ? key : undefined
 }
 
 const wordsOf = (text: string): string[] => text.split('/').filter((word) => word !== '')
