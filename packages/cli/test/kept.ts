@@ -186,4 +186,41 @@ kept('an update that changes nothing tells how many copies there are, not how ma
   await inScope(use, { open: false, replicas: 2 })
 })
 
+kept('a key that is no path means its own object to cat and rm, and not that of the path', async () => {
+  await inScope(async ({ cairn, node }) => {
+    const bucket = node.client.bucket('a/odd')
+    const odd = ['x//y', '/lead', './dot', 'x/']
+    for (const key of [...odd, 'x/y', 'lead', 'dot', 'x', 'folder/a']) await bucket.put(key, `of ${key}`)
+    await bucket.put('folder/', '')
+    const cat = async (key: string) => (await cairn('cat', `a/odd/${key}`)).stdout
+    for (const key of odd) {
+      assert.is(await cat(key), `of ${key}`)
+      assert.is(await (await node.client.get(`a/odd/${key}`)).text(), `of ${key}`)
+    }
+    assert.is(await cat('folder//./a'), 'of folder/a')
+    assert.match((await cairn('ls', 'a/odd/folder/')).stdout, /^a\s/m)
+    for (const key of odd.slice(0, 3)) assert.is((await cairn('rm', `a/odd/${key}`)).exit, 0)
+    assert.equal(
+      (await bucket.list()).map(({ key }) => key),
+      ['dot', 'folder/', 'folder/a', 'lead', 'x', 'x/', 'x/y']
+    )
+  })
+})
+
+kept('a bucket that a put replaces is kept as any other content is, unless told otherwise', async () => {
+  await inScope(async ({ folder, cairn, put, node }) => {
+    for (const name of ['mistaken', 'meant']) await node.client.bucket(name).put('only/here', `of ${name}`)
+    const file = join(folder, 'tree', 'a.txt')
+    assert.match((await cairn('put', file, '--name', 'mistaken')).stderr, 'cairn ref rollback mistaken')
+    await put(file, '--name', 'meant', '--keep', '0')
+    assert.equal(
+      jsonLines((await cairn('pin', 'ls', '--json')).stdout).map(({ name }) => name),
+      ['mistaken@2']
+    )
+    assert.is((await cairn('gc', '--now')).exit, 0)
+    assert.is((await cairn('ref', 'rollback', 'mistaken')).exit, 0)
+    assert.is((await cairn('cat', 'mistaken/only/here')).stdout, 'of mistaken')
+  })
+})
+
 kept.run()

@@ -111,7 +111,15 @@ export { KEYS_BUCKET } from './refs/rules/own.ts'
 export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
-export { isSpared, isToSpare, SPARED_MS, sparedLabel, sparedName } from './refs/rules/sparing.ts'
+export {
+  BUCKET_CREATED,
+  isSpared,
+  isToSpare,
+  SPARED_MS,
+  sparedLabel,
+  sparedName,
+  wantsNothingSpared
+} from './refs/rules/sparing.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
 export {
   newRefWriter,

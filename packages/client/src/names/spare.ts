@@ -2,7 +2,7 @@
  * A put under a name takes the place of what was there. Where most of that goes it gets a pin of its own for
  * a while, called `name@sequence`, that any member of any version keeps.
  */
-import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName } from '@cairn/core'
+import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { ifThere } from '../nodes/if-there.ts'
 import type { FetchBlock } from '../reading/fetch-blocks.ts'
@@ -105,7 +105,8 @@ export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs 
       const now = set.root
       // Who goes back to an earlier content means it; who has nothing earlier kept does, too.
       const isBack = earlier.some((past) => now !== undefined && past.root?.equals(now) === true)
-      if (root === 'same' || now === undefined || last === undefined || set.keep === 0 || isBack) return set
+      if (root === 'same' || now === undefined || last === undefined || isBack) return set
+      if (wantsNothingSpared(set, options.keep)) return set
       const { signal } = options
       const replaced = await spareReplaced(means, { ...set, ...last }, { now, signal })
       return replaced === undefined ? set : { ...set, replaced }

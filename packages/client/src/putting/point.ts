@@ -1,4 +1,5 @@
 /** A name is pointed to what was put, with what lists say of it and which digests were kept. */
+import { wantsNothingSpared } from '@cairn/core'
 import { nameNow } from '../names/now.ts'
 import { factsOf } from '../names/put-facts.ts'
 import type { BringingRefs, Replaced } from '../names/ref-types.ts'
@@ -35,8 +36,8 @@ export async function pointRef(
     metadata
   })
   // After the update, since one that fails replaces nothing: until the next one the name itself keeps what it
-  // pointed to. Who asked for nothing earlier to be kept has that.
-  const isSparing = before !== undefined && ref.keep !== 0
+  // pointed to, and what a bucket had is not deleted for some minutes.
+  const isSparing = before !== undefined && !wantsNothingSpared(ref, options.keep)
   const replaced = isSparing ? await spareReplaced(means, before, { now: root.cid, signal }) : undefined
   return { ref, replaced }
 }

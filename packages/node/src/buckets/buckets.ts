@@ -3,7 +3,7 @@
  * to is read anew for each call, as a majority of its voters has it. `orders.ts` says who makes changes.
  */
 import { type Block, emptyBucket, emptySealedBucket, getObject, pageOf } from '@cairn/blocks'
-import { CairnError, fromRefName, toRefName } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, NodeBuckets } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
@@ -11,7 +11,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
-import { CREATED, contentReader, timesOf } from './contents.ts'
+import { contentReader, timesOf } from './contents.ts'
 import { createFolding } from './folding.ts'
 import { createOrders } from './orders.ts'
 import { replaceBucket } from './replace.ts'
@@ -40,7 +40,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
       if (found?.root !== undefined) return false
       const { root, blocks: nodes } = await newBucket(shell, encrypt)
       const to = { root, before: root, nodes }
-      const metadata = { [CREATED]: `${Date.now()}`, by: shell.id }
+      const metadata = { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id }
       try {
         // What is removed is to free its room, also when nothing else changes after it.
         await votes.point(name, to, { ifSequence: found?.sequence ?? 0, metadata, keep: 0 })

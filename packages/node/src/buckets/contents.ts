@@ -20,7 +20,7 @@ import {
   sealBucket,
   sealedIn
 } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -31,8 +31,6 @@ const REMEMBERED_BYTES_MAX = 16 * 1024 * 1024
 /** For how many directories it is remembered what a bucket over them begins with. */
 const OVERS_MAX = 100
 
-/** The key in a name's metadata for when it was made, ms since 1970. */
-export const CREATED = 'created'
 /**
  * The key in the metadata of a name that files were put under. It has the root, its bytes, and when it was
  * put.
@@ -43,7 +41,7 @@ const DATE_MS_MAX = 8.64e15
 
 /** When the name was made, and when its files were put: each stands in for the other, 0 for both. */
 export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs: number; putMs: number } {
-  const createdMs = dateMs(metadata[CREATED])
+  const createdMs = dateMs(metadata[BUCKET_CREATED])
   const putMs = dateMs(metadata[PUT]?.split(' ')[2])
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
 }

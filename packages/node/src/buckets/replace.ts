@@ -1,10 +1,9 @@
 /** A bucket that a client has changed itself, since it is encrypted: its name is pointed to the new root. */
 import { type Block, cidOf, readNode } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, fromRefName } from '@cairn/core'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { Shell } from '../shell/shell.ts'
 import { madeBefore, NOTES, notesWith } from './batch.ts'
-import { CREATED } from './contents.ts'
 import { blocksOf, type Votes } from './votes.ts'
 
 export async function replaceBucket(
@@ -24,7 +23,7 @@ export async function replaceBucket(
       hint: 'read it again, and change what it is now'
     })
   }
-  const about = there?.metadata ?? { [CREATED]: `${Date.now()}`, by: shell.id }
+  const about = there?.metadata ?? { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id }
   const to = { root, before: before ?? root, nodes: blocks, files: await blocksOf(shell, filesAt(files)) }
   await votes.point(name, to, {
     ifSequence: found?.sequence ?? 0,

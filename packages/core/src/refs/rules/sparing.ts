@@ -11,6 +11,9 @@ export const SPARED_MS = 30 * 86_400_000
  */
 export const SPARED_MAX = 3
 
+/** The key in the metadata of a name that was made as a bucket, for when that was, ms since 1970. */
+export const BUCKET_CREATED = 'created'
+
 export interface Replaced {
   /** Bytes of what the name pointed to. */
   readonly bytes: number
@@ -29,6 +32,18 @@ export interface Replaced {
 export function isToSpare({ bytes, stays, newBytes, spared }: Replaced): boolean {
   if (bytes === 0 || 2 * stays >= bytes) return false
   return spared < SPARED_MAX || 2 * newBytes < bytes
+}
+
+/**
+ * Whether a name was told to keep nothing earlier, by this update or by one before. A bucket keeps nothing
+ * earlier without being told, so that what is removed from it frees its room. That is no wish to lose all of
+ * it by one put.
+ */
+export function wantsNothingSpared(
+  { keep, metadata }: { keep: number; metadata: Readonly<Record<string, string>> },
+  askedKeep: number | undefined
+): boolean {
+  return keep === 0 && (askedKeep === 0 || metadata[BUCKET_CREATED] === undefined)
 }
 
 /** The label of the pin that keeps an earlier content. */
