@@ -32,17 +32,21 @@ interface DiskParts extends Pick<Shell, 'home' | 'log'> {
 export async function openDisk({ home, settings, known, notes, log, ending, shell, there }: DiskParts) {
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
+  /** However they were found. The store counts only what its scrub and its watch find, and not a read. */
+  let damaged = 0
   const store = await openStore({
     memory: blockBuffers.take,
     directory: home.store,
     capacity: settings.capacity,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
     onLost: (...one) => {
+      damaged++
       const running = shell()
       if (running === undefined) lost.push(one)
       else tellLost(running, ...one)
     },
     onSaved: (key) => {
+      damaged++
       const running = shell()
       if (running === undefined) saved.push(key)
       else tellSaved(running, key)
@@ -67,7 +71,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     store,
     damage,
     scrub: scrubOf(store, () => there().usable(), damage.isBesides),
-    scrubStatus: () => store.scrubStatus(),
+    scrubStatus: () => ({ ...store.scrubStatus(), lost: damaged }),
     opened(running: Shell): void {
       for (const one of lost) tellLost(running, ...one)
       for (const one of saved) tellSaved(running, one)

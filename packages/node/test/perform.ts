@@ -67,6 +67,7 @@ perform(
       'so is the other'
     )
     assert.equal(lost(), [keyOf(bad.cid)])
+    assert.is((await two.status()).scrub.lost, 1)
     await eventually(async () => (await two.status()).usage.blocks === 10, 'it has it again')
     await net.stopAll()
     assert.ok((await onDisk(net.home(1), blocks)).every((stat) => stat !== undefined))
