@@ -4,10 +4,11 @@
  */
 import { randomBytes } from 'node:crypto'
 import { open, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
 import { CairnError, equalBytes } from '@cairn/core'
 import type { Output } from '../shown/output.ts'
+import { CLUSTER_FOLDER } from './home.ts'
 import { makeKeysFolder } from './keys.ts'
 import { ifThere } from './text.ts'
 
@@ -25,12 +26,15 @@ export async function readSecret(home: string): Promise<Uint8Array | undefined> 
   })
 }
 
-/** The secret of a home, for its node, as soon as there is one. */
+/**
+ * The secret of a home, for its node, as soon as there is one. A node of `cairn cluster` has that of the
+ * cluster's home, too: it is there that the command makes one.
+ */
 export function secretsOf(home: string): () => Promise<Uint8Array[]> {
-  return async () => {
-    const secret = await readSecret(home)
-    return secret === undefined ? [] : [secret]
-  }
+  const above = dirname(resolve(home))
+  const homes =
+    basename(above) === CLUSTER_FOLDER && /^n\d+$/.test(basename(home)) ? [home, dirname(above)] : [home]
+  return async () => (await Promise.all(homes.map(readSecret))).filter((secret) => secret !== undefined)
 }
 
 /**

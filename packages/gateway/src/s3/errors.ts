@@ -112,7 +112,7 @@ export function toS3Error(error: unknown, onBug: (error: unknown) => void): S3Er
   if (error instanceof S3Error) return error
   const code = CairnError.is(error) ? OF_CAIRN[error.code] : undefined
   if (code !== undefined) {
-    const { message, hint } = error as CairnError
+    const { message, shellHint: hint } = error as CairnError
     return new S3Error(code, hint === undefined ? message : `${message}: ${hint}`)
   }
   onBug(error)

@@ -1,0 +1,22 @@
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { ownSecret, secretsOf } from '../../src/session/secret.ts'
+import { inTempFolder } from '../support/run.ts'
+
+const secrets = suite('secrets of a node')
+
+secrets('a node of a cluster has its own and that of the cluster, any other node its own alone', () =>
+  inTempFolder(async (home) => {
+    const node = join(home, 'cluster', 'n2')
+    const secretsNow = secretsOf(node)
+    assert.equal(await secretsNow(), [])
+    const shared = (await ownSecret(home)).secret
+    assert.equal(await secretsNow(), [shared])
+    const own = (await ownSecret(node)).secret
+    assert.equal(await secretsNow(), [own, shared])
+    assert.equal(await secretsOf(join(home, 'nodes', 'n2'))(), [])
+  })
+)
+
+secrets.run()
