@@ -53,7 +53,8 @@ function addClusterStart(cluster: Command, program: Program): void {
     .summary('start N nodes (5), in the foreground unless -d; or those that were killed')
     .argument('[N]', 'how many', String(NODES_DEFAULT))
     .option('-d, --detach', 'return once they run; they go on until `cairn cluster stop`')
-    .option('--s3', 'serve the names as S3 buckets, too: at port 7480 and the next')
+    .option('--s3', 'serve the names as S3 buckets, too')
+    .option('--s3-port <PORT>', 'S3 port of the first (7480)', (text) => parsePort(text))
     .addOption(replicasOption())
     .option('--port <PORT>', 'HTTP port of the first (7401)', (text) => parsePort(text))
     .option('--repair-delay <TIME>', 'before each node repairs a block that lacks one copy (15s)', (text) =>
@@ -66,13 +67,14 @@ interface StartOptions {
   detach?: boolean
   port?: number
   s3?: boolean
+  s3Port?: number
 }
 
 async function start(session: Session, count: string, command: Command): Promise<number> {
   const { out, home, signal } = session
   const n = parseCount(count, 'a number of nodes', { least: 1, most: CLUSTER_NODES_MAX })
-  const { detach, port, s3 } = command.opts<StartOptions>()
-  const options = { ...clusterOptions(session, command), ...given({ port, s3 }) }
+  const { detach, port, s3, s3Port } = command.opts<StartOptions>()
+  const options = { ...clusterOptions(session, command), ...given({ port, s3, s3Port }) }
   const back = await during(out.live, 'starting nodes', () => returnNodes(options))
   if (back !== undefined) {
     const value = { event: 'ready', home, nodes: back.map(withoutToken) }

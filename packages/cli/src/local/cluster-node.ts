@@ -40,8 +40,10 @@ export interface ClusterOptions {
   home: string
   replicas?: number
   repairDelayMs?: number
-  /** Whether they serve S3, too: n1 at 7480, the others at the ports after it if those are free. */
+  /** Whether they serve S3, too. */
   s3?: boolean
+  /** The S3 port of n1. The others get the ports after it if those are free. */
+  s3Port?: number
   /** The HTTP port of n1. The others get the ports after it if those are free. */
   port?: number
   /** The nodes stop when this process ends. */
@@ -110,7 +112,7 @@ export async function startNode(
   const untilMs = performance.now() + readyLimitMs(options.nodes ?? k)
   const usual = {
     http: await freePort((options.port ?? HTTP_PORT) + k - 1),
-    s3: options.s3 === true ? await freePort(S3_PORT + k - 1) : 0
+    s3: options.s3 === true ? await freePort((options.s3Port ?? S3_PORT) + k - 1) : 0
   }
   for (let ports = usual; ; ) {
     try {
@@ -132,10 +134,10 @@ async function startAt(
   options: StartOptions
 ): Promise<ClusterNode> {
   const log = await open(logPath(home), 'a', 0o600)
-  const { whilePid } = options
+  const { whilePid, port, s3Port } = options
   let child: ChildProcess
   try {
-    await log.write(`${JSON.stringify({ started: k, ...(whilePid === undefined ? {} : { whilePid }) })}\n`)
+    await log.write(`${JSON.stringify({ started: k, whilePid, port, s3Port })}\n`)
     child = spawnNode({ home, ports, invite, logFd: log.fd, options })
   } finally {
     await log.close()

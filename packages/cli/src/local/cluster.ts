@@ -139,20 +139,23 @@ export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
   return startNode(Math.max(...taken.map(({ k }) => k)) + 1, invite, await likeOthers(running, options))
 }
 
-/** A node that comes to those that run serves what they do, and stops with them. */
+/** A node that comes to those that run serves what they do, at ports beside theirs, and stops with them. */
 async function likeOthers(running: readonly ClusterNode[], options: ClusterOptions): Promise<ClusterOptions> {
   const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
-  return { ...options, s3, ...given({ whilePid: await watchedBy(running) }) }
+  const { whilePid, port, s3Port } = await startedWith(running)
+  return { ...given({ port, s3Port }), ...options, s3, ...given({ whilePid }) }
 }
 
-/** The process that the running nodes were started for. */
-async function watchedBy(running: readonly ClusterNode[]): Promise<number | undefined> {
+type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>
+
+/** What the running nodes were started with. */
+async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
   for (const { home } of running) {
     const log = await readFile(logPath(home), 'utf8').catch(() => '')
     const started = log.split('\n').findLast((line) => line.startsWith('{"started"'))
-    if (started !== undefined) return (JSON.parse(started) as { whilePid?: number }).whilePid
+    if (started !== undefined) return JSON.parse(started) as Started
   }
-  return undefined
+  return {}
 }
 
 export function noCluster(home: string): CairnError {

@@ -243,4 +243,19 @@ cluster('with --s3 each node tells where it serves that, also one that comes bac
   await withCluster(2, use, ['--s3'])
 })
 
+cluster('a node that comes back has the ports that the cluster was given', async () => {
+  const use = async (run: Run, nodes: Node[]): Promise<void> => {
+    ok(await run('cluster', 'kill', '2'))
+    const back = jsonLines(ok(await run('cluster', 'start', '--json')).stdout)[0]?.nodes as Node[]
+    const ports = [nodes[1], back[0]].map((node) =>
+      [node?.url, node?.s3].map((url) => new URL(url ?? '').port)
+    )
+    assert.equal(ports, [
+      ['27402', '27481'],
+      ['27402', '27481']
+    ])
+  }
+  await withCluster(2, use, ['--s3', '--port', '27401', '--s3-port', '27480'])
+})
+
 cluster.run()
