@@ -28,6 +28,8 @@ import {
   createUploadId,
   endUpload,
   findUpload,
+  LOOK_MS,
+  LOOKS_MAX,
   partKey,
   partsOf,
   type UploadedPart,
@@ -56,6 +58,7 @@ export async function createMultipartUpload(asked: Asked): Promise<void> {
     await s3.buckets.change(bucket, [{ key: uploadKey(key, id), object }])
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
+  res.setHeader('x-amz-abort-date', new Date(nowMs + LOOKS_MAX * LOOK_MS).toUTCString())
   sendXml(asked, 'InitiateMultipartUploadResult', [
     element('Bucket', shownBucket(bucket)),
     element('Key', key),

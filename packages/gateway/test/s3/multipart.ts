@@ -218,4 +218,12 @@ multipart(
   })
 )
 
+multipart(
+  'who begins an upload is told when it ends unless it is finished: in a week',
+  withBucket(async ({ client }) => {
+    const { AbortDate } = await client.send(new CreateMultipartUploadCommand({ Bucket, Key }))
+    assert.is(Math.round((Number(AbortDate) - Date.now()) / 3_600_000), 7 * 24)
+  })
+)
+
 multipart.run()
