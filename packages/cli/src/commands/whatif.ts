@@ -97,6 +97,7 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
   await out.list(supposed(), ['WITHOUT', '>NO COPY LEFT', '>ONE COPY LEFT'], ({ lose, ...safety }) => {
     return [safe(lose), leftText(safety, 0), leftText(safety, 1)]
   })
+  if (worst === EXIT.underReplicated) out.note('Some loss would leave fewer copies than are wanted.')
   out.note('Several at once, and which files: cairn whatif --lose NAME,NAME')
   return worst
 }
