@@ -13,7 +13,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   audits: 'who is accused and who is found, in virtual time [rounds] [liars] [first seed]',
   faults: 'what lying members and damaged disks cost a reader: wrong bytes, added time, healing [blocks]',
   encryption: 'put and get of encrypted data beside plain [--mib N] [--rounds N]',
-  hashing: 'SHA-256 on one core: by Node, and four blocks side by side [--rounds N]',
+  hashing: 'SHA-256 on one core: by Node, and blocks side by side [--rounds N]',
   digests: 'what MD5, SHA-1, SHA-256 and SHA-512 cost a put [MiB]',
   store: 'blocks on one disk, beside its limits and other stores [SIZE...] [--own] [--churn] [--million]',
   repair:

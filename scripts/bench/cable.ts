@@ -3,8 +3,8 @@
  * of three that keep all of it, and got beside a fourth that has nothing. How full the fullest cable was, and
  * how many cores each machine would need to fill one of 110 MB/s. Needs root, iproute2 and nftables.
  *
- * All machines share this one's processor, so a cable of 110 MB/s says nothing on two cores; a slower one
- * does, since what a megabyte costs of the processor does not depend on the rate.
+ * All machines share this one's processor, which may be too slow to fill a cable of 110 MB/s. The cores are
+ * then told too high: the slower the cable, the fewer blocks are hashed side by side.
  *
  * Run: npm run bench -- cable [--cable 40] [--mib 512] [--rounds 3]
  */

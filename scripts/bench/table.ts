@@ -79,7 +79,7 @@ function cellsOf({ who, seconds, rate, cpuSeconds, peakMiB, toPeer, cairnTakes }
 }
 
 export function textOf(rows: readonly Row[]): string {
-  const widths = [24, 10, 11, 13, 18, 14, 8, 9]
+  const widths = [24, 10, 11, 13, 20, 14, 8, 9]
   const line = (cells: readonly string[]): string =>
     cells.map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0))).join('')
   const stages = [...Map.groupBy(rows, ({ stage }) => stage)]
