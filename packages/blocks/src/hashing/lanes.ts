@@ -77,9 +77,12 @@ export interface Chosen {
   least: number
 }
 
-/** Undefined where Node alone does as well. Takes some tens of milliseconds. */
+/**
+ * Undefined where Node alone does as well, and where V8 has no vectors, as before SSE4.1. Takes some tens of
+ * milliseconds.
+ */
 export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
-  if (hasShaInstructions(digest)) return undefined
+  if (hasShaInstructions(digest) || !WebAssembly.validate(lanesProgram(4))) return undefined
   const blocks = Array.from({ length: 8 }, () => randomBytes(TRIED_BYTES / 4))
   const aloneMs = leastMs(() => digest('sha256', blocks[0] as Uint8Array))
   let best: (Chosen & { msPerBlock: number }) | undefined
