@@ -2,15 +2,7 @@
  * The library that applications use: everything that a node offers, over HTTP to any of several nodes, with
  * every byte verified here. Runs in browsers too: `fetch` and streams; of Node only what `#post` chooses.
  */
-import {
-  carOf,
-  dagBlocks,
-  folderOf,
-  parseCid,
-  parseDigest,
-  readDirectory,
-  stat as statOf
-} from '@cairn/blocks'
+import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post } from '#post'
@@ -199,6 +191,7 @@ export function clientOver(
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
+        const { dagBlocks } = await import('./reading/walks.ts')
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },

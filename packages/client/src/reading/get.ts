@@ -8,8 +8,7 @@ import {
   resolvePath,
   stat,
   type TreeEntry,
-  type WalkEntry,
-  walk
+  type WalkEntry
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { landings } from '../nodes/landings.ts'
@@ -169,6 +168,7 @@ export async function* walkFrom(
   signal?: AbortSignal | undefined
 ): AsyncGenerator<WalkEntry, void> {
   const root = await locate(fetchBlock, where, signal)
+  const { walk } = await import('./walks.ts')
   yield* walk(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
 }
 
