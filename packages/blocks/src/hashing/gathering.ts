@@ -5,7 +5,7 @@
  */
 
 /** How long the next block is waited for, ms. A cable of a gigabit brings one in nine. */
-export const NEXT_MS = 12
+const NEXT_MS = 12
 /** After a wait that left most of a batch empty, so many batches wait for nothing. */
 export const IMPATIENT_BATCHES = 8
 /** A shorter block is hashed in far less time than a wait would take. */

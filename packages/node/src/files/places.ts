@@ -9,6 +9,8 @@ const ONE_BYTES_MAX = 24 * MIB
 const ALL_BYTES_MAX = 64 * MIB
 /** With more files than this, threads have enough to hash with one chunk of each. */
 const FEW = 8
+/** Chunks that wait for their hashes, of so few files together. One alone has use for sixteen at most. */
+const AHEAD_MAX = 32
 
 /** Of one file. */
 export interface Place {
@@ -32,7 +34,7 @@ export function takePlace(): Place {
       own = 1
     },
     bytes: () => Math.min(ONE_BYTES_MAX, ALL_BYTES_MAX / Math.max(1, long)),
-    ahead: () => (long > FEW ? 1 : Number.POSITIVE_INFINITY),
+    ahead: () => (long > FEW ? 1 : Math.floor(AHEAD_MAX / Math.max(1, long))),
     leave() {
       long -= own
       own = 0

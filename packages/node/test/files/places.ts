@@ -1,0 +1,20 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takePlace } from '../../src/files/places.ts'
+
+const places = suite('places')
+
+places('long files share the chunks that wait for their hashes', () => {
+  const all = Array.from({ length: 9 }, takePlace)
+  try {
+    const shares = all.map((place) => {
+      place.grow()
+      return place.ahead()
+    })
+    assert.equal(shares, [32, 16, 10, 8, 6, 5, 4, 4, 1])
+  } finally {
+    for (const place of all) place.leave()
+  }
+})
+
+places.run()
