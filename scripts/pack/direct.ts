@@ -13,9 +13,9 @@ const LATER_FILES = [
   'client/src/seldom.ts',
   'client/src/names/ref-write.ts',
   'client/src/names/staying.ts',
-  'client/src/putting/car.ts',
-  'client/src/putting/expect.ts',
-  'client/src/sealed/encrypted.ts',
+  'client/src/upload/car.ts',
+  'client/src/upload/expect.ts',
+  'client/src/encryption/encrypted.ts',
   'blocks/src/dag/hashes.web.ts',
   'blocks/src/digests/hashes.web.ts'
 ]

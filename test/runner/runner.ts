@@ -50,7 +50,7 @@ const BROKEN: Record<string, RegExp> = {
   'limit-too-long': /600 s is the most/
 }
 const GOOD = ['good', 'skips']
-const FORMAT = 'packages/cli/test/shown/format.ts'
+const FORMAT = 'packages/cli/test/output/format.ts'
 
 const runner = suite('runner')
 
@@ -93,7 +93,7 @@ runner('a quick run leaves out what declares a limit, and the rest is exactly th
 })
 
 runner('a changed file is seen by tests that import it by way of its package, and not by others', () => {
-  const seen = seers(['packages/cli/src/shown/format.ts'])
+  const seen = seers(['packages/cli/src/output/format.ts'])
   assert.ok(seen.has(FORMAT))
   assert.not(seen.has('packages/core/test/base/codec.ts'))
   assert.ok(

@@ -27,20 +27,20 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
   core: [
     'base',
     'claims',
-    'members',
+    'membership',
     'placement',
     'seats',
     'refs/rules',
     'transfer',
-    'compare',
+    'anti-entropy',
     'mirrors',
     'refs',
     'audits',
-    'freeing',
+    'gc',
     'safety'
   ],
-  blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'sealed', 'disk'],
-  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'upkeep'],
+  blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'encryption', 'disk'],
+  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance'],
   node: [
     'api',
     'base',
@@ -53,12 +53,12 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'health',
     'names',
     'buckets',
-    'inside'
+    'in-process'
   ],
   gateway: ['http', 's3', 'web', 'routes'],
-  client: ['nodes', 'reading', 'sealed', 'names', 'putting'],
-  page: ['words', 'live', 'views'],
-  cli: ['shown', 'session', 'local', 'trees', 'commands'],
+  client: ['nodes', 'download', 'encryption', 'names', 'upload'],
+  page: ['text', 'state', 'views'],
+  cli: ['output', 'session', 'local', 'trees', 'commands'],
   simulator: ['engine', 'cluster', 'experiments', 'scenario', 'mutants']
 }
 

@@ -36,12 +36,10 @@ export * from './digests/digests.ts'
 export * from './digests/record.ts'
 export { parseSums } from './digests/sum-files.ts'
 export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/sums.ts'
-export { type Buffers, createBuffers } from './memory/buffers.ts'
-export { copyInto } from './memory/copy.ts'
-export { emptySealedBucket, type SealedChange, sealBucket } from './sealed/bucket.ts'
-export { joinSealed, sealFile } from './sealed/file.ts'
-export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './sealed/label.ts'
-export { sealedIn } from './sealed/node.ts'
+export { emptySealedBucket, type SealedChange, sealBucket } from './encryption/bucket.ts'
+export { joinSealed, sealFile } from './encryption/file.ts'
+export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
+export { sealedIn } from './encryption/node.ts'
 export {
   accessTo,
   createOpener,
@@ -50,10 +48,12 @@ export {
   linked,
   type Opener,
   openPart
-} from './sealed/open.ts'
-export { encryptedRoot } from './sealed/root.ts'
-export { createSealer, type Sealer, type SealerOptions } from './sealed/seal.ts'
-export { keyFor, SECRET_BYTES } from './sealed/secret.ts'
+} from './encryption/open.ts'
+export { encryptedRoot } from './encryption/root.ts'
+export { createSealer, type Sealer, type SealerOptions } from './encryption/seal.ts'
+export { keyFor, SECRET_BYTES } from './encryption/secret.ts'
+export { type Buffers, createBuffers } from './memory/buffers.ts'
+export { copyInto } from './memory/copy.ts'
 export { decodeText, type TextOptions } from './text/text.ts'
 export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
 export { contentSize } from './tree/content-size.ts'

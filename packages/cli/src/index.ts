@@ -10,5 +10,5 @@ export {
   targetsOf
 } from './local/cluster.ts'
 export { until } from './local/processes.ts'
+export * as format from './output/format.ts'
 export { clientOf } from './session/session.ts'
-export * as format from './shown/format.ts'

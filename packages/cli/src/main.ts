@@ -1,8 +1,8 @@
 /** The process: arguments in, one exit code out. Everything else is in the commands. */
 
+import { describeFailure, EXIT, reportFailure } from './output/failure.ts'
 import { askedOf, buildProgram, CommanderError, commandOf, usageError } from './program.ts'
 import { outputOf, type Program } from './session/session.ts'
-import { describeFailure, EXIT, reportFailure } from './shown/failure.ts'
 
 /** Runs one command line and returns its exit code. */
 async function main(args: readonly string[]): Promise<number> {

@@ -5,9 +5,9 @@
 
 import { CairnError } from '@cairn/core'
 import { type Argument, Command, CommanderError, Help, type Option } from 'commander'
+import { operand } from './output/format.ts'
 import { collect, parseDuration } from './session/parse.ts'
 import type { Program } from './session/session.ts'
-import { operand } from './shown/format.ts'
 
 const FOOT = `
 Exit codes:  0 ok              6 stored but under-replicated

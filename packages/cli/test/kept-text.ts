@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keptText } from '../src/commands/kept.ts'
-import { width } from '../src/shown/format.ts'
+import { width } from '../src/output/format.ts'
 
 const list = suite('the list of what is kept')
 const cid = (char: string) => `bafkrei${char.repeat(52)}`

@@ -6,8 +6,8 @@ import { promisify } from 'node:util'
 import type { Command } from 'commander'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { EXIT } from '../src/output/failure.ts'
 import { buildProgram } from '../src/program.ts'
-import { EXIT } from '../src/shown/failure.ts'
 import { COMMAND, cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const program = suite('program')

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { until } from '../src/local/processes.ts'
+import { EXIT } from '../src/output/failure.ts'
 import { isAlive, readRunning } from '../src/session/home.ts'
-import { EXIT } from '../src/shown/failure.ts'
 import { COMMAND, cairn, cleanEnv, type Ended, inTempFolder, jsonLines } from './support/run.ts'
 
 const start = suite('start')

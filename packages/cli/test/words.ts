@@ -5,8 +5,8 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { fitted, width } from '../src/output/format.ts'
 import { isHereOnly } from '../src/session/addresses.ts'
-import { fitted, width } from '../src/shown/format.ts'
 import { COMMAND, cairn, cleanEnv, inTempFolder } from './support/run.ts'
 
 const words = suite('words')

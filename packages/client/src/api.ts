@@ -1,6 +1,8 @@
 /** What a client does, and what it is made with. */
 import type { Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
+import type { GetOptions, Got } from './download/get.ts'
+import type { Found, WithDigests } from './download/stored.ts'
 import type { Kept } from './names/kept.ts'
 import type { RefKey } from './names/keys.ts'
 import type { Meant } from './names/meant.ts'
@@ -34,13 +36,11 @@ import type {
   UsageReport,
   WhatIf
 } from './nodes/types.ts'
-import type { Bucket } from './putting/bucket.ts'
-import type { PutOptions } from './putting/importer.ts'
-import type { Put } from './putting/put.ts'
-import type { Shared, ShareOptions } from './putting/share.ts'
-import type { DirEntry, Source } from './putting/source.ts'
-import type { GetOptions, Got } from './reading/get.ts'
-import type { Found, WithDigests } from './reading/stored.ts'
+import type { Bucket } from './upload/bucket.ts'
+import type { PutOptions } from './upload/importer.ts'
+import type { Put } from './upload/put.ts'
+import type { Shared, ShareOptions } from './upload/share.ts'
+import type { DirEntry, Source } from './upload/source.ts'
 
 export interface ClientOptions {
   /** The URL of one node's HTTP API. */

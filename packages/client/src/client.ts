@@ -7,6 +7,13 @@ import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post } from '#post'
 import type { Client, ClientOptions } from './api.ts'
+import { asWritten } from './download/as-written.ts'
+import { blocksByUrl } from './download/by-url.ts'
+import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
+import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
+import type { Records } from './download/stored.ts'
+import type { Encryption } from './encryption/encryption.ts'
+import { createReading, isStored } from './encryption/reading.ts'
 import { mirrorsOnUse } from './mirrors-on-use.ts'
 import { shownWith, withHiddenNames } from './names/hidden.ts'
 import { keptBelow } from './names/kept.ts'
@@ -25,16 +32,9 @@ import { ownersCalls } from './nodes/owner.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
 import { checkClientOptions, withCheckedBucket, withCheckedOptions } from './options.ts'
-import { createBucket } from './putting/bucket.ts'
-import { type PutMeans, putCar, putFile, putTree } from './putting/importer.ts'
-import { begun } from './putting/put.ts'
-import { asWritten } from './reading/as-written.ts'
-import { blocksByUrl } from './reading/by-url.ts'
-import { createFetchBlock, type FetchBlock } from './reading/fetch-blocks.ts'
-import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './reading/get.ts'
-import type { Records } from './reading/stored.ts'
-import type { Encryption } from './sealed/encryption.ts'
-import { createReading, isStored } from './sealed/reading.ts'
+import { createBucket } from './upload/bucket.ts'
+import { type PutMeans, putCar, putFile, putTree } from './upload/importer.ts'
+import { begun } from './upload/put.ts'
 
 /** How often `waitFor` looks, ms. Repairs take seconds. */
 const LOOK_MS = 500
@@ -191,7 +191,7 @@ export function clientOver(
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
-        const { dagBlocks } = await import('./reading/walks.ts')
+        const { dagBlocks } = await import('./download/walks.ts')
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },

@@ -4,11 +4,11 @@
  */
 import { nearest } from '@cairn/core'
 import type { Client, ClientOptions } from './api.ts'
+import type { GetOptions } from './download/get.ts'
 import type { RefOptions, RefSetOptions } from './names/refs.ts'
 import type { Signalled } from './nodes/types.ts'
-import type { Bucket } from './putting/bucket.ts'
-import type { PutOptions } from './putting/importer.ts'
-import type { GetOptions } from './reading/get.ts'
+import type { Bucket } from './upload/bucket.ts'
+import type { PutOptions } from './upload/importer.ts'
 
 /** Every option of a type, so that none can be forgotten here. */
 type Known<T> = Readonly<Record<keyof T, true>>

@@ -1,13 +1,14 @@
 /** What each event changes, and what follows from it at once. Everything else waits for the next look. */
+
+import { onSummaries, onTaken, reconcileDoubt, uncover } from './anti-entropy/compare.ts'
+import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
 import { noteGone, noteStored } from './audits/answers.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
 import { onAuditListed } from './audits/rounds.ts'
 import { slotOf } from './base/block.ts'
 import { onStoreAnswer } from './base/questions.ts'
-import { onSummaries, onTaken, reconcileDoubt, uncover } from './compare/compare.ts'
-import { onListed, onListFailed, onLookedUp } from './compare/listing.ts'
-import { calledFor, isFreeingEvent, onFreeingEvent, onLost } from './freeing/freeing.ts'
-import { step as membershipStep } from './members/members.ts'
+import { calledFor, isFreeingEvent, onFreeingEvent, onLost } from './gc/freeing.ts'
+import { step as membershipStep } from './membership/members.ts'
 import { doubtMirrors, onMirrorEvent } from './mirrors/mirrors.ts'
 import { mirrorsOf, recordRead } from './mirrors/told.ts'
 import { placeOf } from './placement/place.ts'

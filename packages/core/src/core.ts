@@ -4,16 +4,16 @@
  * that has finished comes back as an event, and `deadline` says when a tick is wanted.
  */
 
+import { reconcileDeadline, reconcileDoubt, reconcileForget, reconcileTick } from './anti-entropy/compare.ts'
+import type { CompareAction } from './anti-entropy/messages.ts'
 import { apply } from './apply.ts'
 import { noteAsked } from './audits/answers.ts'
 import { auditDeadline, auditMember, auditTick } from './audits/audits.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
-import { reconcileDeadline, reconcileDoubt, reconcileForget, reconcileTick } from './compare/compare.ts'
-import type { CompareAction } from './compare/messages.ts'
-import { freeingDeadline, freeingForget, freeingTick, isBeingLetGo, onDiffering } from './freeing/freeing.ts'
-import { isLiving, type Member } from './members/member.ts'
-import { members, deadline as membershipDeadline, step as membershipStep } from './members/members.ts'
-import { ownMember } from './members/state.ts'
+import { freeingDeadline, freeingForget, freeingTick, isBeingLetGo, onDiffering } from './gc/freeing.ts'
+import { isLiving, type Member } from './membership/member.ts'
+import { members, deadline as membershipDeadline, step as membershipStep } from './membership/members.ts'
+import { ownMember } from './membership/state.ts'
 import { isLook, lookOf, mirrorsDeadline, mirrorsTick, onMirrorLooked } from './mirrors/mirrors.ts'
 import { tellRefs } from './mirrors/told.ts'
 import { placeMember, vacancyDeadline, vacatePlaces } from './placement/holders.ts'
@@ -168,7 +168,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
 }
 
 /** Members that disappeared together, and how long only last copies are repaired. Undefined when all are. */
-export function brakedFor(core: Core): { members: number; ms: number } | undefined {
+export function repairPausedFor(core: Core): { members: number; ms: number } | undefined {
   const { gone, untilMs } = core.holders.brake
   const ms = untilMs - (core.steppedMs - core.stalledMs)
   return ms > 0 ? { members: gone.size, ms } : undefined

@@ -1,12 +1,13 @@
 /** A new core: the state of all rooms, put together. */
+
+import { createReconciler } from './anti-entropy/compare.ts'
 import { createAuditing } from './audits/audits.ts'
 import type { PeerId } from './base/block.ts'
 import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
-import { createReconciler } from './compare/compare.ts'
-import { createFreeing } from './freeing/freeing.ts'
-import { createMembership } from './members/members.ts'
-import { ownMember } from './members/state.ts'
+import { createFreeing } from './gc/freeing.ts'
+import { createMembership } from './membership/members.ts'
+import { ownMember } from './membership/state.ts'
 import { createMirrors } from './mirrors/mirrors.ts'
 import { createRefsTold } from './mirrors/told.ts'
 import { createHolders, placeMember } from './placement/holders.ts'

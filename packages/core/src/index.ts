@@ -1,5 +1,7 @@
 /** The decisions of a node, pure: nothing here waits, reads a clock or does I/O. `core.ts` is the door. */
 
+export type { KnownClaims, TakeOutcome } from './anti-entropy/claims.ts'
+export type { Listed } from './anti-entropy/messages.ts'
 export type { AuditEvent } from './audits/audits.ts'
 export { isWatched } from './audits/faults.ts'
 export type { AuditAction, Fault, Proven } from './audits/messages.ts'
@@ -29,28 +31,27 @@ export * from './base/random.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'
-export type { KnownClaims, TakeOutcome } from './compare/claims.ts'
-export type { Listed } from './compare/messages.ts'
 export {
-  brakedFor,
   coreDeadline,
   coreStep,
   isLettingGo,
   leftToHandOver,
-  mayLeave
+  mayLeave,
+  repairPausedFor
 } from './core.ts'
 export { createCore } from './create.ts'
-export type { EndedCopy } from './freeing/ended.ts'
-export type { Copy } from './freeing/release.ts'
-export { missedMembers } from './members/join.ts'
-export * from './members/member.ts'
-export * from './members/members.ts'
-export * from './members/messages.ts'
-export { BEHIND_ROUTER } from './members/reach.ts'
-export { type Rumour, rumourCodec } from './members/rumour.ts'
-export { factsStatement, hasSigned, signFacts } from './members/signed.ts'
-export type { KeptMember, Looking, Membership, MembershipAction } from './members/state.ts'
-export { enterKnown, type Known } from './members/table.ts'
+export * from './deprecated.ts'
+export type { EndedCopy } from './gc/ended.ts'
+export type { Copy } from './gc/release.ts'
+export { missedMembers } from './membership/join.ts'
+export * from './membership/member.ts'
+export * from './membership/members.ts'
+export * from './membership/messages.ts'
+export { BEHIND_ROUTER } from './membership/reach.ts'
+export { type Rumour, rumourCodec } from './membership/rumour.ts'
+export { factsStatement, hasSigned, signFacts } from './membership/signed.ts'
+export type { KeptMember, Looking, Membership, MembershipAction } from './membership/state.ts'
+export { enterKnown, type Known } from './membership/table.ts'
 export {
   type KeptMirror,
   MIRROR_LAG_MS,

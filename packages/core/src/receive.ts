@@ -2,15 +2,16 @@
  * What a member's message does, and from which members it is taken. Messages about data only count if they
  * come from living members, and each member may ask a limited number of questions.
  */
+
+import { onCompareMessage } from './anti-entropy/compare.ts'
 import { onAuditMessage } from './audits/audits.ts'
 import { faultsHeard } from './audits/faults.ts'
 import type { PeerId } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
-import { onCompareMessage } from './compare/compare.ts'
-import { onFreeingMessage } from './freeing/freeing.ts'
-import { isLiving } from './members/member.ts'
-import { step as membershipStep } from './members/members.ts'
-import { ownMember } from './members/state.ts'
+import { onFreeingMessage } from './gc/freeing.ts'
+import { isLiving } from './membership/member.ts'
+import { step as membershipStep } from './membership/members.ts'
+import { ownMember } from './membership/state.ts'
 import { onRefsTold, passOnTold } from './mirrors/told.ts'
 import { onRefMessage } from './refs/refs.ts'
 import type { DoomedMessage } from './safety/doomed.ts'

@@ -9,8 +9,9 @@
  * to the state as it is. Comparing finds what is missing, and it is wanted again and again until it is here.
  * Nothing remembers "one event, one repair".
  */
+
+import type { Listed } from './anti-entropy/messages.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
-import type { Listed } from './compare/messages.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
 import { type Fetches, want } from './transfer/fetch.ts'
 

@@ -1,9 +1,9 @@
 /** What each part of the core can see of the others. The parts do not know each other. */
 import type { PeerId } from './base/block.ts'
-import { isLiving } from './members/member.ts'
-import { members } from './members/members.ts'
-import { isSmall, neighboursOf } from './members/neighbours.ts'
-import type { KeptMember } from './members/state.ts'
+import { isLiving } from './membership/member.ts'
+import { members } from './membership/members.ts'
+import { isSmall, neighboursOf } from './membership/neighbours.ts'
+import type { KeptMember } from './membership/state.ts'
 import type { MirrorScene } from './mirrors/mirrors.ts'
 import { isWorthMirroring } from './mirrors/told.ts'
 import { livingMembers } from './placement/holders.ts'

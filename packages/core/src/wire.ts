@@ -3,14 +3,14 @@
  * they arrive, and nothing after it checks their form again.
  */
 
+import { CLAIMING_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'
 import { AUDIT_MESSAGES, type AuditMessage } from './audits/messages.ts'
 import { blockKeyCodec } from './base/block.ts'
 import { type Codec, decode, encode, type Tagged, tagged, tagsOf, text, union } from './base/codec.ts'
-import { CLAIMING_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './compare/messages.ts'
-import type { FreeingMessage } from './freeing/freeing.ts'
-import { COLLECT_MESSAGES } from './freeing/messages.ts'
-import { RELEASE_MESSAGES } from './freeing/release.ts'
-import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './members/messages.ts'
+import type { FreeingMessage } from './gc/freeing.ts'
+import { COLLECT_MESSAGES } from './gc/messages.ts'
+import { RELEASE_MESSAGES } from './gc/release.ts'
+import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
 import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/told.ts'
 import { REF_MESSAGES, type RefMessage } from './refs/messages.ts'
 import { DOOMED_MESSAGES, type DoomedMessage } from './safety/doomed.ts'

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS } from '../src/base/limits.ts'
-import { brakedFor, coreDeadline, coreStep, leftToHandOver } from '../src/core.ts'
-import type { LivingMember } from '../src/members/member.ts'
+import { coreDeadline, coreStep, leftToHandOver, repairPausedFor } from '../src/core.ts'
+import type { LivingMember } from '../src/membership/member.ts'
 import type { CoreEvent } from '../src/types.ts'
 import { decodeMessage, encodeMessage } from '../src/wire.ts'
 import { hear, meet, newCore, sends } from './support/core.ts'
@@ -156,12 +156,12 @@ core('a member whose connection closed, or that has another incarnation, is aske
 core('says for how long repair is braked after a mass loss', () => {
   const one = newCore()
   for (let n = 1; n <= 14; n++) meet(one, n)
-  assert.is(brakedFor(one), undefined)
+  assert.is(repairPausedFor(one), undefined)
   for (let n = 1; n <= 10; n++) {
     const rumour = { type: 'dead', id: peer(n), incarnation: member(n).incarnation } as const
     hear(one, 14, { type: 'news', rumours: [rumour] }, 1_000)
   }
-  assert.equal(brakedFor(one), { members: 10, ms: 600_000 })
+  assert.equal(repairPausedFor(one), { members: 10, ms: 600_000 })
 })
 
 core('a store that could not be read answers nobody', () => {

@@ -24,7 +24,7 @@ const ofMirrors = ({ mirrors }: Shell, action: Parameters<Shell['mirrors']['perf
   mirrors.perform(action)
 
 const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { type: T }) => unknown } = {
-  send({ roundTrips, tell }, { to, message }) {
+  send({ roundTrips, send: tell }, { to, message }) {
     roundTrips.sent(to, message, monotonicMs())
     tell(to, message)
   },

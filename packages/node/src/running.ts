@@ -93,7 +93,7 @@ export function runningShell({
   return {
     outside,
     ...{ ...parts, id: home.identity.id, crypto: cryptoOf(home.identity), uploads, reads },
-    tell: telling({ send: transport.send, log, nowMs: monotonicMs }),
+    send: telling({ send: transport.send, log, nowMs: monotonicMs }),
     roundTrips: roundTrips(),
     clocks: createClocks({ nameOf: (peer) => there().nameOf(peer), log }),
     ...{ refs, mirrors, asked, settled, scrubs: createNetworkScrubs(there, scrub) },

@@ -1,8 +1,9 @@
 /** The page: the verdict first, then files, machines, and what happened. */
 import { render } from 'preact'
-import { place } from './live/browse.ts'
-import { open } from './live/session.ts'
-import { mayPut, node, refusal, trouble } from './live/state.ts'
+import { place } from './state/browse.ts'
+import { open } from './state/session.ts'
+import { mayPut, node, refusal, trouble } from './state/state.ts'
+import { clock } from './text/times.ts'
 import { AddOnly } from './views/adding.tsx'
 import { Browse } from './views/browse.tsx'
 import { Machines } from './views/machines.tsx'
@@ -10,7 +11,6 @@ import { Names } from './views/names.tsx'
 import { Gate, SignIn } from './views/sign-in.tsx'
 import { Story } from './views/story.tsx'
 import { Verdict } from './views/verdict.tsx'
-import { clock } from './words/times.ts'
 
 function Page() {
   const isShut = trouble.value?.needsToken === true

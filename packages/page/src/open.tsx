@@ -1,7 +1,7 @@
 /** The page of a link: it asks the node that sent it for blocks, and nobody for anything else. */
 import { isError } from '@cairn/core'
 import { render } from 'preact'
-import { openLink } from './live/shared.ts'
+import { openLink } from './state/shared.ts'
 import { Shared, Unopened } from './views/shared.tsx'
 
 const page = document.getElementById('page') as HTMLElement

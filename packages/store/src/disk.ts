@@ -34,15 +34,15 @@ import type {
   Store,
   StoreOptions
 } from './contract/store.ts'
+import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
+import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
+import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
 import type { Files } from './segments/files.ts'
 import { adopt, type Identity, type Known } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
 import type { Room } from './segments/room.ts'
 import { verifyLong } from './segments/verify.ts'
-import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './upkeep/background.ts'
-import { inUseMark, type Recovered, rebuildMark } from './upkeep/recover.ts'
-import type { ScrubReport } from './upkeep/scrub.ts'
 
 /** Blocks that one call deletes in one go. */
 const DELETE_OPS = 512

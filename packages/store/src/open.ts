@@ -7,13 +7,13 @@ import { CairnError } from '@cairn/core'
 import { seconds } from './blocks/plan.ts'
 import { type Catalog, newSegment } from './catalog/catalog.ts'
 import { type DiskOptions, DiskStore } from './disk.ts'
+import { type Recovered, type RecoveryProgress, recover, segmentNonce } from './maintenance/recover.ts'
 import { fault } from './segments/fault.ts'
 import { Files } from './segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, segmentPage } from './segments/format.ts'
 import { identify } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
 import { dropBallast, Room } from './segments/room.ts'
-import { type Recovered, type RecoveryProgress, recover, segmentNonce } from './upkeep/recover.ts'
 
 export interface OpenOptions extends DiskOptions {
   /** Called while segments are taken into the index, after a crash or in a rebuild. */

@@ -24,7 +24,7 @@ const FULL_BYTES = 64 * 1024
 /** The most levels of a tree. With 16 entries a node, there is room for more objects than there will be. */
 export const LEVEL_MAX = 10
 
-/** The field that stands in place of all others in an encrypted node. `sealed/node.ts` reads it. */
+/** The field that stands in place of all others in an encrypted node. `encryption/node.ts` reads it. */
 export const ENCRYPTED_FIELD = 3
 
 const NOTHING = new Uint8Array(0)

@@ -9,11 +9,11 @@ import type { Client, Pin } from '@cairn/client'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { ownCommand } from '../local/own-command.ts'
+import { EXIT } from '../output/failure.ts'
+import { duration, plural, safe, size } from '../output/format.ts'
+import { NOT_AT_ONCE } from '../output/refs.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type GlobalOptions, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { duration, plural, safe, size } from '../shown/format.ts'
-import { NOT_AT_ONCE } from '../shown/refs.ts'
 
 const KEEP = 30
 /** The most states that are kept. Each is one line in `cairn ls`, and a claim on every block. */

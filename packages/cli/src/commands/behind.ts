@@ -1,9 +1,9 @@
 /** `-d` of `start` and `join`: the node goes on by itself, and the command returns once it is up. */
 import type { Command } from 'commander'
 import { isBehind, startBehind } from '../local/background.ts'
+import { EXIT } from '../output/failure.ts'
+import { during } from '../output/progress.ts'
 import type { Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { during } from '../shown/progress.ts'
 import type { StartOptions } from './options.ts'
 
 /**

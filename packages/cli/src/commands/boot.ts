@@ -8,10 +8,10 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { type AtBoot, atBoot } from '../local/at-boot.ts'
 import { ownCommand } from '../local/own-command.ts'
+import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { ifThere } from '../session/text.ts'
-import { EXIT } from '../shown/failure.ts'
 import { stopNode } from './stop.ts'
 
 /** A system that has not answered by then never will, ms. */

@@ -3,9 +3,9 @@ import { open } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { writeWhole } from '../local/write-whole.ts'
+import { EXIT } from '../output/failure.ts'
+import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { size } from '../shown/format.ts'
 
 export function addCar(root: Command, program: Program): void {
   const car = root.command('car').summary('whole DAGs as CAR files: export, import').helpCommand(false)

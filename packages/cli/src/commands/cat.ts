@@ -2,10 +2,10 @@
 import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { operand } from '../output/format.ts'
 import { reach } from '../session/link.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { operand } from '../shown/format.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
 
 export function addCat(root: Command, program: Program): void {

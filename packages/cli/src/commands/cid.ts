@@ -2,9 +2,9 @@
 import { fileBlocks, treeBlocks } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import type { Command } from 'commander'
+import { plural, size } from '../output/format.ts'
 import { parseHash } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { plural, size } from '../shown/format.ts'
 import { type TakeFlags, takeTree } from '../trees/taken.ts'
 import { treeFlags } from './options.ts'
 

@@ -15,11 +15,11 @@ import {
   targetsOf
 } from '../local/cluster.ts'
 import { until } from '../local/processes.ts'
+import { EXIT } from '../output/failure.ts'
+import { duration, plural, safe, table } from '../output/format.ts'
+import { during } from '../output/progress.ts'
 import { parseCount, parseDuration, parsePort } from '../session/parse.ts'
 import { act, clientOf, type Program, type Session, setting } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { duration, plural, safe, table } from '../shown/format.ts'
-import { during } from '../shown/progress.ts'
 import { replicasOption } from './options.ts'
 
 const NODES_DEFAULT = 5

@@ -1,10 +1,10 @@
 /** `cairn doctor`: how others see this node, and what to do about it. */
 import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { plural, safe } from '../output/format.ts'
 import { isHereOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { plural, safe } from '../shown/format.ts'
 
 export function addDoctor(root: Command, program: Program): void {
   root

@@ -1,8 +1,8 @@
 /** `cairn find`: what has this digest, in all that is pinned. */
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe, size } from '../shown/format.ts'
 
 export function addFind(root: Command, program: Program): void {
   root

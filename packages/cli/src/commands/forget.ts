@@ -1,8 +1,8 @@
 /** `cairn forget`: a machine that is gone for good is told of no more. */
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { safe } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe } from '../shown/format.ts'
 
 export function addForget(root: Command, program: Program): void {
   root

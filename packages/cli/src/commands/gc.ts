@@ -1,8 +1,8 @@
 /** `cairn gc`: what a node holds that nobody claims any more, and collecting it now. */
 import type { GcResult } from '@cairn/client'
 import type { Command } from 'commander'
+import { count, plural, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { count, plural, size } from '../shown/format.ts'
 
 export function addGc(root: Command, program: Program): void {
   root

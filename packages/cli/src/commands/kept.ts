@@ -3,8 +3,8 @@
  */
 import { type Pin, putFacts, type Ref } from '@cairn/client'
 import { KEYS_BUCKET } from '@cairn/core'
+import { duration, fitted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { duration, fitted, safe, size } from '../shown/format.ts'
 
 /** What a line of the list says; with `--json` beside all that is known of the name or pin. */
 interface Kept {

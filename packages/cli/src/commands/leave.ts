@@ -2,9 +2,9 @@
 import type { LeaveProgress, Safety } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { duration, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { duration, plural, safe, size } from '../shown/format.ts'
 import { belowText, EXITS } from './status.ts'
 
 export function addLeave(root: Command, program: Program): void {

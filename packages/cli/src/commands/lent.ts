@@ -1,7 +1,7 @@
 /** `cairn lent`: what this node's disk and line give to other members, and how much they may. */
 import type { Command } from 'commander'
+import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { size } from '../shown/format.ts'
 
 export function addLent(root: Command, program: Program): void {
   root

@@ -2,9 +2,9 @@
 import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { safe, size } from '../output/format.ts'
 import { reach } from '../session/link.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe, size } from '../shown/format.ts'
 import { blocksOf, cidText, find } from '../trees/dag.ts'
 import { listKept } from './kept.ts'
 

@@ -4,10 +4,10 @@ import type { Mirror, Promoted } from '@cairn/client'
 import { CairnError, given } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/split.ts'
+import { count, duration, operand, plural, safe, size } from '../output/format.ts'
+import { refLine } from '../output/refs.ts'
 import { parseDuration, parseSize } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { count, duration, operand, plural, safe, size } from '../shown/format.ts'
-import { refLine } from '../shown/refs.ts'
 
 export function addMirror(root: Command, program: Program): void {
   const mirror = root

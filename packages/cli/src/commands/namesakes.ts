@@ -1,7 +1,7 @@
 /** Others that are called like a new name: whoever meant one of them hears of it at once. */
 import type { Client, Ref } from '@cairn/client'
-import { safe } from '../shown/format.ts'
-import type { Output } from '../shown/output.ts'
+import { safe } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
 
 export async function noteNamesakes(
   client: Client,

@@ -4,11 +4,11 @@ import { changeCopies } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
+import { plural, safe, size } from '../output/format.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { formatPeers } from '../session/peers-file.ts'
 import { showRules } from '../session/rules.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { plural, safe, size } from '../shown/format.ts'
 
 export function addNetwork(root: Command, program: Program): void {
   const network = root.command('network').summary('how many copies it keeps: show, set').helpCommand(false)

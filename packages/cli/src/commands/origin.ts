@@ -1,7 +1,7 @@
 /** `cairn origin`: pages of other servers that may use the HTTP interface of this node. */
 import type { Command } from 'commander'
+import { safe } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe } from '../shown/format.ts'
 
 export function addOrigin(root: Command, program: Program): void {
   const origin = root

@@ -1,9 +1,9 @@
 /** `cairn peers`: the members as this node sees them. */
 import type { AuditState, PeerInfo } from '@cairn/client'
 import type { Command } from 'commander'
+import { safe, size } from '../output/format.ts'
+import { faultText } from '../output/tell.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe, size } from '../shown/format.ts'
-import { faultText } from '../shown/tell.ts'
 
 export function addPeers(root: Command, program: Program): void {
   root.command('peers').summary('the members, as this node sees them').action(act(program, peers))

@@ -1,10 +1,10 @@
 /** `cairn pin`: content that is kept by its CID, and for how long. */
 import { CairnError, given, isRefName } from '@cairn/core'
 import type { Command } from 'commander'
+import { count, duration, operand, plural, safe, size } from '../output/format.ts'
+import { NOT_AT_ONCE } from '../output/refs.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { count, duration, operand, plural, safe, size } from '../shown/format.ts'
-import { NOT_AT_ONCE } from '../shown/refs.ts'
 import { lifetimeOption } from './options.ts'
 
 export function addPin(root: Command, program: Program): void {

@@ -3,9 +3,9 @@ import { keyOf, parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { type Holder, readReceipts } from '../local/receipts.ts'
+import { EXIT } from '../output/failure.ts'
+import { count, plural, safe, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { count, plural, safe, table } from '../shown/format.ts'
 
 /** How many bad lines are named. */
 const BAD_NAMED_MAX = 5

@@ -2,10 +2,10 @@
 import { type Client, type RefState, rootsKept } from '@cairn/client'
 import { CairnError, isSpared } from '@cairn/core'
 import type { Command } from 'commander'
+import { operand, plural, safe } from '../output/format.ts'
+import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { operand, plural, safe } from '../shown/format.ts'
-import { acknowledgedBy, refLine, untilText } from '../shown/refs.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
   ref.command('log').argument('<NAME>').summary('what it pointed to before').action(act(program, log))

@@ -2,8 +2,8 @@
 import { dagBlocks } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import type { Command } from 'commander'
+import { plural } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { plural } from '../shown/format.ts'
 
 /** How many CIDs one request has. */
 const BATCH = 1_000

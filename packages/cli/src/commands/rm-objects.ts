@@ -4,8 +4,8 @@
  */
 import type { Bucket, Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { operand, plural, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { operand, plural, safe } from '../shown/format.ts'
 
 /** Objects removed at a time: they share votes. */
 const TOGETHER = 64

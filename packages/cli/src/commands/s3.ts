@@ -7,10 +7,10 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { untilOrphan } from '../local/run-node.ts'
 import { runS3 } from '../local/run-s3.ts'
+import { safe } from '../output/format.ts'
 import { encrypts } from '../session/encrypting.ts'
 import { collect, parsePort } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { safe } from '../shown/format.ts'
 
 /** The capacity of a throw-away S3. More than any test puts, and no room is taken before it is used. */
 const TEMPORARY_BYTES = 64 * 2 ** 30

@@ -1,10 +1,10 @@
 /** `cairn scrub`: how much of a node's disk was read again lately; with `--now`, all of it, at once. */
 import type { DamageStatus, NetworkScrub, ScrubProgress, ScrubResult, ScrubStatus } from '@cairn/client'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { count, duration, plural, safe, size, table } from '../output/format.ts'
+import { bar } from '../output/progress.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { count, duration, plural, safe, size, table } from '../shown/format.ts'
-import { bar } from '../shown/progress.ts'
 
 export function addScrub(root: Command, program: Program): void {
   root

@@ -2,10 +2,10 @@
 import { networkInterfaces } from 'node:os'
 import { LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
+import { momentText, quoted } from '../output/format.ts'
 import { readRunning } from '../session/home.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { momentText, quoted } from '../shown/format.ts'
 
 interface ShareFlags {
   at?: string

@@ -1,8 +1,8 @@
 /** `cairn stat`: what a CID is, the digests that were kept of it, and how many copies there are. */
 import { DIGEST_NAMES } from '@cairn/blocks'
 import type { Command } from 'commander'
+import { count, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { count, safe, size } from '../shown/format.ts'
 import { cidText } from '../trees/dag.ts'
 
 export function addStat(root: Command, program: Program): void {

@@ -1,11 +1,11 @@
 /** `cairn status`: a verdict first, then the reason, then the figures; of the network or of one CID. */
 import type { Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { count, duration, plural, safe, size, table } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
+import { forecastText } from '../output/tell.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { count, duration, plural, safe, size, table } from '../shown/format.ts'
-import type { Output } from '../shown/output.ts'
-import { forecastText } from '../shown/tell.ts'
 import { scrubText } from './scrub.ts'
 
 /** The exit codes, by verdict. */

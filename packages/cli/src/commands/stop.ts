@@ -5,10 +5,10 @@
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { untilGone } from '../local/processes.ts'
+import { safe } from '../output/format.ts'
+import { during } from '../output/progress.ts'
 import { readRunning, type Target } from '../session/home.ts'
 import { act, clientOf, type Program, type Session } from '../session/session.ts'
-import { safe } from '../shown/format.ts'
-import { during } from '../shown/progress.ts'
 
 /**
  * How long to wait for the node to stop, ms. Longer than the node gives itself, so that it gives up first.

@@ -1,8 +1,8 @@
 /** `cairn store rebuild`: the index of a stopped node, made again from what lies on its disk. */
 import type { Command } from 'commander'
+import { plural, size } from '../output/format.ts'
+import { bar } from '../output/progress.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { plural, size } from '../shown/format.ts'
-import { bar } from '../shown/progress.ts'
 
 export function addStore(root: Command, program: Program): void {
   const store = root

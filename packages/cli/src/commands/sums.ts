@@ -11,9 +11,9 @@ import {
 import type { Client, WithDigests } from '@cairn/client'
 import { CairnError, toHex } from '@cairn/core'
 import { type Command, Option } from 'commander'
+import { operand, plural } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { operand, plural } from '../shown/format.ts'
 
 interface SumsFlags {
   algorithm: DigestName[]

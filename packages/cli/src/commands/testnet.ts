@@ -15,10 +15,10 @@ import {
   type Testnet
 } from '../local/testnet.ts'
 import { runPart } from '../local/testnet-part.ts'
+import { duration, plural, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
 import { parseCount, parseDuration, parseSize } from '../session/parse.ts'
 import { act, clientOf, type Program, type Session } from '../session/session.ts'
-import { duration, plural, size } from '../shown/format.ts'
 
 /** How long the first node may take to answer, ms. The others have not begun then. */
 const FIRST_MS = 60_000

@@ -3,9 +3,9 @@ import type { Token } from '@cairn/client'
 import { LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { Option } from 'commander'
+import { momentText, safe } from '../output/format.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { momentText, safe } from '../shown/format.ts'
 
 export function addToken(root: Command, program: Program): void {
   const token = root

@@ -1,8 +1,8 @@
 /** `cairn usage`: what each name and pin keeps, by owner, and what would be freed without it. */
 import type { NameUsage, UsageReport } from '@cairn/client'
 import type { Command } from 'commander'
+import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { count, plural, safe, size, table } from '../shown/format.ts'
 
 /** How many characters of an owner's id a table shows. Enough to tell owners apart. */
 const OWNER_CHARS = 8

@@ -5,9 +5,9 @@
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { count, plural, safe, size, table } from '../shown/format.ts'
 import { compare } from '../trees/compare.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 

@@ -2,9 +2,9 @@
 import type { Affected, PeerInfo, Safety, WhatIf } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { count, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { EXIT } from '../shown/failure.ts'
-import { count, plural, safe, size } from '../shown/format.ts'
 import { belowText } from './status.ts'
 
 /** How many pins and names are shown. `--json` has them all. */

@@ -5,8 +5,8 @@
 import { open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
+import { codeOfNode, EXIT } from '../output/failure.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
-import { codeOfNode, EXIT } from '../shown/failure.ts'
 import { ownCommand } from './own-command.ts'
 import { until } from './processes.ts'
 

@@ -3,7 +3,7 @@
  * that is nearly full, and the end of each. Each is told once. What was told is remembered across restarts.
  */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
-import { plural, size } from '../shown/format.ts'
+import { plural, size } from '../output/format.ts'
 
 /**
  * How long data must be at risk before that is told, ms. One copy left is usual for seconds while a loss is

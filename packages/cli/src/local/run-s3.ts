@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
 import type { AccessKey, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
-import type { Output } from '../shown/output.ts'
+import type { Output } from '../output/output.ts'
 
 /** How often to try to make the network's first key while too few members are there, ms. */
 const RETRY_MS = 500

@@ -3,7 +3,7 @@ import { readFile, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { CairnNode } from '@cairn/node'
-import type { Output } from '../shown/output.ts'
+import type { Output } from '../output/output.ts'
 import { deliveries, type Receivers, type Told } from './deliver.ts'
 import { noticesDue, type Troubles } from './notices.ts'
 

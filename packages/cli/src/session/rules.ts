@@ -3,7 +3,7 @@
  * those of core's `SeatRules` without their unit, which stands with the value.
  */
 import { CairnError, checkSeatRules, nearest, SEAT_RULES, type SeatRules, TESTNET_RULES } from '@cairn/core'
-import { duration, size } from '../shown/format.ts'
+import { duration, size } from '../output/format.ts'
 import { parseCount, parseDuration, parseSize } from './parse.ts'
 
 type Key = keyof SeatRules

@@ -5,8 +5,8 @@ import { createDigester, DIGEST_NAMES, type Digester, type Digests, differing } 
 import { diskPath } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { plural, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { plural, safe } from '../shown/format.ts'
 
 const READ_BYTES = 1024 * 1024
 /** How many files that differ are named. For the others only their number is told. */

@@ -2,8 +2,8 @@
 import { folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
-import { operand } from '../shown/format.ts'
 
 type Cid = ReturnType<typeof parseCid>
 

@@ -2,8 +2,8 @@
 import type { BigIntStats } from 'node:fs'
 import { basename } from 'node:path'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
-import { plural, safe } from '../shown/format.ts'
-import type { Output } from '../shown/output.ts'
+import { plural, safe } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignored.ts'
 
 export interface TakeFlags {

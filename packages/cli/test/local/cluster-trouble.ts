@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readyLimitMs } from '../../src/local/cluster-node.ts'
-import { EXIT } from '../../src/shown/failure.ts'
+import { EXIT } from '../../src/output/failure.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
 const trouble = suite('a cluster with trouble')

@@ -6,10 +6,10 @@ import { PassThrough } from 'node:stream'
 import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode } from '@cairn/node'
 import * as assert from 'uvu/assert'
+import { EXIT } from '../../src/output/failure.ts'
 import { buildProgram } from '../../src/program.ts'
 import { secretsOf } from '../../src/session/secret.ts'
 import type { Program } from '../../src/session/session.ts'
-import { EXIT } from '../../src/shown/failure.ts'
 import type { Ended } from './run.ts'
 
 export const FILES: Record<string, Buffer> = {

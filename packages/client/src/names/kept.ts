@@ -5,10 +5,10 @@
 import { recordCids } from '@cairn/blocks'
 import { CairnError, keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
+import { walkFrom } from '../download/get.ts'
+import type { Reading } from '../encryption/reading.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
-import type { FetchBlock } from '../reading/fetch-blocks.ts'
-import { walkFrom } from '../reading/get.ts'
-import type { Reading } from '../sealed/reading.ts'
 import { nameNow } from './now.ts'
 import type { Ref, Refs } from './ref-types.ts'
 

@@ -5,11 +5,11 @@
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import type { Reading } from '../encryption/reading.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Pin, Signalled } from '../nodes/types.ts'
-import type { Reading } from '../sealed/reading.ts'
 import { recordsKept, rootsKept } from './kept.ts'
 import type { Refs } from './ref-types.ts'
 

@@ -4,8 +4,8 @@
  */
 import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { ifThere } from '../nodes/if-there.ts'
-import type { FetchBlock } from '../reading/fetch-blocks.ts'
 import type { Pins } from './pins.ts'
 import type { BringingRefs, Ref, Refs, Replaced } from './ref-types.ts'
 

@@ -4,7 +4,7 @@
  */
 import { CODECS, linksOf, readNode } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
-import type { FetchBlock } from '../reading/fetch-blocks.ts'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
 
 /**
  * The most directories and file nodes of a tree that are read. What is below others counts as gone. A guess.

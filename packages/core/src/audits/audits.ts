@@ -3,10 +3,10 @@
  * members in `rounds.ts`, and what it found of them in `faults.ts`.
  */
 
+import type { Held } from '../anti-entropy/state.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { onStoreAnswer } from '../base/questions.ts'
-import type { Held } from '../compare/state.ts'
 import {
   type AuditOptions,
   createHolding,

@@ -10,14 +10,14 @@
  * five minutes that is 27 bytes a second, or 0.1 % of 220 kbit/s.
  */
 
+import type { Listed } from '../anti-entropy/messages.ts'
+import type { Held } from '../anti-entropy/state.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { equalBytes } from '../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createTokens } from '../base/questions.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import type { Listed } from '../compare/messages.ts'
-import type { Held } from '../compare/state.ts'
 import { actingHolders, type Holders, isDistrusted, livingMembers } from '../placement/holders.ts'
 import type { AuditOptions } from './answers.ts'
 import { coHolders, convict, type Faults, onHeld, type View } from './faults.ts'

@@ -26,7 +26,7 @@ import {
 import { type Crypto, SHA256_BYTES } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { NETWORK_ID_BYTES } from '../claims/claim.ts'
-import { peerIdCodec, signatureCodec } from '../members/member.ts'
+import { peerIdCodec, signatureCodec } from '../membership/member.ts'
 
 const VERSION = 1
 /** Blocks in one statement. A proof for 64 takes 6 KiB. */

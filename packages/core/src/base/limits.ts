@@ -36,7 +36,7 @@ export const DATA_LIMITS = {
   marksPerMessage: 8_192,
   /**
    * In a network of at most this many members, all are compared with each other, whatever they share. So many
-   * are neighbours, and connected anyway (`members/neighbours.ts`).
+   * are neighbours, and connected anyway (`membership/neighbours.ts`).
    */
   compareAll: 32,
   /** Places that are remembered of one member in each of its lists. Twice the number of slots. */

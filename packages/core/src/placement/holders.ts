@@ -6,7 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { isLiving, type Member } from '../members/member.ts'
+import { isLiving, type Member } from '../membership/member.ts'
 import { type Brake, createBrake, noteBack, noteGone } from './brake.ts'
 import { createPlacement, type Placement } from './placement.ts'
 import { type PlacedMember, WEIGHT_QUANTUM_BYTES, weightOf } from './score.ts'

@@ -4,9 +4,10 @@
  * once, the last to begin leaves N copies behind: those that it counts had not begun, and no member begins
  * after it.
  */
+
+import type { Reconciler } from '../anti-entropy/state.ts'
 import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import type { Reconciler } from '../compare/state.ts'
 import { actingHolders, type Holders, isUncounted, mayTake } from '../placement/holders.ts'
 import type { Place } from '../placement/place.ts'
 import { add, addShort, type Count, isInSync, type ShortCount, takersIn } from './safety.ts'

@@ -3,11 +3,12 @@
  * tells them in pages. A tally does not count spare copies and mirrors. With the keys these can be asked,
  * too, and only what nobody has is lost.
  */
+
+import type { Listed } from '../anti-entropy/messages.ts'
 import { type BlockKey, blockKeyCodec } from '../base/block.ts'
 import { bool, list, struct, type Tagged, tagged, u8, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import type { Listed } from '../compare/messages.ts'
-import { peerIdCodec } from '../members/member.ts'
+import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
 
 /** Places on one page. Most hold one or two blocks. */

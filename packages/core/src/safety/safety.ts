@@ -3,14 +3,15 @@
  * holder has everything of the slot. Only one member reports each slot, the first holder that has everything.
  * So the reports of all members add up to those of the network.
  */
+
+import { isFresh } from '../anti-entropy/fresh.ts'
+import type { Reconciler } from '../anti-entropy/state.ts'
+import { turnMs } from '../anti-entropy/turns.ts'
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { isFresh } from '../compare/fresh.ts'
-import type { Reconciler } from '../compare/state.ts'
-import { turnMs } from '../compare/turns.ts'
 import {
   actingHolders,
   type Holders,

@@ -4,14 +4,14 @@
  * is assumed about them.
  */
 
+import type { Listed } from '../anti-entropy/messages.ts'
 import { bitAt, bitsOf } from '../base/bits.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { blockKeyCodec } from '../base/block.ts'
 import { bytes, list, type Tagged, tagged, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { askStore, createQuestions, type Questions, type Tokens } from '../base/questions.ts'
-import type { Listed } from '../compare/messages.ts'
-import { peerIdCodec } from '../members/member.ts'
+import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
 import { type DoomedMessage, type DoomedPage, PLACES_MAX, pageOf } from './doomed.ts'
 import { addTallies, type Tally, tallyCodec } from './safety.ts'

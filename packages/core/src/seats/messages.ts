@@ -15,7 +15,7 @@ import {
 } from '../base/codec.ts'
 import { CairnError } from '../base/errors.ts'
 import type { Register } from '../claims/claim.ts'
-import { incarnationCodec, peerIdCodec, signatureCodec } from '../members/member.ts'
+import { incarnationCodec, peerIdCodec, signatureCodec } from '../membership/member.ts'
 
 /** Members in one message, which then stays under 64 KiB. For more, several are sent. */
 export const VOUCHERS_PER_MESSAGE = 512

@@ -3,8 +3,8 @@
  * it is, tells all others what it found, and at the end gives the seats anew by what it heard.
  */
 import type { PeerId } from '../base/block.ts'
-import { isLiving, type Member } from '../members/member.ts'
-import { BEHIND_ROUTER } from '../members/reach.ts'
+import { isLiving, type Member } from '../membership/member.ts'
+import { BEHIND_ROUTER } from '../membership/reach.ts'
 import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { type LapseScene, lapsesDeadline, lapsesTick, onOwned, ownerIsBack } from './lapses.ts'

@@ -2,7 +2,7 @@
 import type { PeerId } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'
 import type { Random } from '../base/random.ts'
-import type { Member } from '../members/member.ts'
+import type { Member } from '../membership/member.ts'
 import type { Holders } from '../placement/holders.ts'
 import { createLapses, type Lapses } from './lapses.ts'
 import { createLearning, type Learning } from './learning.ts'

@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createHeld, hold } from '../../src/anti-entropy/state.ts'
 import { createFaults } from '../../src/audits/faults.ts'
 import type { AuditAction } from '../../src/audits/messages.ts'
 import {
@@ -18,7 +19,6 @@ import {
 import { signHold, signProof } from '../../src/audits/statements.ts'
 import type { BlockKey } from '../../src/base/block.ts'
 import { seeded } from '../../src/base/random.ts'
-import { createHeld, hold } from '../../src/compare/state.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { holdersOf, keyIn, peer, sealed, sha256 } from '../support/data.ts'
 

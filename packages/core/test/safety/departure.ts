@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { onView } from '../../src/compare/compare.ts'
+import { onView } from '../../src/anti-entropy/compare.ts'
 import { departureOf } from '../../src/safety/departure.ts'
 import { compareFor, group, keep, type Node } from '../support/comparing.ts'
 import { become, keyIn, peer } from '../support/data.ts'

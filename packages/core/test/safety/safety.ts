@@ -1,9 +1,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { onView } from '../../src/anti-entropy/compare.ts'
+import { peerOf } from '../../src/anti-entropy/state.ts'
 import type { PeerId } from '../../src/base/block.ts'
 import { decode, encode } from '../../src/base/codec.ts'
-import { onView } from '../../src/compare/compare.ts'
-import { peerOf } from '../../src/compare/state.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   addTallies,

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
 import { encode, varint } from '../../src/base/codec.ts'
 import { claimsDigest } from '../../src/claims/fingerprint.ts'
-import { peerIdCodec } from '../../src/members/member.ts'
+import { peerIdCodec } from '../../src/membership/member.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createLapses,

@@ -1,17 +1,23 @@
 /** Some reconcilers with a store in memory each, and every message between them by hand. */
-import type { BlockKey, PeerId } from '../../src/base/block.ts'
-import { slotOf } from '../../src/base/block.ts'
-import { fingerprintOf, type SlotSummary } from '../../src/claims/fingerprint.ts'
-import { createReconciler, onCompareMessage, onSummaries, reconcileTick } from '../../src/compare/compare.ts'
-import { onListed, onLookedUp } from '../../src/compare/listing.ts'
+
+import {
+  createReconciler,
+  onCompareMessage,
+  onSummaries,
+  reconcileTick
+} from '../../src/anti-entropy/compare.ts'
+import { onListed, onLookedUp } from '../../src/anti-entropy/listing.ts'
 import type {
   Claimed,
   ClaimingMessage,
   CompareAction,
   CompareMessage,
   Listed
-} from '../../src/compare/messages.ts'
-import type { Reconciler } from '../../src/compare/state.ts'
+} from '../../src/anti-entropy/messages.ts'
+import type { Reconciler } from '../../src/anti-entropy/state.ts'
+import type { BlockKey, PeerId } from '../../src/base/block.ts'
+import { slotOf } from '../../src/base/block.ts'
+import { fingerprintOf, type SlotSummary } from '../../src/claims/fingerprint.ts'
 import type { Holders } from '../../src/placement/holders.ts'
 import { fromPlace, placeOf } from '../../src/placement/place.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'

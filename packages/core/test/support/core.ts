@@ -3,7 +3,7 @@
 import { seeded } from '../../src/base/random.ts'
 import { coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
-import type { LivingMember } from '../../src/members/member.ts'
+import type { LivingMember } from '../../src/membership/member.ts'
 import type { Core, CoreAction } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
 import { member, peer, sha256 } from './data.ts'

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { type BlockKey, blockKey, type PeerId } from '../../src/base/block.ts'
 import { equalBytes, fromHex, toUtf8 } from '../../src/base/bytes.ts'
 import { configure } from '../../src/base/config.ts'
-import type { Member } from '../../src/members/member.ts'
+import type { Member } from '../../src/membership/member.ts'
 import { createHolders, type Holders, placeMember } from '../../src/placement/holders.ts'
 
 export const sha256 = (bytes: Uint8Array): Uint8Array =>

@@ -17,7 +17,7 @@ import {
   type ReleaseAction,
   type ReleaseMessage,
   type Releases
-} from '../../src/freeing/release.ts'
+} from '../../src/gc/release.ts'
 import { CONFIG, keyIn, peer } from './data.ts'
 
 export type Bug =

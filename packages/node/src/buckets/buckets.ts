@@ -1,6 +1,6 @@
 /**
  * Names that belong to the network, as buckets of objects, called what people call them. What a name points
- * to is read anew for each call, as a majority of its voters has it. `orders.ts` says who makes changes.
+ * to is read anew for each call, as a majority of its voters has it. `leader.ts` says who makes changes.
  */
 import { type Block, emptyBucket, emptySealedBucket, getObject, pageOf } from '@cairn/blocks'
 import { BUCKET_CREATED, CairnError, fromRefName, toRefName } from '@cairn/core'
@@ -13,7 +13,7 @@ import { pinOf } from '../names/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
 import { contentReader, timesOf } from './contents.ts'
 import { createFolding } from './folding.ts'
-import { createOrders } from './orders.ts'
+import { createBucketLeader } from './leader.ts'
 import { replaceBucket } from './replace.ts'
 import { createVotes, type Votes } from './votes.ts'
 
@@ -27,7 +27,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
   const contents = contentReader(shell)
   const votes: Votes = createVotes(shell, contents, (name) => folding.due(name))
   const folding = createFolding(shell, contents, votes)
-  const orders = createOrders(shell, votes)
+  const orders = createBucketLeader(shell, votes)
   const kinds = new Map<string, { files: Files | undefined; untilMs: number }>()
 
   return {

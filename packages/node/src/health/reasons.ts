@@ -1,7 +1,6 @@
 /** Says in one plain sentence why the data is as safe as it is: what is being done, or what it waits for. */
 import { keyOf } from '@cairn/blocks'
 import {
-  brakedFor,
   counted,
   isEnded,
   isLiving,
@@ -9,6 +8,7 @@ import {
   members,
   missedMembers,
   type PeerId,
+  repairPausedFor,
   takersIn
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -50,7 +50,7 @@ export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }
     const full = placed.length - able
     return `${blocks} to copy once there is room: ${full} of ${placed.length} members are full${quiet}`
   }
-  const braked = brakedFor(shell.core)
+  const braked = repairPausedFor(shell.core)
   if (braked !== undefined) return `${brakeText(braked, short, wanted)}${quiet}`
   const { forgotten } = shell.home
   const all = members(shell.core.membership)

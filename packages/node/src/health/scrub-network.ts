@@ -29,7 +29,7 @@ export function createNetworkScrubs(shell: () => Shell, own: CairnNode['scrub'])
   const asking = new Map<string, Map<PeerId, Told & { atMs: number }>>()
   let beganMs = Number.NEGATIVE_INFINITY
 
-  const tell = (to: PeerId, message: ScrubMessage): void => shell().tell(to, message)
+  const tell = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
 
   const begin = (run: string): Told => {
     const refused: Told = { type: 'tell-scrub', run, state: 'refused', ...NOTHING }

@@ -37,7 +37,7 @@ export interface Shell {
   readonly store: Store
   readonly transport: Transport
   /** Sends a message to another member. */
-  readonly tell: Tell
+  readonly send: Tell
   /** Who answers the questions of other members, by subject. */
   readonly answerers: Map<string, Answerer>
   readonly uploads: Uploads

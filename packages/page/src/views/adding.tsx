@@ -2,10 +2,10 @@
 import { counted, sized } from '@cairn/core'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import { chosenIn, droppedIn, forgetPut, type Putting, put, puts } from '../live/puts.ts'
-import { mayPut, trouble } from '../live/state.ts'
-import { hashOf } from '../words/place.ts'
-import { shown } from '../words/shown.ts'
+import { chosenIn, droppedIn, forgetPut, type Putting, put, puts } from '../state/puts.ts'
+import { mayPut, trouble } from '../state/state.ts'
+import { hashOf } from '../text/place.ts'
+import { shown } from '../text/shown.ts'
 import { CopyLink } from './links.tsx'
 
 /** Stands round what files can be dropped on. `into`: a name that gets them as its new version. */

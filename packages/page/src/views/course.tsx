@@ -1,6 +1,6 @@
 /** How much had too few copies, over the last minutes: a loss is a step up, its repair the way down. */
 import { sized } from '@cairn/core'
-import { COURSE_MS, type Point } from '../words/course.ts'
+import { COURSE_MS, type Point } from '../text/course.ts'
 
 const WIDTH = 600
 const HEIGHT = 64

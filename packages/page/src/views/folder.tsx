@@ -1,11 +1,11 @@
 /** The entries of a folder: pictures to look at, and the rest by name. */
 import { sized } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
-import type { Content, Entry } from '../live/browse.ts'
-import { linkTo, urlBelow } from '../live/links.ts'
-import { kindOf } from '../words/kinds.ts'
-import { below, hashOf, type Place } from '../words/place.ts'
-import { shown } from '../words/shown.ts'
+import type { Content, Entry } from '../state/browse.ts'
+import { linkTo, urlBelow } from '../state/links.ts'
+import { kindOf } from '../text/kinds.ts'
+import { below, hashOf, type Place } from '../text/place.ts'
+import { shown } from '../text/shown.ts'
 
 /** Larger pictures are drawn only when they are opened. */
 const TILE_BYTES_MAX = 12_000_000

@@ -2,7 +2,7 @@
 
 import { useRef, useState } from 'preact/hooks'
 import encodeQR from 'qr'
-import { client, isOwner, node } from '../live/state.ts'
+import { client, isOwner, node } from '../state/state.ts'
 import { selectAll } from './links.tsx'
 
 /** Modules of white round the code, without which some cameras don't find it (ISO/IEC 18004, 9.1). */

@@ -1,8 +1,8 @@
 /** A link for other people: it opens one file, or a folder as a zip, for a week. */
 import { useState } from 'preact/hooks'
-import { rootAt } from '../live/browse.ts'
-import { linkTo, savedAs, urlBelow } from '../live/links.ts'
-import { type Place, titleOf } from '../words/place.ts'
+import { rootAt } from '../state/browse.ts'
+import { linkTo, savedAs, urlBelow } from '../state/links.ts'
+import { type Place, titleOf } from '../text/place.ts'
 
 export function CopyLink({ place, folder = false }: { place: Place; folder?: boolean }) {
   const [said, setSaid] = useState('')

@@ -1,9 +1,9 @@
 /** The members: who is there, what each offers, and what would go with it. */
 import type { PeerInfo } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
-import { losses } from '../live/losses.ts'
-import { client, isOwner, node, peers, status } from '../live/state.ts'
-import { ago } from '../words/times.ts'
+import { losses } from '../state/losses.ts'
+import { client, isOwner, node, peers, status } from '../state/state.ts'
+import { ago } from '../text/times.ts'
 import { Invite } from './invite.tsx'
 
 const STATES: Record<PeerInfo['state'], string> = {

@@ -1,11 +1,11 @@
 /** What is kept, by name, each with its size, its copies and its age. */
 import { sized } from '@cairn/core'
-import { copiesOf, type Named, names } from '../live/names.ts'
-import { mayPut, status } from '../live/state.ts'
-import { ownFiles } from '../words/past.ts'
-import { hashOf, type Place } from '../words/place.ts'
-import { shown } from '../words/shown.ts'
-import { ago } from '../words/times.ts'
+import { copiesOf, type Named, names } from '../state/names.ts'
+import { mayPut, status } from '../state/state.ts'
+import { ownFiles } from '../text/past.ts'
+import { hashOf, type Place } from '../text/place.ts'
+import { shown } from '../text/shown.ts'
+import { ago } from '../text/times.ts'
 import { AddButtons, DropZone, Puts } from './adding.tsx'
 
 export function Names() {

@@ -1,8 +1,8 @@
 /** The files that a link leads to: each can be saved, and a picture, a film or a sound looked at. */
 import { isError, sized } from '@cairn/core'
 import { useSignal } from '@preact/signals'
-import type { Opened, SharedFile } from '../live/shared.ts'
-import { type Kind, kindOf } from '../words/kinds.ts'
+import type { Opened, SharedFile } from '../state/shared.ts'
+import { type Kind, kindOf } from '../text/kinds.ts'
 
 /** A page or a script is never shown, only saved. */
 const SHOWN: readonly Kind[] = ['picture', 'film', 'sound']

@@ -1,7 +1,7 @@
 /** Who looks: signing in with a token, and out again. */
 import { useRef, useState } from 'preact/hooks'
-import { signIn, signOut } from '../live/session.ts'
-import { rights, trouble } from '../live/state.ts'
+import { signIn, signOut } from '../state/session.ts'
+import { rights, trouble } from '../state/state.ts'
 
 export function SignIn() {
   const dialog = useRef<HTMLDialogElement>(null)

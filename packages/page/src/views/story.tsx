@@ -1,6 +1,6 @@
 /** What happened since the page was opened, the newest first. */
-import { story } from '../live/state.ts'
-import { clock } from '../words/times.ts'
+import { story } from '../state/state.ts'
+import { clock } from '../text/times.ts'
 
 /** How many lines are shown. The node's own output tells those before them. */
 const SHOWN_MAX = 30

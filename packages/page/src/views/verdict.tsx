@@ -1,6 +1,6 @@
 /** The head of the page: how safe everything is, why, when it will be, and how the repair goes. */
-import { course, rate, status, trouble } from '../live/state.ts'
-import { judge } from '../words/verdict.ts'
+import { course, rate, status, trouble } from '../state/state.ts'
+import { judge } from '../text/verdict.ts'
 import { Course } from './course.tsx'
 import { Stones } from './stones.tsx'
 

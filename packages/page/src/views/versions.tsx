@@ -1,11 +1,11 @@
 /** What a name pointed to before, as far as it is still kept; and its removal. */
 import { rootsKept } from '@cairn/client'
 import { useRef, useState } from 'preact/hooks'
-import { loadNames, type Named, names } from '../live/names.ts'
-import { client, isOwner, rights } from '../live/state.ts'
-import { nameOfPast } from '../words/past.ts'
-import { hashOf, type Place } from '../words/place.ts'
-import { shown } from '../words/shown.ts'
+import { loadNames, type Named, names } from '../state/names.ts'
+import { client, isOwner, rights } from '../state/state.ts'
+import { nameOfPast } from '../text/past.ts'
+import { hashOf, type Place } from '../text/place.ts'
+import { shown } from '../text/shown.ts'
 
 function namedAt({ at, id, title }: Place): Named | undefined {
   return names.value?.find(({ ref, root, name }) => {

@@ -2,11 +2,11 @@
 import type { Client } from '@cairn/client'
 import { sized } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
-import { type Content, targetAt, textAt } from '../live/browse.ts'
-import { urlBelow } from '../live/links.ts'
-import { client } from '../live/state.ts'
-import { kindOf } from '../words/kinds.ts'
-import { type Place, titleOf } from '../words/place.ts'
+import { type Content, targetAt, textAt } from '../state/browse.ts'
+import { urlBelow } from '../state/links.ts'
+import { client } from '../state/state.ts'
+import { kindOf } from '../text/kinds.ts'
+import { type Place, titleOf } from '../text/place.ts'
 import { useLink } from './folder.tsx'
 
 /** How much of a text is shown, bytes. */

@@ -86,21 +86,21 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a forgotten refutation',
-    file: 'core/src/members/hearsay.ts',
+    file: 'core/src/membership/hearsay.ts',
     find: 'announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)',
     put: ''
   },
   {
     name: 'a suspicion never ends',
     seed: 4,
-    file: 'core/src/members/members.ts',
+    file: 'core/src/membership/members.ts',
     find: 'if (dueMs <= nowMs) bury(state, { id, incarnation }, nowMs)\n    else',
     put: 'if (dueMs > nowMs)'
   },
   {
     name: 'those of two sides of a cut never meet',
     seed: 14,
-    file: 'core/src/members/join.ts',
+    file: 'core/src/membership/join.ts',
     find: 'if (joined && candidate.peer === undefined && isKnown(state, candidate.addresses)) continue',
     put: 'if (joined) continue'
   },
@@ -139,21 +139,21 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a changed view is not looked at',
-    file: 'core/src/compare/compare.ts',
+    file: 'core/src/anti-entropy/compare.ts',
     find: 'for (const [place, value] of state.mine) look(state, holders, place, value)',
     put: ''
   },
   {
     name: 'settled is said of whatever is offered',
     seed: 6,
-    file: 'core/src/compare/offer.ts',
+    file: 'core/src/anti-entropy/offer.ts',
     find: 'if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)',
     put: 'if (has || place >= 0) alike.push(value)'
   },
   {
     name: 'edge-triggered repair: what was listed once is taken for held',
     seed: 6,
-    file: 'core/src/compare/listing.ts',
+    file: 'core/src/anti-entropy/listing.ts',
     find: 'if (missing) {',
     put: 'if (missing && listing.pages === 0) {'
   },
@@ -178,14 +178,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'let go on N - 1 promises',
-    file: 'core/src/freeing/release.ts',
+    file: 'core/src/gc/release.ts',
     find: 'if (own.promised.size < own.replicas) continue',
     put: 'if (own.promised.size < own.replicas - 1) continue'
   },
   {
     name: 'absence read as garbage: what a holder lacks, it lets another let go of',
     seed: 13,
-    file: 'core/src/freeing/release.ts',
+    file: 'core/src/gc/release.ts',
     find: 'if (own === undefined) unpromised.absent.push(copy)',
     put: 'if (own === undefined) keys.push(copy.key)'
   },
@@ -205,7 +205,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a signature under facts is not verified',
-    file: 'core/src/members/signed.ts',
+    file: 'core/src/membership/signed.ts',
     find: 'return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
     put: 'return true',
     experiment: 'slander'
@@ -213,42 +213,42 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'unsigned hearsay about a member that signs',
     seed: 2,
-    file: 'core/src/members/signed.ts',
+    file: 'core/src/membership/signed.ts',
     find: 'if (state.table.known.get(id)?.member.signature === undefined) return true',
     put: 'return true',
     experiment: 'slander'
   },
   {
     name: 'unsigned facts in a public network',
-    file: 'core/src/members/signed.ts',
+    file: 'core/src/membership/signed.ts',
     find: 'if (state.isPublic) return false',
     put: 'if (state.isPublic) return true',
     experiment: 'slander'
   },
   {
     name: 'a member exists once a stranger says so',
-    file: 'core/src/members/hearsay.ts',
+    file: 'core/src/membership/hearsay.ts',
     find: 'from !== member.id && !state.isVouched(member.id)',
     put: 'from === state.self',
     experiment: 'slander'
   },
   {
     name: 'a death is believed of strangers',
-    file: 'core/src/members/hearsay.ts',
+    file: 'core/src/membership/hearsay.ts',
     find: 'else bury(state, rumour, nowMs)',
     put: 'bury(state, rumour, nowMs)',
     experiment: 'slander'
   },
   {
     name: 'an accusation by strangers counts without our own',
-    file: 'core/src/members/hearsay.ts',
+    file: 'core/src/membership/hearsay.ts',
     find: 'if (id === state.self || state.suspicions.has(id)) accuse',
     put: 'if (id !== undefined) accuse',
     experiment: 'slander'
   },
   {
     name: 'every accusation is answered',
-    file: 'core/src/members/hearsay.ts',
+    file: 'core/src/membership/hearsay.ts',
     find: 'if (state.isPublic && !mustAnswer(state, said, nowMs)) return',
     put: '',
     experiment: 'slander'

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
 import { cut, cutsOf, wholeBytes } from '../../src/catalog/index-log.ts'
 import { sampleBlock } from '../../src/contract/contract.ts'
-import { indexDirectory } from '../../src/upkeep/recover.ts'
+import { indexDirectory } from '../../src/maintenance/recover.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
 const logs = suite('index-log')

@@ -4,7 +4,7 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { areTablesWhole, isWhole } from '../../src/catalog/index-tables.ts'
-import { indexDirectory, inUseMark } from '../../src/upkeep/recover.ts'
+import { indexDirectory, inUseMark } from '../../src/maintenance/recover.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
 const tables = suite('index-tables')

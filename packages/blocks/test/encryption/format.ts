@@ -1,0 +1,84 @@
+/** docs/encrypted-format.md is what is written: its vectors, and its program in Python. */
+import { execFile, spawnSync } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { toHex } from '@cairn/core'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { newScratch, paddedLength, sealBlock } from '../../src/encryption/block.ts'
+import {
+  carOf,
+  cidOf,
+  dagBlocks,
+  emptySealedBucket,
+  hideName,
+  keyFor,
+  sealLabel,
+  type TreeEntry
+} from '../../src/index.ts'
+import { inScratch, listed, noise } from '../support/dag.ts'
+import { putSealed } from '../support/sealed.ts'
+
+const PAGE = fileURLToPath(new URL('../../../../docs/encrypted-format.md', import.meta.url))
+const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)
+const MIB = 1024 * 1024
+
+const inLines = (hex: string): string => (hex.match(/.{1,128}/g) ?? []).join('\n    ')
+
+test('the vectors in the page are what is written', async () => {
+  const bytes = new TextEncoder().encode('Hello, world!\n')
+  const text = {
+    about: [cidOf(bytes).bytes],
+    bytes,
+    below: new Uint8Array(0),
+    length: paddedLength(bytes.length)
+  }
+  const { block, access } = await sealBlock(keyFor(SECRET, 'blocks'), text, newScratch())
+  const { root } = await putSealed([{ type: 'file', path: ['hello.txt'], content: [bytes] }], SECRET)
+  const vectors = [
+    `secret                         ${toHex(SECRET)}`,
+    `key(blocks)                    ${toHex(keyFor(SECRET, 'blocks'))}`,
+    `CID of "Hello, world!\\n"       ${cidOf(bytes)}`,
+    `access to it\n    ${inLines(toHex(access))}`,
+    `its block, encrypted\n    ${inLines(toHex(block.bytes))}`,
+    `root of hello.txt with it      ${root.cid}`,
+    `its label "hello.txt"\n    ${inLines(await sealLabel(SECRET, root.cid, 'hello.txt'))}`,
+    `root of an empty bucket        ${(await emptySealedBucket(SECRET)).root}`,
+    `the name "photos"\n    ${await hideName(SECRET, 'photos')}`
+  ].join('\n    ')
+  assert.ok((await readFile(PAGE, 'utf8')).includes(`\n    ${vectors}\n`), `not in the page:\n    ${vectors}`)
+})
+
+test('a program in Python that knows the page alone reads a tree', async () => {
+  const found = spawnSync('python3', ['-c', 'import cryptography'])
+  if (found.status !== 0) {
+    console.log('SKIPPED: there is no python3 with the package cryptography')
+    return
+  }
+  await inScratch(async ({ path }) => {
+    const [, program = ''] = /```python\n(.*?)```/s.exec(await readFile(PAGE, 'utf8')) ?? []
+    const large = noise(2 * MIB + 70_000)
+    const many = Array.from({ length: 6_000 }, (_, i): TreeEntry => {
+      return { type: 'file', path: ['many', `a file with a long name, ${i}`], content: [Buffer.from(`${i}`)] }
+    })
+    const tree: TreeEntry[] = [{ type: 'file', path: ['a', 'b', 'é'], content: [large] }, ...many]
+    const { root, blocks } = await putSealed(tree, SECRET)
+    const car = carOf([root.cid], dagBlocks(root.cid, blocks.get))
+    await writeFile(join(path, 'tree.car'), Buffer.concat(await listed(car)))
+    await writeFile(join(path, 'read.py'), program)
+    const read = async (file: string): Promise<Buffer> => {
+      const args = [join(path, 'read.py'), join(path, 'tree.car'), toHex(SECRET), file]
+      const { stdout } = await promisify(execFile)('python3', args, {
+        encoding: 'buffer',
+        maxBuffer: 4 * MIB
+      })
+      return stdout
+    }
+    assert.equal(await read('a/b/é'), Buffer.from(large))
+    assert.is(`${await read('many/a file with a long name, 4321')}`, '4321')
+  })
+})
+
+test.run()

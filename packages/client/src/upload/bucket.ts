@@ -1,0 +1,197 @@
+/**
+ * A name as a store of values under keys, which any number of programs may change at once: each change is one
+ * of its own, and none undoes another's.
+ */
+import { bucketOver, getObject, parseCid, readNode, type StoredObject, walkObjects } from '@cairn/blocks'
+import { CairnError, given, toRefName } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
+import { type GetOptions, type Got, getFile } from '../download/get.ts'
+import { type Encryption, secretFor } from '../encryption/encryption.ts'
+import type { Reading } from '../encryption/reading.ts'
+import type { Ref, Refs } from '../names/refs.ts'
+import { ifThere } from '../nodes/if-there.ts'
+import { type List, listOf } from '../nodes/list.ts'
+import type { Nodes } from '../nodes/nodes.ts'
+import type { Signalled } from '../nodes/types.ts'
+import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { digestedBlocks } from './digested.ts'
+import { begun, type Put, startPut } from './put.ts'
+import type { Kind, SealedBucket } from './sealed-bucket.ts'
+import { bytesOf, type Source } from './source.ts'
+import type { Means, UploadOptions } from './upload.ts'
+
+/** What the value must be for a change to happen; else PRECONDITION_FAILED. */
+export interface Unless {
+  /** The `etag` that it has; `*`: any, but there must be one. */
+  ifMatch?: string
+  /** `*`: there must be none yet. */
+  ifNoneMatch?: string
+}
+
+export interface BucketPutOptions extends Pick<UploadOptions, 'replicas' | 'ack' | 'signal'>, Unless {
+  /** Content type, such as `image/png`: said to browsers that read it by URL. */
+  type?: string
+}
+
+export interface KeyInfo {
+  key: string
+  cid: CID
+  /** Bytes. */
+  size: number
+  /** Changes with the value. Absent of what was put as a directory. */
+  etag?: string
+  modifiedMs?: number
+}
+
+export interface Bucket {
+  /**
+   * Makes the bucket, which the first put does otherwise; false: it is there already. With `encrypt` all in
+   * it is encrypted, with the first of the client's `secrets`, or where it has none with that of the node's
+   * home. S3 clients can use it by nodes whose home has the same secret.
+   * @throws WRONG_SECRET where there is none
+   */
+  create(options?: { encrypt?: boolean } & Signalled): Promise<boolean>
+  /** Any text of up to 1,024 bytes is a key, with slashes too. The first put makes the bucket. */
+  put(key: string, source: Source, options?: BucketPutOptions): Put
+  /** The latest value; undefined where there is none. */
+  get(key: string, options?: GetOptions): Promise<Got | undefined>
+  /** What there is under a key, without its bytes. */
+  info(key: string, options?: Signalled): Promise<KeyInfo | undefined>
+  /** Whether there is a value or not. */
+  rm(key: string, options?: Unless & Signalled): Promise<void>
+  /** Keys in order; with `prefix` those that begin with it. */
+  list(options?: { prefix?: string } & Signalled): List<KeyInfo>
+}
+
+interface BucketMeans extends Means {
+  nodes: Nodes
+  fetchBlock: FetchBlock
+  refs: Refs
+  encryption: Encryption
+  reading: Pick<Reading, 'fetchBlock'>
+}
+
+/** What a file is encrypted with; a new bucket is as other puts. @throws CairnError BAD_REQUEST */
+async function secretToPut(
+  encryption: Encryption,
+  { isThere, secret }: Kind
+): Promise<Uint8Array | undefined> {
+  if (!isThere) return await secretFor(encryption)()
+  if (secret === undefined && encryption.byDefault !== false && (await encryption.isAmongStrangers())) {
+    throw new CairnError('BAD_REQUEST', 'strangers could read this: the bucket is not encrypted', {
+      hint: 'put it into another one, or say { encrypt: false } to createClient'
+    })
+  }
+  return secret
+}
+
+export function createBucket(means: BucketMeans, typed: string): Bucket {
+  const { nodes, encryption } = means
+  const { fetchBlock } = means.reading
+  const name = toRefName(typed)
+  const change = async (body: object, signal: AbortSignal | undefined): Promise<void> => {
+    const path = `/v1/buckets/${encodeURIComponent(name)}`
+    const asked = { method: 'POST', path, type: 'application/json', signal } as const
+    await nodes.anyJson({ ...asked, body: JSON.stringify(body) })
+  }
+  const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
+  const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
+  const { secrets } = encryption
+  let opened: Promise<SealedBucket> | undefined
+  const sealed = (): Promise<SealedBucket> => {
+    opened ??= import('./sealed-bucket.ts').then(({ createSealedBucket }) =>
+      createSealedBucket({ ...means, secrets, root: () => rootOf() }, name)
+    )
+    return opened
+  }
+  /** What the name points to. Of what was put as a directory the files are the values. */
+  const contents = async (signal?: AbortSignal) => {
+    const root = await rootOf(signal)
+    if (root === undefined) return undefined
+    const get = blockOf(signal)
+    const first = await get(root)
+    if (readNode(root, first).type === 'bucket')
+      return { root, get, told: (one: StoredObject): KeyInfo => one }
+    const over = bucketOver({ cid: root, name: typed, modifiedMs: 0 }, first)
+    return {
+      root: over.cid,
+      get: async (cid: CID) => (cid.equals(over.cid) ? over.bytes : await get(cid)),
+      told: ({ key, cid, size }: StoredObject): KeyInfo => ({ key, cid, size })
+    }
+  }
+  const info = async (key: string, signal?: AbortSignal): Promise<KeyInfo | undefined> => {
+    const found = await contents(signal)
+    const object = found && (await getObject(found.root, key, found.get))
+    return object && found.told(object)
+  }
+  const putValue = (
+    key: string,
+    source: Source,
+    { type, ifMatch, ifNoneMatch, ...options }: BucketPutOptions
+  ): Put => {
+    const { pieces, total } = bytesOf(source)
+    let etag = ''
+    const seen = {
+      names: ['md5'] as const,
+      see({ digests }: { digests: { md5?: string } }) {
+        etag = digests.md5 ?? ''
+      },
+      end() {}
+    }
+    const file = { type: 'file', path: [], content: pieces } as const
+    let secret: Uint8Array | undefined
+    const blocks = async function* (): UploadBlocks {
+      const { kind, file: encrypted } = await sealed()
+      secret = await secretToPut(encryption, await kind())
+      const plain = digestedBlocks([file], { names: [], expected: seen, rootName: key })
+      return yield* secret === undefined ? plain : encrypted(secret, plain)
+    }
+    const unless = given({ ifMatch, ifNoneMatch })
+    return startPut(means, { blocks: blocks(), total }, options, async ({ cid, size }) => {
+      const object = { size, etag, ...given({ type }) }
+      if (secret === undefined)
+        return await change({ key, object: { ...object, cid: `${cid}` }, ...unless }, options.signal)
+      const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...unless }
+      await (await sealed()).change(put, secret)
+    })
+  }
+  return {
+    async create({ encrypt, signal } = {}) {
+      const secret = secrets.length === 0 ? undefined : await secretFor(encryption, encrypt)()
+      if (secret !== undefined) return await (await sealed()).create(secret)
+      const body = JSON.stringify({ name: typed, encrypt })
+      const asked = { method: 'POST', path: '/v1/buckets', type: 'application/json', body, signal } as const
+      return ((await nodes.anyJson(asked)) as { created: boolean }).created
+    },
+    info: (key, { signal } = {}) => info(key, signal),
+    async get(key, options = {}) {
+      const found = await info(key, options.signal)
+      return found && getFile(fetchBlock, found.cid, options)
+    },
+    put: (key, source, options = {}) => begun(() => putValue(key, source, options)),
+    rm: async (key, { signal, ...unless } = {}) => {
+      const { kind, change: changeSealed } = await sealed()
+      const { secret } = await kind()
+      const removed = { key, ...unless }
+      // without a bucket there is no such key either
+      await ifThere(secret === undefined ? change(removed, signal) : changeSealed(removed, secret))
+    },
+    list: ({ prefix = '', signal } = {}) =>
+      listOf(async function* () {
+        const found = await contents(signal)
+        if (found === undefined) return
+        for await (const object of walkObjects(found.root, found.get, { prefix })) yield found.told(object)
+      })
+  }
+}
+
+/** As a majority has it, or, where that can't be asked, as this client's nodes know it. */
+async function latestRoot(refs: Refs, name: string, signal?: AbortSignal): Promise<CID | undefined> {
+  const ask = (latest: boolean): Promise<Ref | undefined> => ifThere(refs.get(name, { latest, signal }))
+  const found = await ask(true).catch((error: unknown) => {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return ask(false)
+    throw error
+  })
+  return found?.root && parseCid(found.root)
+}

@@ -1,0 +1,102 @@
+/**
+ * What is put, as blocks: a file and a tree are cut up and hashed here, with the digests that are kept beside
+ * them; a CAR brings its own. Each ends with the root that the put is to keep.
+ */
+import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
+import type { Unread } from '../encryption/encrypted.ts'
+import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
+import type { Reading } from '../encryption/reading.ts'
+import { type Kept, withoutKept } from '../names/kept.ts'
+import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { type DigestedOptions, digestedBlocks } from './digested.ts'
+import type { Expect } from './expect.ts'
+import { type Put, startPut } from './put.ts'
+import { bytesOf, type DirEntry, type Source, treeOf } from './source.ts'
+import type { Means, UploadOptions } from './upload.ts'
+
+export type PutMeans = Means & { encryption: Encryption; reading: Reading }
+
+export interface PutOptions extends UploadOptions {
+  /** The hash that names the blocks. Any other than sha2-256 gives other CIDs than IPFS does. */
+  hash?: HashName
+  /**
+   * The digests that are computed of every file in the same pass, and kept beside it without changing its
+   * CID. All four by default. In browsers none, because there they cost seconds for every 20 MB.
+   */
+  digests?: readonly DigestName[]
+  /** What the files must be. If some differ nothing is pinned, and DIGEST_MISMATCH names them. */
+  expect?: Expect
+  /** What the ref that is to keep this keeps already. It is neither sent nor claimed again. */
+  kept?: Kept
+  /** Called with each file once its last block was used. */
+  onFile?: DigestedOptions['onFile']
+  /** Whether it is encrypted here, with the first of the client's secrets, so that no node can read it. */
+  encrypt?: boolean
+}
+
+export function putFile(
+  means: PutMeans,
+  source: Source,
+  { hash, digests, expect, encrypt, ...options }: PutOptions
+): Put {
+  const { pieces, total, name: own } = bytesOf(source)
+  const name = options.name ?? own
+  const about: UploadOptions = name === undefined ? options : { ...options, name }
+  const file: TreeEntry = { type: 'file', path: [], content: pieces }
+  const secretOf = secretFor(means.encryption, encrypt)
+  return startPut(
+    means,
+    { blocks: blocksOf([file], { hash, digests, expect, name, secretOf }), total },
+    about
+  )
+}
+
+export function putTree(
+  means: PutMeans,
+  entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
+  { hash, digests, expect, total, kept, onFile, encrypt, ...options }: PutOptions & { total?: number }
+): Put {
+  const secretOf = secretFor(means.encryption, encrypt)
+  const { signal } = options
+  const unread = kept?.encrypted && { files: kept.encrypted, reading: means.reading, signal }
+  const blocks = blocksOf(treeOf(entries), {
+    hash,
+    digests,
+    expect,
+    name: options.name,
+    onFile,
+    secretOf,
+    unread
+  })
+  return startPut(means, { blocks: kept === undefined ? blocks : withoutKept(blocks, kept), total }, options)
+}
+
+async function* blocksOf(
+  tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
+  about: { [K in 'hash' | 'digests' | 'expect' | 'name' | 'onFile']?: PutOptions[K] | undefined } & {
+    secretOf: SecretOf
+    unread?: Unread | undefined
+  }
+): UploadBlocks {
+  const { hash, digests: names = DEFAULT_DIGESTS, expect, name = '-', onFile } = about
+  const secret = await about.secretOf()
+  const expected = expect === undefined ? undefined : (await import('./expect.ts')).expectation(expect, name)
+  if (hash !== undefined) await loadHash(hash)
+  const blocks = digestedBlocks(tree, {
+    names,
+    expected,
+    rootName: name,
+    onFile,
+    ...(hash === undefined ? {} : { hash })
+  })
+  if (secret === undefined) return yield* blocks
+  return yield* (await import('../encryption/encrypted.ts')).encrypted(blocks, secret, about.unread)
+}
+
+export function putCar(means: Means, source: Source, options: UploadOptions): Put {
+  const blocks = async function* (): UploadBlocks {
+    const { blocksOfCar } = await import('./car.ts')
+    return yield* blocksOfCar(means, bytesOf(source).pieces, options.signal)
+  }
+  return startPut(means, { blocks: blocks(), total: undefined }, options)
+}

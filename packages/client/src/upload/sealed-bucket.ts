@@ -1,0 +1,245 @@
+/**
+ * Changes of encrypted buckets, made here: nodes get files and trees that they can't read. Whoever loses to
+ * another change makes its own again, on what that left.
+ */
+import {
+  applyChanges,
+  type Block,
+  CODECS,
+  type Condition,
+  emptySealedBucket,
+  encryptedRoot,
+  getObject,
+  keptAs,
+  linked,
+  type ObjectChange,
+  openPart,
+  sealBucket,
+  sealFile,
+  settle
+} from '@cairn/blocks'
+import { CairnError, fromRefName } from '@cairn/core'
+import { base64url } from 'multiformats/bases/base64'
+import type { CID } from 'multiformats/cid'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
+import type { Reading } from '../encryption/reading.ts'
+import type { Nodes } from '../nodes/nodes.ts'
+import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { wait } from '../nodes/wait.ts'
+
+/** For how long it is remembered whether a bucket is encrypted, ms. Another of the same name may be made. */
+const KIND_MS = 10_000
+/** How many changes are made together. Their nodes fit into one request. */
+const TOGETHER_MAX = 50
+/** How many changes may wait for those before them. */
+const WAITING_MAX = 20_000
+/** How often others may be faster before a change is given up. */
+const TRIES_MAX = 20
+/**
+ * A random wait of up to this long for each time that others were faster, ms. Else the same two meet again.
+ */
+const APART_MS = 20
+const ID_BYTES = 6
+
+export interface SealedMeans {
+  readonly nodes: Nodes
+  /** Gives blocks as members keep them. */
+  readonly fetchBlock: FetchBlock
+  readonly reading: Pick<Reading, 'fetchBlock'>
+  readonly secrets: readonly Uint8Array[]
+  /** The present root of the bucket. Undefined if there is none. */
+  root(): Promise<CID | undefined>
+}
+
+type Change = ObjectChange & Condition
+
+/** A bucket stays as it was made, encrypted or not. */
+export interface Kind {
+  isThere: boolean
+  secret: Uint8Array | undefined
+}
+
+export interface SealedBucket {
+  /** @throws WRONG_SECRET */
+  kind(): Promise<Kind>
+  /** The blocks of one file for it. */
+  file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
+  /** Returns false if there is a bucket already. */
+  create(secret: Uint8Array): Promise<boolean>
+  /** @param secret for a bucket that is not there yet @throws PRECONDITION_FAILED, BUSY, REF_STALE */
+  change(change: Change, secret: Uint8Array): Promise<void>
+}
+
+/**
+ * What the bucket is encrypted with; undefined for a plain one.
+ *
+ * @throws CairnError WRONG_SECRET for one that no secret here opens, and for a tree that was put encrypted
+ */
+async function secretAt(
+  { fetchBlock, secrets }: Pick<SealedMeans, 'fetchBlock' | 'secrets'>,
+  root: CID
+): Promise<Uint8Array | undefined> {
+  if (root.code === CODECS.raw) return undefined
+  const bytes = await fetchBlock(root)
+  if (encryptedRoot(root, bytes) !== undefined) {
+    throw new CairnError('WRONG_SECRET', 'this was put encrypted, and is no bucket', {
+      hint: 'read it with get and ls, and put it again to change it'
+    })
+  }
+  return (await openPart(secrets, root, bytes))?.secret
+}
+
+function kindOf(means: SealedMeans): () => Promise<Kind> {
+  let known: { kind: Kind; untilMs: number } | undefined
+  return async () => {
+    if (known !== undefined && performance.now() < known.untilMs) return known.kind
+    const root = await means.root()
+    if (root === undefined) return { isThere: false, secret: undefined }
+    const kind = { isThere: true, secret: await secretAt(means, root) }
+    known = { kind, untilMs: performance.now() + KIND_MS }
+    return kind
+  }
+}
+
+/** Progress is counted in the file's own bytes. */
+async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks {
+  let fileBytes = 0
+  const counted = async function* (): UploadBlocks {
+    let next = await blocks.next()
+    for (; next.done !== true; next = await blocks.next()) {
+      fileBytes = next.value.cid.code === CODECS.raw ? next.value.bytes.length : 0
+      yield next.value
+    }
+    return next.value
+  }
+  const sealed = sealFile(secret, counted())
+  try {
+    let next = await sealed.next()
+    for (; next.done !== true; next = await sealed.next()) yield { ...next.value, fileBytes }
+    return next.value
+  } finally {
+    await sealed.return(undefined as never)
+    await blocks.return(undefined as never) // the source is closed even if the reader stops early
+  }
+}
+
+interface Waiting {
+  readonly change: Change
+  readonly secret: Uint8Array
+  resolve(): void
+  reject(error: unknown): void
+}
+
+/** @param name as members call it */
+export function createSealedBucket(means: SealedMeans, name: string): SealedBucket {
+  const waiting: Waiting[] = []
+  let busy = false
+  const run = async (): Promise<void> => {
+    while (waiting.length > 0) {
+      const next = waiting.splice(0, TOGETHER_MAX)
+      try {
+        const changes = next.map(({ change }) => change)
+        const refused = await make(means, name, { changes, secret: (next[0] as Waiting).secret })
+        for (const [i, { resolve, reject }] of next.entries())
+          refused[i] === undefined ? resolve() : reject(refused[i])
+      } catch (error) {
+        for (const { reject } of next) reject(error)
+      }
+    }
+    busy = false
+  }
+  return {
+    kind: kindOf(means),
+    file: sealedFile,
+    create: (secret) => create(means, name, secret),
+    change(change, secret) {
+      if (waiting.length >= WAITING_MAX) throw tooMany()
+      const { promise, resolve, reject } = Promise.withResolvers<void>()
+      waiting.push({ change, secret, resolve, reject })
+      if (!busy) void run()
+      busy = true
+      return promise
+    }
+  }
+}
+
+async function create(means: SealedMeans, name: string, secret: Uint8Array): Promise<boolean> {
+  if ((await means.root()) !== undefined) return false
+  const { root, blocks } = await emptySealedBucket(secret)
+  try {
+    await replace(means, name, { before: undefined, root, blocks, files: [] })
+    return true
+  } catch (error) {
+    if (wasFirst(error)) return false
+    throw error
+  }
+}
+
+/** For each change, why it is not made. Undefined if it is. */
+async function make(
+  means: SealedMeans,
+  name: string,
+  { changes: asked, secret }: { changes: readonly Change[]; secret: Uint8Array }
+): Promise<readonly (CairnError | undefined)[]> {
+  const get = (cid: CID) => means.reading.fetchBlock(cid)
+  for (let tries = 1; ; tries++) {
+    const before = await means.root()
+    if (before === undefined) {
+      if (asked.every(({ object }) => object === undefined)) return asked.map(() => undefined)
+      await create(means, name, secret)
+      continue
+    }
+    const own = await secretAt(means, before)
+    if (own === undefined) throw notEncrypted(name)
+    const { changes, refused } = await settle(
+      asked.map((one) => [one]),
+      (key) => getObject(before, key, get)
+    )
+    const { root, blocks } = await sealBucket(own, await applyChanges(before, changes.map(linked), get))
+    if (root.equals(before)) return refused
+    const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
+    try {
+      await replace(means, name, { before, root, blocks, files })
+      return refused
+    } catch (error) {
+      if (!wasFirst(error) || tries >= TRIES_MAX) throw error
+      await wait(Math.random() * APART_MS * tries, undefined)
+    }
+  }
+}
+
+interface Replaced {
+  before: CID | undefined
+  root: CID
+  blocks: readonly Block[]
+  files: readonly CID[]
+}
+
+/** Asked for by an id: when a node is lost, the next one knows whether it was done. */
+async function replace({ nodes }: SealedMeans, name: string, { before, ...now }: Replaced): Promise<void> {
+  const body = {
+    id: base64url.baseEncode(crypto.getRandomValues(new Uint8Array(ID_BYTES))),
+    ...(before === undefined ? {} : { before: `${before}` }),
+    root: `${now.root}`,
+    nodes: now.blocks.map(({ bytes }) => base64url.baseEncode(bytes)),
+    files: now.files.map(String)
+  }
+  const path = `/v1/buckets/${encodeURIComponent(name)}/root`
+  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body: JSON.stringify(body) })
+}
+
+/** Whether another change was. */
+const wasFirst = (error: unknown): boolean =>
+  CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
+
+function notEncrypted(name: string): CairnError {
+  return new CairnError('REF_STALE', `${fromRefName(name)} is another bucket now, and not encrypted`, {
+    hint: 'put it again'
+  })
+}
+
+function tooMany(): CairnError {
+  return new CairnError('BUSY', `${WAITING_MAX} changes of this bucket wait already`, {
+    hint: 'await those before'
+  })
+}

@@ -1,0 +1,119 @@
+/**
+ * Links: a file or folder of an encrypted tree under a root of its own, which a secret of its own opens. Its
+ * blocks stay those that are kept already. A pin keeps them until the link ends.
+ */
+import {
+  CODECS,
+  createSealer,
+  folderOf,
+  readNode,
+  type TreeEntry,
+  treeBlocks,
+  type WalkEntry
+} from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { walkFrom } from '../download/get.ts'
+import { below, type Sealing } from '../encryption/below.ts'
+import { unreadBelow } from '../encryption/encrypted.ts'
+import { SHARED_MS } from '../encryption/link.ts'
+import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
+import type { PutMeans } from './importer.ts'
+import { startPut } from './put.ts'
+
+export interface ShareOptions {
+  /** How long the link works, ms. Seven days by default. */
+  lifetimeMs?: number
+  /** What lists call the link's pin. Only its owner can read that. */
+  name?: string
+  signal?: AbortSignal | undefined
+}
+
+export interface Shared {
+  /** What the link leads to. It is pinned until the link ends. To take the link back, remove the pin. */
+  cid: CID
+  /** Opens it. This is the part of the link that no node is told. */
+  secret: Uint8Array
+  endsMs: number
+}
+
+/** @throws CairnError BAD_REQUEST for what is not encrypted, and for no time */
+export async function share(
+  means: PutMeans,
+  where: CID | string,
+  { lifetimeMs = SHARED_MS, name = 'link', signal }: ShareOptions
+): Promise<Shared> {
+  if (!(lifetimeMs > 0)) {
+    throw new CairnError('BAD_REQUEST', 'such a link would have ended before anybody opened it', {
+      hint: 'say how long it is to work, as --expires 7d'
+    })
+  }
+  const { reading, encryption } = means
+  const [owner] = encryption.secrets
+  const cid = await reading.inside(where, signal)
+  if (owner === undefined || cid === undefined) {
+    throw new CairnError('BAD_REQUEST', 'this is not encrypted: whoever has its CID can read it', {
+      hint: 'each node that serves files has it at /ipfs/CID; for a link with a key, put it with --encrypt'
+    })
+  }
+  const secret = crypto.getRandomValues(new Uint8Array(owner.length))
+  const endsMs = Date.now() + lifetimeMs
+  const sealer = createSealer(owner, { headSecret: secret, endsMs })
+  const blocks = sharedBlocks({ reading, sealer, signal }, cid)
+  /** A new pin claims all of the tree, also what was kept already and is not sent. */
+  const keep = async ({ cid }: UploadRoot): Promise<void> => {
+    await means.pins.add(cid, { name, hide: true, lifetimeMs, signal })
+  }
+  const { cid: root } = await startPut(means, { blocks, total: undefined }, { signal }, keep)
+  return { cid: root, secret, endsMs }
+}
+
+async function* sharedBlocks(sharing: Sealing, cid: CID): UploadBlocks {
+  if (await isBucket(sharing, cid)) return yield* bucketBlocks(sharing, cid)
+  const size = yield* below(sharing, { cid, start: 0, bytes: await sizeOf(sharing, cid) })
+  return yield* sharing.sealer.end({ cid, size })
+}
+
+async function isBucket({ reading, signal }: Sealing, cid: CID): Promise<boolean> {
+  if (folderOf(cid) !== undefined) return true
+  if (cid.code === CODECS.raw) return false
+  return readNode(cid, await reading.fetchBlock(cid, { signal })).type === 'bucket'
+}
+
+/**
+ * A bucket, or a folder of one, as directories that whoever has the link can read: its nodes are not opened
+ * by it.
+ */
+async function* bucketBlocks(sharing: Sealing, cid: CID): UploadBlocks {
+  const { reading, sealer, signal } = sharing
+  const files = new Map<string, CID>()
+  const blocks = treeBlocks(entriesOf(walkFrom(reading.fetchBlock, cid, signal), files))
+  let next = await blocks.next()
+  for (; next.done !== true; next = await blocks.next()) {
+    const { cid, bytes } = next.value
+    if (cid.code !== CODECS.raw) yield* unreadBelow(bytes, sealer, { reading, signal, files })
+    yield* sealer.seal(next.value)
+  }
+  return yield* sealer.end(next.value)
+}
+
+/** @param files is given those that are not read, by their CIDs */
+async function* entriesOf(
+  entries: AsyncIterable<WalkEntry>,
+  files: Map<string, CID>
+): AsyncGenerator<TreeEntry, void> {
+  for await (const entry of entries) {
+    if (entry.type !== 'file') {
+      yield entry
+      continue
+    }
+    const { path, cid, size } = entry
+    files.set(`${cid}`, cid)
+    yield { type: 'file', path, content: [], known: { cid, size, dagSize: size } }
+  }
+}
+
+/** Of a leaf by itself only its own block says how long it is. */
+async function sizeOf({ reading, signal }: Sealing, cid: CID): Promise<number> {
+  return cid.code === CODECS.raw ? (await reading.fetchBlock(cid, { signal })).length : 0
+}

@@ -1,0 +1,50 @@
+import { answeredAfter, askedOnce, createHedge } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { askSecond } from '../../src/download/hedge.ts'
+
+const second = suite('askSecond')
+
+/** A hedge that has seen answers which took so long, now asked for so many blocks. */
+function hedgeAt(tookMs: number, asked: number) {
+  const hedge = createHedge()
+  answeredAfter(hedge, tookMs)
+  askedOnce(hedge, asked)
+  return hedge
+}
+
+second('what is late is asked of one more, once, as far as one in twenty goes', async () => {
+  const hedge = hedgeAt(4, 60)
+  const asked: number[][] = []
+  await new Promise<void>((resolve) => {
+    askSecond(hedge, {
+      left: () => [1, 2, 3, 4, 5, 6],
+      quietMs: () => 1_000,
+      ask(some) {
+        asked.push([...some])
+        resolve()
+        return some.length
+      }
+    })
+  })
+  assert.equal(asked, [[1, 2, 3, 4]], 'for 60 blocks three, and the one that is always allowed')
+  assert.ok(hedge.allowance < 20, 'which is used up')
+})
+
+second('what comes in time is not, nor what nobody waits for any more', async () => {
+  const hedge = hedgeAt(4, 60)
+  const ask = () => assert.unreachable('it was asked twice') as never
+  let looks = 0
+  const over = askSecond(hedge, { left: () => [1], quietMs: () => Number(looks++ < 0), ask })
+  while (looks < 3) await new Promise((resolve) => setTimeout(resolve, 1))
+  over()
+  let done = false
+  const left = (): number[] => {
+    done = true
+    return []
+  }
+  askSecond(hedge, { left, quietMs: () => 1_000, ask })
+  while (!done) await new Promise((resolve) => setTimeout(resolve, 1))
+})
+
+second.run()

@@ -1,0 +1,52 @@
+import { type Block, carOf, cidOf } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeVerified } from '../../src/download/verified.ts'
+
+const verified = suite('verified')
+
+/** Long ones, which threads hash since they lie in shared memory, and short ones between them. */
+const BLOCKS: Block[] = Array.from({ length: 20 }, (_, i) => {
+  const bytes = new Uint8Array(i % 5 === 4 ? 100 : 300_000).fill(i)
+  return { cid: cidOf(bytes), bytes }
+})
+
+/** What is taken of an answer whose last `lost` bytes never come, and why no more. */
+async function takenOf(blocks: readonly Block[], lost = 0) {
+  const parts: Uint8Array[] = []
+  for await (const part of carOf([], blocks)) parts.push(part.slice())
+  const car = Buffer.concat(parts)
+  const memory = new Uint8Array(new SharedArrayBuffer(car.length, { maxByteLength: car.length }))
+  memory.set(car)
+  async function* pieces() {
+    yield memory.subarray(0, car.length - lost)
+    if (lost > 0) throw new Error('cut')
+  }
+  const taken: string[] = []
+  const fault = await takeVerified({ pieces: pieces(), lasts: true }, ({ cid }) => taken.push(`${cid}`)).then(
+    () => undefined,
+    (error: Error) => (CairnError.is(error) ? error.code : error.message)
+  )
+  return { taken, fault }
+}
+
+const first = (count: number): string[] => BLOCKS.slice(0, count).map(({ cid }) => `${cid}`)
+const wrongAt = (at: number): Block[] =>
+  BLOCKS.map((block, i) => (i === at ? { ...block, bytes: block.bytes.with(50, 255) } : block))
+
+verified('blocks are taken in their order, wherever they were hashed', async () => {
+  assert.equal(await takenOf(BLOCKS), { taken: first(20), fault: undefined })
+})
+
+verified('all before a wrong block is taken, and nothing from it on', async () => {
+  for (const at of BLOCKS.keys())
+    assert.equal(await takenOf(wrongAt(at)), { taken: first(at), fault: 'BLOCK_CORRUPT' })
+})
+
+verified('what came before an answer broke off is taken, and a wrong block there is the fault', async () => {
+  assert.equal(await takenOf(BLOCKS, 1_000), { taken: first(18), fault: 'cut' })
+  assert.equal(await takenOf(wrongAt(17), 1_000), { taken: first(17), fault: 'BLOCK_CORRUPT' })
+})
+
+verified.run()

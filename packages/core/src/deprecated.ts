@@ -1,0 +1,6 @@
+/** Deprecated aliases: the names under which 0.1.0 exported what has since been renamed. */
+
+export {
+  /** @deprecated Use `repairPausedFor`. */
+  repairPausedFor as brakedFor
+} from './core.ts'

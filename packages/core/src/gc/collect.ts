@@ -1,0 +1,385 @@
+/**
+ * Collecting: deleting unclaimed blocks. A block goes once its last known claim has ended, the grace time has
+ * passed, and a majority of the slot's holders (of N, or of all members where there are fewer) has the same
+ * claims on it. Only known claims count: a holder without any claim on the block does not agree, and one that
+ * knows of a live claim says so.
+ *
+ * What was acknowledged is safe even without this. A member that signed a receipt has a live claim on its own
+ * disk, and no member deletes a block on which it has a live claim. Asking others keeps a member that missed
+ * a claim from deleting its copy.
+ */
+
+import type { Claiming } from '../anti-entropy/claims.ts'
+import {
+  type ClaimingAction,
+  claimsDiffer,
+  type KnownClaims,
+  tellMore,
+  UNKNOWN_CLAIMS
+} from '../anti-entropy/claims.ts'
+import { bitsOf } from '../base/bits.ts'
+import type { BlockKey, PeerId } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { covers, isUnchanged, type Register } from '../claims/claim.ts'
+import type { Holders } from '../placement/holders.ts'
+import type { Comparing } from './ended.ts'
+import { agreedIn, copiesIn, createMany, endParts, inParts, type Told, toTry, understands } from './many.ts'
+import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
+import { type Copy, inMessages } from './release.ts'
+import { type Asking, chosen, type Network } from './round.ts'
+import {
+  createSweep,
+  type Ended,
+  type EndedFound,
+  endedOf,
+  forgetEnded,
+  hurrySweep,
+  isPageDue,
+  noteAlike,
+  noteFound,
+  putLast
+} from './sweep.ts'
+import {
+  type CollectedFound,
+  createTelling,
+  isTellingDue,
+  nextTold,
+  noteCollected,
+  type Telling
+} from './telling.ts'
+
+/** What another member asks, and on which of the blocks we know already that our claims are the same. */
+interface Question {
+  from: PeerId
+  message: MessageOf<'ended' | 'ended-many'>
+  copies: readonly Told[]
+  agreed: Set<BlockKey>
+}
+
+export type CollectAction =
+  | { type: 'send'; to: PeerId; message: CollectMessage }
+  /** List unclaimed blocks that are held, or were collected, beginning at a slot. Answer with `ended`. */
+  | {
+      type: 'list-ended'
+      token: number
+      collected: boolean
+      fromSlot: number
+      /** List only slots that have changed since the answer with this `version`. */
+      since: number
+      limit: number
+    }
+  /** Drop these claims if they have not changed. */
+  | { type: 'forget-claims'; copies: Copy[] }
+  /** See what is known of these, held or collected; answer `claims-known`. */
+  | { type: 'know-claims'; token: number; keys: BlockKey[] }
+  /** Delete each block and keep its claims, if they are still these; answer `collected` with all of them. */
+  | { type: 'collect'; copies: Copy[] }
+
+export interface Collecting extends Asking {
+  readonly life: string
+  readonly telling: Telling
+  /** Questions of other members, while the disk is asked. */
+  readonly questions: Map<number, Question>
+  round: number
+  roundUntilMs: number
+  /** Questions of this round that were not answered yet. */
+  awaited: number
+  /** Blocks that may go, gathered until all have answered, so that the disk deletes them in one write. */
+  ready: Copy[]
+  /** When they go even if some have not answered. */
+  readyUntilMs: number
+  nextRoundMs: number
+  /** A person waits for room, so rounds follow each other quickly as long as they free something. */
+  isHurried: boolean
+  hasGained: boolean
+  nextToken: number
+}
+
+export function createCollecting(self: PeerId, life: string, config: DataConfig): Collecting {
+  const maps = { asked: new Map(), questions: new Map() }
+  const parts = { sweep: createSweep(), telling: createTelling(), many: createMany(), ...maps }
+  const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, awaited: 0, nextRoundMs: 0 }
+  const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
+  const hurries = { isHurried: false, hasGained: false }
+  return { self, life, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
+}
+
+/** A person wants room now: unclaimed blocks get no grace time. `isStuck`: that freed nothing before. */
+export function hurry(state: Collecting, isStuck = false): void {
+  hurrySweep(state.sweep, isStuck)
+  state.isHurried = true
+  state.hasGained = true
+  state.nextRoundMs = Number.NEGATIVE_INFINITY
+}
+
+/** The block is needed or being changed, so this round does not collect it. */
+export function spare(state: Collecting, key: BlockKey): void {
+  if (state.asked.get(key)?.going === false) state.asked.delete(key)
+  const ended = endedOf(state.sweep, key)
+  if (ended !== undefined) ended.isDoubted = true
+}
+
+/** @param members how many there are in all, as far as is known */
+export function collectTick(
+  state: Collecting,
+  holders: Holders,
+  nowMs: number,
+  members = Number.POSITIVE_INFINITY
+): CollectAction[] {
+  const gone = nowMs >= state.readyUntilMs ? takeReady(state) : []
+  const asks = askNext(state, { holders, members }, nowMs)
+  return [...gone, ...tellCollected(state, holders, nowMs), ...asks, ...listNext(state, nowMs)]
+}
+
+function tellCollected(state: Collecting, holders: Holders, nowMs: number): CollectAction[] {
+  const { telling, config } = state
+  if (!isTellingDue(telling, holders, config, nowMs)) return []
+  if (telling.queue.length > 0) return tellNext(state, holders, nowMs)
+  const token = state.nextToken++
+  telling.listing = token
+  const { fromSlot } = telling
+  return [{ type: 'list-ended', token, collected: true, fromSlot, since: 0, limit: LIMITS.endedListed }]
+}
+
+function tellNext(state: Collecting, holders: Holders, nowMs: number): CollectAction[] {
+  const { telling, self, config } = state
+  return asking(state, nextTold(telling, { holders, self, config }, nowMs), NO_ROUND)
+}
+
+function listNext(state: Collecting, nowMs: number): CollectAction[] {
+  const { sweep, config } = state
+  if (!isPageDue(sweep, config, nowMs)) return []
+  const token = state.nextToken++
+  sweep.listing = token
+  const { fromSlot, since } = sweep
+  return [{ type: 'list-ended', token, collected: false, fromSlot, since, limit: LIMITS.endedListed }]
+}
+
+export function collectDeadline(state: Collecting): number {
+  const { sweep, telling, asked, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
+  const tellMs = telling.listing === undefined ? telling.nextMs : Number.POSITIVE_INFINITY
+  const listMs = sweep.listing === undefined ? sweep.nextMs : Number.POSITIVE_INFINITY
+  const idleMs = sweep.known.size > 0 ? nextRoundMs : Number.POSITIVE_INFINITY
+  const readyMs = ready.length > 0 ? readyUntilMs : Number.POSITIVE_INFINITY
+  return Math.min(tellMs, listMs, readyMs, asked.size > 0 ? roundUntilMs : idleMs)
+}
+
+/** The disk has listed unclaimed blocks. Notes since when this member knows of each. */
+export function onEnded(
+  state: Collecting,
+  around: Comparing,
+  listed: EndedFound & CollectedFound,
+  nowMs: number
+): CollectAction[] {
+  const { sweep, telling, config } = state
+  if (listed.token === sweep.listing) noteFound(sweep, listed, nowMs)
+  if (listed.token !== telling.listing) return []
+  const outlived = noteCollected(telling, { ...around, config }, listed)
+  const told = tellNext(state, around.holders, nowMs)
+  return outlived.length === 0 ? told : [{ type: 'forget-claims', copies: outlived }, ...told]
+}
+
+/** Asks or tells each member in as few messages as it understands. */
+function asking(
+  state: Collecting,
+  byPeer: ReadonlyMap<PeerId, readonly Told[]>,
+  round: number
+): CollectAction[] {
+  const actions: CollectAction[] = []
+  for (const [to, copies] of byPeer) {
+    const messages = state.many.by.has(to) ? inMany(state, to, copies, round) : inFew(state, copies, round)
+    actions.push(...messages.map((message) => ({ type: 'send' as const, to, message })))
+  }
+  return actions
+}
+
+function inMany(
+  { life, many }: Collecting,
+  to: PeerId,
+  copies: readonly Told[],
+  round: number
+): CollectMessage[] {
+  return inParts(copies).map((groups) => {
+    const part = many.parts.size
+    if (round !== NO_ROUND) many.parts.set(part, { to, keys: groups.flatMap(({ keys }) => keys) })
+    return { type: 'ended-many', life, round, part, groups }
+  })
+}
+
+function inFew({ life }: Collecting, all: readonly Told[], round: number): CollectMessage[] {
+  return inMessages(all, LIMITS.collectKeys).map((copies) => {
+    const forS = copies.flatMap(({ forMs }) => (forMs === undefined ? [] : [Math.floor(forMs / 1_000)]))
+    return { type: 'ended', life, round, copies, forS }
+  })
+}
+
+/** Begins a round if none is under way. Blocks without enough agreement are asked about again later. */
+function askNext(state: Collecting, network: Network, nowMs: number): CollectAction[] {
+  if (nowMs >= state.roundUntilMs) endRound(state)
+  if (nowMs < state.nextRoundMs || state.asked.size > 0) return []
+  const { collectIntervalMs, collectHurryMs, collectTimeoutMs } = state.config
+  const { questions, alone } = chosen(state, network, nowMs)
+  state.isHurried &&= state.hasGained || state.sweep.hurried > 0
+  state.hasGained = alone.length > 0
+  state.nextRoundMs = nowMs + (state.isHurried ? collectHurryMs : collectIntervalMs)
+  if (state.asked.size === 0) return []
+  state.roundUntilMs = nowMs + collectTimeoutMs
+  state.readyUntilMs = nowMs + collectHurryMs
+  endParts(state.many)
+  const actions = asking(state, questions, ++state.round)
+  state.awaited = actions.length
+  state.isStuck = actions.length > 0
+  const { life, round } = state
+  for (const to of toTry(state.many, questions.keys(), nowMs)) {
+    actions.push({ type: 'send', to, message: { type: 'ended-many', life, round, part: 0, groups: [] } })
+  }
+  return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
+}
+
+/** The blocks that a majority agreed on. */
+function takeReady(state: Collecting): CollectAction[] {
+  const copies = state.ready
+  state.ready = []
+  return copies.length === 0 ? [] : [{ type: 'collect', copies }]
+}
+
+/** Ends the round. Blocks that are being deleted stay in it until the store is done. */
+function endRound(state: Collecting): void {
+  endParts(state.many)
+  for (const [key, { going }] of state.asked) {
+    if (going) continue
+    state.asked.delete(key)
+    putLast(state.sweep, key)
+  }
+  state.roundUntilMs = Number.POSITIVE_INFINITY
+}
+
+export function onCollectMessage(
+  state: Collecting,
+  from: PeerId,
+  message: CollectMessage,
+  nowMs: number
+): CollectAction[] {
+  if (message.type === 'ended-too') return onAgreed(state, from, message, nowMs)
+  if (message.type !== 'ended') understands(state.many, from)
+  if (message.type === 'ended-same') {
+    if (message.life !== state.life || message.round !== state.round) return []
+    const keys = agreedIn(state.many, from, message)
+    return keys === undefined ? [] : onAgreed(state, from, { ...message, keys }, nowMs)
+  }
+  const copies = message.type === 'ended' ? copiesOf(message) : copiesIn(message.groups)
+  if (copies.length > LIMITS.collectMany) return []
+  const agreed = alikeIn(state, from, copies, nowMs)
+  const question = { from, message, copies, agreed }
+  if (agreed.size === copies.length) return answering(question)
+  const theirs = [...state.questions.values()].filter((one) => one.from === from).length
+  if (theirs >= LIMITS.releaseChecksPerMember || state.questions.size >= LIMITS.releaseChecks) return []
+  const token = -state.nextToken++ // `claims.ts` asks with positive numbers
+  state.questions.set(token, question)
+  const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
+  return [{ type: 'know-claims', token, keys }]
+}
+
+function copiesOf({ copies, forS }: MessageOf<'ended'>): Told[] {
+  return copies.map((copy, i) => ({ ...copy, forMs: 1_000 * (forS[i] ?? 0) }))
+}
+
+/**
+ * Of the blocks that a member asks about, those that have ended here, too, with the same claims, as the disk
+ * listed them. Notes that this member agrees: it need not be asked about them.
+ */
+function alikeIn(
+  { sweep, config }: Collecting,
+  from: PeerId,
+  copies: readonly Copy[],
+  nowMs: number
+): Set<BlockKey> {
+  const alike: Ended[] = []
+  for (const { key, claims } of copies) {
+    const own = endedOf(sweep, key)
+    if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) alike.push(own)
+  }
+  noteAlike(alike, from, { nowMs, freshMs: config.collectTimeoutMs })
+  return new Set(alike.map(({ key }) => key))
+}
+
+/** A member that only tells expects no answer. One that asks gets an answer, even if it names no block. */
+function answering({ from: to, message, copies, agreed }: Question): CollectAction[] {
+  const { life, round } = message
+  if (round === NO_ROUND) return []
+  if (message.type === 'ended') {
+    return [{ type: 'send', to, message: { type: 'ended-too', life, round, keys: [...agreed] } }]
+  }
+  const same = { part: message.part, same: bitsOf(copies, ({ key }) => agreed.has(key)) }
+  return [{ type: 'send', to, message: { type: 'ended-same', life, round, ...same } }]
+}
+
+/** What has a majority waits until all have answered, for `collectHurryMs` at most: one write of the disk. */
+function onAgreed(
+  state: Collecting,
+  from: PeerId,
+  { life, round, keys }: Pick<MessageOf<'ended-too'>, 'life' | 'round' | 'keys'>,
+  nowMs: number
+): CollectAction[] {
+  if (life !== state.life || round !== state.round || from === state.self) return []
+  for (const key of keys) {
+    const own = state.asked.get(key)
+    if (own === undefined || own.going || !own.acting.includes(from) || own.agreed.includes(from)) continue
+    own.agreed = own.agreed.concat(from)
+    if (own.agreed.length < own.needed) continue
+    own.going = true
+    state.ready.push({ key, replicas: own.replicas, claims: own.claims })
+  }
+  if (state.ready.length > 0) {
+    state.hasGained = true
+    state.isStuck = false
+  }
+  if (--state.awaited === 0) endRound(state)
+  return state.awaited === 0 || nowMs >= state.readyUntilMs ? takeReady(state) : []
+}
+
+/**
+ * The disk has told what is known here of the blocks that another member asked about. We agree where the
+ * claims are the same, and exchange them where they differ.
+ */
+export function onQuestionKnown(
+  state: Collecting,
+  claiming: Claiming,
+  { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> },
+  {
+    sha256,
+    isHolder
+  }: { sha256: Crypto['sha256']; isHolder: (block: Pick<Copy, 'key' | 'replicas'>) => boolean }
+): (CollectAction | ClaimingAction)[] {
+  const question = state.questions.get(token)
+  state.questions.delete(token)
+  if (question === undefined) return []
+  const { from, copies, agreed } = question
+  const more: { key: BlockKey; claims: readonly Register[] }[] = []
+  for (const { key, replicas, claims, forMs: endedForMs = 0 } of copies) {
+    if (agreed.has(key)) continue
+    const own = known.get(key)
+    if (own === undefined) {
+      // We know no claims on it, so we don't agree. But a holder that never got the block can take the ended
+      // claims.
+      if (!isHolder({ key, replicas }) || endedForMs >= state.config.keepEndedMs) continue
+      claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS, endedForMs }])
+      continue
+    }
+    if (isUnchanged(own.claims, claims)) agreed.add(key)
+    if (!covers(claims, own.claims)) more.push({ key, claims: own.claims })
+    if (!covers(own.claims, claims)) claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS }])
+  }
+  return [...answering(question), ...tellMore(from, more, sha256)]
+}
+
+/** The store has deleted these blocks, or not. Those that are still there are found again later. */
+export function onCollected(state: Collecting, keys: readonly BlockKey[]): void {
+  for (const key of keys) {
+    state.asked.delete(key)
+    forgetEnded(state.sweep, key)
+  }
+  if (state.asked.size === 0) state.roundUntilMs = Number.POSITIVE_INFINITY
+}

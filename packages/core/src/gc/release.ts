@@ -1,0 +1,274 @@
+/**
+ * How a spare copy is let go of. The member opens a numbered attempt, and asks the slot's holders to keep
+ * their copies. Until it deletes its copy or cancels, it gives no promise and no receipt for the block. A
+ * holder promises if it is not letting go of the block itself, if its copy was verified within the scrub
+ * period, and if it has every claim of the request on disk. The member deletes once N other members have
+ * promised for this attempt.
+ *
+ * This needs no lease, no clock and no memory. A promise is made during the asker's attempt, by a member that
+ * has no attempt open. So of all members that delete, the last to begin leaves N copies behind. Numbers never
+ * repeat, so a late promise counts for nothing.
+ */
+
+import type { KnownClaims } from '../anti-entropy/claims.ts'
+import { type BlockKey, blockKeyCodec, type PeerId, slotOf } from '../base/block.ts'
+import { type Decoded, hex, list, struct, type Tagged, tagged, varint } from '../base/codec.ts'
+import type { DataConfig } from '../base/config.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { covers, isEnded, type Register, registerCodec } from '../claims/claim.ts'
+import { placeOf, replicasCodec } from '../placement/place.ts'
+
+export const copyCodec = struct({
+  key: blockKeyCodec,
+  replicas: replicasCodec,
+  claims: list(registerCodec, LIMITS.releaseClaims)
+})
+
+/** A block on a disk, with its N and its claims. */
+export interface Copy {
+  key: BlockKey
+  replicas: number
+  claims: readonly Register[]
+}
+
+/** Bytes that name one run of one store. */
+export const LIFE_BYTES = 8
+/** The asker's run and the number of its attempt. Together they never repeat. */
+const number = { life: hex(LIFE_BYTES), attempt: varint }
+
+export const RELEASE_MESSAGES = {
+  /** "I have spare copies of these. Do you keep yours?" */
+  release: tagged(50, { ...number, copies: list(copyCodec, LIMITS.releaseKeys) }),
+  /** "I keep these." */
+  promise: tagged(51, { ...number, keys: list(blockKeyCodec, LIMITS.releaseKeys) })
+}
+
+export type ReleaseMessage = Tagged<typeof RELEASE_MESSAGES>
+
+type MessageOf<K extends ReleaseMessage['type']> = Extract<ReleaseMessage, { type: K }>
+
+export type ReleaseAction =
+  | { type: 'send'; to: PeerId; message: ReleaseMessage }
+  /** Read our copies of these, unless they were verified within the scrub period. Answer with `verified`. */
+  | { type: 'verify-copies'; token: number; keys: BlockKey[] }
+  /** Delete these copies if their claims are the same. Answer with `gone` for all of them, deleted or not. */
+  | { type: 'let-go'; copies: (Copy & { promised: PeerId[] })[] }
+
+/** A copy in one of our attempts. Once it is `going`, the attempt can't be cancelled. */
+interface LettingGo extends Copy {
+  attempt: number
+  asked: readonly PeerId[]
+  promised: Set<PeerId>
+  going: boolean
+}
+
+interface Check {
+  to: PeerId
+  message: MessageOf<'release'>
+  keys: Set<BlockKey>
+}
+
+export interface Releases {
+  readonly self: PeerId
+  readonly config: Pick<DataConfig, 'releaseTimeoutMs'>
+  readonly life: string
+  /** Copies that are in an attempt. None of them is promised to others. */
+  readonly copies: Map<BlockKey, LettingGo>
+  /** Open attempts, and when each is given up. */
+  readonly attempts: Map<number, number>
+  /** Requests of other members whose copies are being verified, and which of those may still be promised. */
+  readonly checks: Map<number, Check>
+  nextAttempt: number
+  nextToken: number
+}
+
+/** @param life 16 hexadecimal digits, others in each run of this member, so that numbers never repeat */
+export function createReleases(self: PeerId, life: string, config: Releases['config']): Releases {
+  const maps = { copies: new Map(), attempts: new Map(), checks: new Map() }
+  return { self, config, life, ...maps, nextAttempt: 1, nextToken: 1 }
+}
+
+/** Whether a copy is being deleted, so that nothing that arrives for it may be acknowledged. */
+export function isGoing({ copies }: Releases, key: BlockKey): boolean {
+  return copies.get(key)?.going === true
+}
+
+/** A copy, and the members that are asked to keep theirs. */
+export interface Asking {
+  copy: Copy
+  others: readonly PeerId[]
+}
+
+/** Opens one attempt for all copies that are in none yet, and that enough other members could promise. */
+export function openAttempt(state: Releases, asking: readonly Asking[], nowMs: number): ReleaseAction[] {
+  const attempt = state.nextAttempt++
+  const byPeer = new Map<PeerId, Copy[]>()
+  for (const { copy, others } of asking) {
+    const distinct = [...new Set(others)].filter((peer) => peer !== state.self)
+    if (state.copies.has(copy.key) || copy.claims.length > LIMITS.releaseClaims) continue
+    if (distinct.length < copy.replicas) continue
+    state.copies.set(copy.key, { ...copy, attempt, asked: distinct, promised: new Set(), going: false })
+    unverify(state, copy.key)
+    for (const peer of distinct) byPeer.set(peer, [...(byPeer.get(peer) ?? []), copy])
+  }
+  if (byPeer.size > 0) state.attempts.set(attempt, nowMs + state.config.releaseTimeoutMs)
+  const actions: ReleaseAction[] = []
+  for (const [to, copies] of byPeer) {
+    for (const part of inMessages(copies)) {
+      const message = { type: 'release', life: state.life, attempt, copies: part } as const
+      actions.push({ type: 'send', to, message })
+    }
+  }
+  return actions
+}
+
+/** A copy that was verified for another member may now go, so it is not promised any more. */
+export function unverify({ checks }: Releases, key: BlockKey): void {
+  for (const { keys } of checks.values()) keys.delete(key)
+}
+
+/** The most that a copy takes in a request, bytes: key, N and count; and each of its claims. */
+const COPY_BYTES = 72
+export const REGISTER_BYTES = 42
+
+/** Splits copies into parts that fit a message each. All claims of a copy stay together. */
+export function inMessages<C extends Copy>(
+  copies: readonly C[],
+  keysMax: number = LIMITS.releaseKeys
+): (C & Decoded<typeof copyCodec>)[][] {
+  const parts: (C & Decoded<typeof copyCodec>)[][] = []
+  let room = 0
+  for (const copy of copies) {
+    const { claims } = copy
+    const bytes = COPY_BYTES + REGISTER_BYTES * claims.length
+    if (parts.length === 0 || bytes > room || parts.at(-1)?.length === keysMax) {
+      parts.push([])
+      room = LIMITS.releaseBytes
+    }
+    const registers = claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))
+    parts.at(-1)?.push({ ...copy, claims: registers })
+    room -= bytes
+  }
+  return parts
+}
+
+/**
+ * Another member wants to let copies go. If we are both letting go of the same one, the member that `yields`
+ * (the earlier in the slot's order) cancels its attempt and may promise. The other does not answer.
+ */
+export function onRelease(
+  state: Releases,
+  from: PeerId,
+  message: MessageOf<'release'>,
+  yields: (copy: Copy) => boolean
+): ReleaseAction[] {
+  for (const copy of message.copies) {
+    const own = state.copies.get(copy.key)
+    if (own !== undefined && !own.going && own.asked.includes(from) && yields(copy)) cancel(state, copy.key)
+  }
+  const theirs = [...state.checks.values()].filter(({ to }) => to === from).length
+  if (state.checks.size >= LIMITS.releaseChecks || theirs >= LIMITS.releaseChecksPerMember) return []
+  const keys = message.copies.map(({ key }) => key).filter((key) => !state.copies.has(key))
+  if (keys.length === 0) return []
+  const token = state.nextToken++
+  state.checks.set(token, { to: from, message, keys: new Set(keys) })
+  return [{ type: 'verify-copies', token, keys }]
+}
+
+/** What of a request was not promised, and why. */
+export interface Unpromised {
+  from: PeerId
+  /** The block is not here. */
+  absent: Copy[]
+  /** The asker has claims that are not here. */
+  lacking: Copy[]
+  /** We know of claims that the asker has not, and that end the block or want more copies of it. */
+  more: { key: BlockKey; claims: readonly Register[] }[]
+}
+
+/**
+ * Our copies were read. `known` has those that are here and good, and collected ones, with their claims on
+ * disk. This gives the promises, because this step knows that no attempt of ours is open.
+ */
+export function onVerified(
+  state: Releases,
+  { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
+): { actions: ReleaseAction[]; unpromised: Unpromised | undefined } {
+  const check = state.checks.get(token)
+  state.checks.delete(token)
+  if (check === undefined) return { actions: [], unpromised: undefined }
+  const { to, message } = check
+  const unpromised: Unpromised = { from: to, absent: [], lacking: [], more: [] }
+  const keys: BlockKey[] = []
+  for (const copy of message.copies) {
+    if (!check.keys.has(copy.key)) continue
+    const own = known.get(copy.key)
+    if (own === undefined) unpromised.absent.push(copy)
+    else if (!covers(own.claims, copy.claims)) unpromised.lacking.push(copy)
+    else if (own.held && !isEnded(own.claims) && own.replicas <= copy.replicas) keys.push(copy.key)
+    else unpromised.more.push({ key: copy.key, claims: own.claims })
+  }
+  const { life, attempt } = message
+  const promise = { type: 'promise', life, attempt, keys } as const
+  return { actions: keys.length === 0 ? [] : [{ type: 'send', to, message: promise }], unpromised }
+}
+
+/** Counts a promise if its attempt is still open, once for each member that was asked. */
+export function onPromise(state: Releases, from: PeerId, message: MessageOf<'promise'>): ReleaseAction[] {
+  if (message.life !== state.life || !state.attempts.has(message.attempt)) return []
+  const copies: (Copy & { promised: PeerId[] })[] = []
+  for (const key of message.keys) {
+    const own = state.copies.get(key)
+    if (own === undefined || own.going || own.attempt !== message.attempt || !own.asked.includes(from))
+      continue
+    own.promised.add(from)
+    if (own.promised.size < own.replicas) continue
+    own.going = true
+    const { replicas, claims, promised } = own
+    copies.push({ key, replicas, claims, promised: [...promised] })
+  }
+  return copies.length === 0 ? [] : [{ type: 'let-go', copies }]
+}
+
+/** The store has deleted these copies, or not. Either way they are in no attempt any more. */
+export function onGone(state: Releases, keys: readonly BlockKey[]): void {
+  for (const key of keys) close(state, key)
+}
+
+/** Cancels the attempt to let a copy go, unless the copy is being deleted already. */
+export function cancel(state: Releases, key: BlockKey): void {
+  if (state.copies.get(key)?.going === false) close(state, key)
+}
+
+function close(state: Releases, key: BlockKey): void {
+  const own = state.copies.get(key)
+  if (own === undefined) return
+  state.copies.delete(key)
+  for (const { attempt } of state.copies.values()) if (attempt === own.attempt) return
+  state.attempts.delete(own.attempt)
+}
+
+/** A member died: its promises no longer count. */
+export function releasesForget(state: Releases, peer: PeerId): void {
+  for (const { promised, going } of state.copies.values()) if (!going) promised.delete(peer)
+}
+
+/** Cancels attempts that did not get their promises in time. Returns the places of their copies. */
+export function expireAttempts(state: Releases, nowMs: number): number[] {
+  const places: number[] = []
+  for (const [id, untilMs] of [...state.attempts]) {
+    if (untilMs > nowMs) continue
+    for (const { key, replicas, attempt, going } of [...state.copies.values()]) {
+      if (attempt !== id || going) continue
+      places.push(placeOf({ slot: slotOf(key), replicas }))
+      cancel(state, key)
+    }
+    // A copy that is being deleted stays in its attempt until the store has answered.
+    if (state.attempts.has(id)) state.attempts.set(id, Number.POSITIVE_INFINITY)
+  }
+  return places
+}
+
+export function attemptsDeadline({ attempts }: Releases): number {
+  return Math.min(Number.POSITIVE_INFINITY, ...attempts.values())
+}

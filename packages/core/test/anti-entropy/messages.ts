@@ -1,0 +1,24 @@
+import fc from 'fast-check'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { GROUP_SLOTS, GROUPS, groupOf } from '../../src/anti-entropy/messages.ts'
+import { fromPlace, placeOf } from '../../src/placement/place.ts'
+
+const compare = suite('compare')
+
+compare('a place is one number and back', () => {
+  const slot = fc.integer({ min: 0, max: 65_535 })
+  fc.assert(
+    fc.property(slot, fc.integer({ min: 1, max: 32 }), (slot, replicas) => {
+      assert.equal(fromPlace(placeOf({ slot, replicas })), { slot, replicas })
+    })
+  )
+})
+
+compare('every slot is in one group of as many', () => {
+  const counts = new Array<number>(GROUPS).fill(0)
+  for (let slot = 0; slot < 65_536; slot++) counts[groupOf(slot)] = (counts[groupOf(slot)] ?? 0) + 1
+  assert.ok(counts.every((count) => count === GROUP_SLOTS))
+})
+
+compare.run()

@@ -1,0 +1,606 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { claimingTick, createClaiming } from '../../src/anti-entropy/claims.ts'
+import { createReconciler } from '../../src/anti-entropy/compare.ts'
+import { type BlockKey, type PeerId, slotOf } from '../../src/base/block.ts'
+import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
+import type { Register } from '../../src/claims/claim.ts'
+import {
+  type CollectAction,
+  type Collecting,
+  collectDeadline,
+  collectTick,
+  createCollecting,
+  hurry,
+  onCollected,
+  onEnded,
+  onCollectMessage as onMessage,
+  onQuestionKnown,
+  spare
+} from '../../src/gc/collect.ts'
+import type { EndedCopy } from '../../src/gc/ended.ts'
+import type { CollectMessage } from '../../src/gc/messages.ts'
+import type { Copy } from '../../src/gc/release.ts'
+import { allEnded } from '../../src/gc/sweep.ts'
+import { actingHolders } from '../../src/placement/holders.ts'
+import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
+import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
+
+const N = 3
+const onCollectMessage = (state: Collecting, from: PeerId, message: CollectMessage, nowMs = 0) =>
+  onMessage(state, from, message, nowMs)
+const LIFE = '01'.repeat(8)
+const ENDED: Register = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
+const LIVE: Register = { ...ENDED, claimant: 'bb'.repeat(33), live: true }
+const { collectGraceMs, collectIntervalMs, collectTimeoutMs, collectedTellMs } = CONFIG
+const HOLDERS = holdersOf(4)
+const AROUND = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
+/** Ended a moment ago. */
+const young = (copies: readonly Copy[]): EndedCopy[] => copies.map((one) => ({ ...one, forMs: 5_000 }))
+
+/** The slot's holders, and one who is none. */
+const acting = (slot: number) => actingHolders(HOLDERS, slot, N)
+const slotOfMine = Array.from({ length: 100 }, (_, slot) => slot).find((slot) =>
+  acting(slot).includes(peer(0))
+) as number
+const slotOfOthers = Array.from({ length: 100 }, (_, slot) => slot).find(
+  (slot) => !acting(slot).includes(peer(0))
+) as number
+
+const copy = (key = keyIn(slotOfMine), claims: readonly Register[] = [ENDED]): Copy => ({
+  key,
+  replicas: N,
+  claims
+})
+const listing = (actions: readonly CollectAction[], collected = false) =>
+  actions.find((action) => action.type === 'list-ended' && action.collected === collected) as
+    | (CollectAction & { type: 'list-ended' })
+    | undefined
+const questions = (actions: readonly CollectAction[]) =>
+  actions.flatMap((action) => (action.type === 'send' && action.message.type === 'ended' ? [action] : []))
+/** About how many blocks a message asks. */
+function askedIn(message: CollectMessage): number {
+  if (message.type === 'ended-many') return message.groups.reduce((sum, { keys }) => sum + keys.length, 0)
+  return message.type === 'ended' ? message.copies.length : 0
+}
+const collected = (actions: readonly CollectAction[]) =>
+  actions.flatMap((action) => (action.type === 'collect' ? action.copies.map(({ key }) => key) : []))
+
+/** Ticks on time until then, with these blocks on disk all along. */
+function runTo(
+  state: Collecting,
+  copies: readonly Copy[],
+  untilMs: number,
+  { fromMs = 0, holders = HOLDERS, members = Number.POSITIVE_INFINITY } = {}
+): CollectAction[] {
+  const actions: CollectAction[] = []
+  for (let nowMs = fromMs; nowMs <= untilMs; nowMs += collectIntervalMs) {
+    const some = collectTick(state, holders, nowMs, members)
+    actions.push(...some)
+    for (const list of some.filter((action) => action.type === 'list-ended')) {
+      const listed = list.collected ? [] : young(copies)
+      const found = { token: list.token, copies: listed, spent: [], next: undefined }
+      actions.push(...onEnded(state, AROUND, found, nowMs))
+    }
+  }
+  return actions
+}
+
+/** Asked about a block of which we know these claims. */
+function answers(
+  known: readonly Register[] | undefined,
+  asked: readonly Register[],
+  { isHolder = true, forS = [] }: { isHolder?: boolean; forS?: number[] } = {}
+) {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const claiming = createClaiming()
+  const copies = [{ ...copy(), claims: [...asked] }]
+  const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round: 3, copies, forS })
+  assert.ok(look?.type === 'know-claims')
+  const found = new Map(known === undefined ? [] : [[copy().key, { held: true, replicas: N, claims: known }]])
+  const at = { sha256, isHolder: () => isHolder }
+  const said = onQuestionKnown(state, claiming, { token: look.token, known: found }, at)
+  const types = said.flatMap((action) => {
+    assert.ok(action.type === 'send')
+    const { message } = action
+    return message.type === 'ended-too' && message.keys.length === 0 ? [] : [message.type]
+  })
+  const ages = claimingTick(claiming).flatMap((action) =>
+    action.type === 'take-claims' ? [...action.endedForMs.values()] : []
+  )
+  return { types, asks: [...claiming.taking.values()].map(({ from }) => from), ages }
+}
+
+const agree = (round: number, life = LIFE): CollectMessage => ({
+  type: 'ended-too',
+  life,
+  round,
+  keys: [copy().key]
+})
+
+const collect = suite('collecting')
+
+collect('what has ended is asked about after its grace, and goes when a majority says the same', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  assert.equal(questions(runTo(state, [copy()], collectGraceMs - collectIntervalMs)), [])
+  const asked = questions(
+    runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, { fromMs: collectGraceMs })
+  )
+  assert.equal(
+    asked.map(({ to }) => to),
+    acting(slotOfMine).filter((id) => id !== peer(0))
+  )
+  const [first] = asked
+  assert.equal(onCollectMessage(state, peer(9), agree(1)), [], 'nobody asked it')
+  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(2)), [], 'of another round')
+  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1, '02'.repeat(8))), [], 'of another run')
+  assert.equal(collected(onCollectMessage(state, first?.to ?? peer(9), agree(1))), [copy().key])
+  onCollected(state, [copy().key])
+  assert.is(state.asked.size + state.sweep.known.size, 0)
+})
+
+collect('who is all there is needs nobody; whoever may only be cut off waits for the others', () => {
+  for (const members of [1, 2]) {
+    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const at = { holders: holdersOf(1), members }
+    const gone = collected(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, at))
+    assert.equal(gone, members === 1 ? [copy().key] : [], `${members} members`)
+  }
+})
+
+collect('who is no holder needs a majority of those that are', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const one = copy(keyIn(slotOfOthers))
+  runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)
+  const said: CollectMessage = { type: 'ended-too', life: LIFE, round: 1, keys: [one.key] }
+  const [a, b] = acting(slotOfOthers)
+  assert.equal(onCollectMessage(state, a ?? peer(9), said), [])
+  assert.equal(onCollectMessage(state, a ?? peer(9), said), [], 'twice the same is one')
+  assert.equal(collected(onCollectMessage(state, b ?? peer(9), said)), [one.key])
+})
+
+collect('a claim that comes during the grace begins it anew, or ends it', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  runTo(state, [copy()], collectGraceMs - 2 * collectIntervalMs)
+  const other = copy(copy().key, [ENDED, { ...LIVE, live: false }])
+  assert.equal(
+    questions(
+      runTo(state, [other], collectGraceMs + 2 * collectIntervalMs, {
+        fromMs: collectGraceMs - collectIntervalMs
+      })
+    ),
+    []
+  )
+  runTo(state, [], collectGraceMs + 4 * collectIntervalMs, { fromMs: collectGraceMs + 3 * collectIntervalMs })
+  assert.is(state.sweep.known.size, 0)
+})
+
+collect('what is put meanwhile is spared, but not what is being deleted', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const [first] = questions(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
+  spare(state, copy().key)
+  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1)), [])
+})
+
+collect('a round that is not answered is over, and another begins', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const startMs = collectGraceMs + collectIntervalMs
+  runTo(state, [copy()], startMs)
+  assert.is(state.asked.size, 1)
+  assert.ok(collectDeadline(state) <= startMs + collectTimeoutMs)
+  const again = questions(
+    runTo(state, [copy()], startMs + 2 * collectTimeoutMs, { fromMs: startMs + collectTimeoutMs })
+  )
+  assert.ok(again.some(({ message }) => message.type === 'ended' && message.round > 1))
+})
+
+collect('what went while the disk was listing is not taken for there again', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const [one, other] = [copy(), copy(keyIn(slotOfMine, 1))]
+  runTo(state, [one, other], 0)
+  const list = listing(collectTick(state, HOLDERS, collectIntervalMs))
+  assert.ok(list)
+  onCollected(state, [one.key])
+  const found = { token: list.token, copies: young([one, other]), spent: [], next: undefined }
+  onEnded(state, AROUND, found, collectIntervalMs)
+  assert.equal(
+    [...allEnded(state.sweep)].map(({ key }) => key),
+    [other.key]
+  )
+  runTo(state, [one], 2 * collectIntervalMs, { fromMs: 2 * collectIntervalMs })
+  assert.equal(
+    [...allEnded(state.sweep)].map(({ key }) => key),
+    [one.key],
+    'it came back since'
+  )
+})
+
+collect('a person in a hurry gives no grace', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  hurry(state)
+  assert.ok(questions(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
+  runTo(state, [], 10 * collectIntervalMs, { fromMs: 3 * collectIntervalMs })
+  const later = copy(keyIn(slotOfMine, 1))
+  assert.equal(
+    questions(runTo(state, [later], 20 * collectIntervalMs, { fromMs: 11 * collectIntervalMs })),
+    []
+  )
+})
+
+collect('in a hurry what has changed is listed, and all slots only if that frees nothing', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const sinceAt = (nowMs: number): number | undefined => {
+    const list = listing(collectTick(state, HOLDERS, nowMs))
+    if (list === undefined) return undefined
+    const found = { token: list.token, copies: [], spent: [], slots: [], next: undefined, version: 7 }
+    onEnded(state, AROUND, found, nowMs)
+    return list.since
+  }
+  assert.equal(
+    [0, 1, 2, 3].map((i) => sinceAt(i * collectIntervalMs)),
+    [0, 7, 7, 7]
+  )
+  const fromMs = 4 * collectIntervalMs
+  hurry(state)
+  assert.is(sinceAt(fromMs), 7)
+  hurry(state)
+  assert.is(sinceAt(fromMs + 1), 7, 'however often somebody asks')
+  hurry(state, true)
+  assert.is(sinceAt(fromMs + 2), 0)
+  assert.is(sinceAt(fromMs + 2 + collectIntervalMs), 7)
+})
+
+collect(
+  'of what holders have alike each says so; what one lacks is asked for, what one has more is told',
+  () => {
+    assert.equal(answers([ENDED], [ENDED]), { types: ['ended-too'], asks: [], ages: [] })
+    assert.equal(answers([ENDED, LIVE], [ENDED]), { types: ['more-claims'], asks: [], ages: [] })
+    const asks = [peer(1)]
+    assert.equal(answers([{ ...ENDED, sequence: 1, live: true }], [ENDED]), { types: [], asks, ages: [] })
+    assert.equal(answers([LIVE], [ENDED]), { types: ['more-claims'], asks, ages: [] })
+  }
+)
+
+collect('no claims are no evidence: a holder that knows none takes those that ended first', () => {
+  assert.equal(answers(undefined, [ENDED]), { types: [], asks: [peer(1)], ages: [0] })
+  assert.equal(answers(undefined, [ENDED], { isHolder: false }), { types: [], asks: [], ages: [] })
+})
+
+collect(
+  'who is told of what was collected takes it with its age, and not what is about to be dropped',
+  () => {
+    assert.equal(answers(undefined, [ENDED], { forS: [60] }), { types: [], asks: [peer(1)], ages: [60_000] })
+    const forS = [Math.ceil(CONFIG.keepEndedMs / 1_000)]
+    assert.equal(answers(undefined, [ENDED], { forS }), { types: [], asks: [], ages: [] })
+    const told = answers([{ ...ENDED, sequence: 1, live: true }], [ENDED], { forS })
+    assert.equal(told.asks, [peer(1)], 'but whoever has it live takes the end')
+  }
+)
+
+collect('what is known for long enough is dropped and not told, held blocks included', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
+  assert.ok(list !== undefined)
+  const [old, fresh, beside] = [0, 1, 2].map((i) => copy(keyIn(slotOfOthers, i))) as [Copy, Copy, Copy]
+  const forMs = CONFIG.keepEndedMs
+  const copies = [
+    { ...old, forMs },
+    { ...fresh, forMs: forMs - 1 }
+  ]
+  const spent = [{ ...beside, forMs }]
+  const actions = onEnded(state, AROUND, { token: list.token, copies, spent, next: undefined }, 0)
+  const dropped = actions.flatMap((action) => (action.type === 'forget-claims' ? action.copies : []))
+  assert.equal(
+    dropped.map(({ key }) => key),
+    [old.key, beside.key]
+  )
+  for (const { message } of questions(actions)) {
+    assert.ok(message.type === 'ended')
+    assert.equal([message.copies.map(({ key }) => key), message.forS], [[fresh.key], [forMs / 1_000 - 1]])
+  }
+})
+
+const many = (count: number): Register[] =>
+  Array.from({ length: count }, (_, i) => {
+    return { ...ENDED, claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50 }
+  })
+
+collect('a block that as many have claimed as a store takes is asked about and collected too', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const copies = [copy(keyIn(slotOfMine), many(LIMITS.releaseClaims)), copy(keyIn(slotOfMine, 1), many(200))]
+  const asked = questions(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
+  const others = acting(slotOfMine).filter((id) => id !== peer(0))
+  for (const to of others) {
+    const messages = asked.filter((one) => one.to === to).map(({ message }) => message)
+    assert.is(messages.length, 2, 'they do not fit one message')
+    for (const message of messages) assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
+  }
+  const { round } = state
+  const keys = copies.map(({ key }) => key)
+  const said: CollectMessage = { type: 'ended-too', life: LIFE, round, keys }
+  const gone = others.flatMap((id) => [1, 2].flatMap(() => onCollectMessage(state, id, said)))
+  assert.equal(collected(gone), keys, 'in one write, once all have answered')
+})
+
+collect('what has a majority does not wait long for a member that says nothing', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const askedMs = collectGraceMs
+  const [first] = questions(runTo(state, [copy()], askedMs))
+  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1), askedMs), [])
+  const dueMs = collectDeadline(state)
+  assert.ok(dueMs <= askedMs + CONFIG.collectHurryMs)
+  assert.equal(collected(collectTick(state, HOLDERS, dueMs)), [copy().key])
+})
+
+collect('of all that hold a block one asks, and the disk is asked only about what may have changed', () => {
+  const slots = Array.from({ length: 60 }, (_, slot) => slot)
+  const ids = [0, 1, 2, 3].map(peer)
+  const copiesOf = (id: PeerId) =>
+    slots.filter((slot) => acting(slot).includes(id)).map((slot) => copy(keyIn(slot)))
+  const states = new Map(ids.map((id) => [id, createCollecting(id, LIFE, CONFIG)]))
+  const gone = new Map(ids.map((id) => [id, [] as string[]]))
+  const counts = { asked: 0, lookedUp: 0 }
+  const perform = (id: PeerId, actions: readonly CollectAction[], nowMs: number): void => {
+    const state = states.get(id) as Collecting
+    for (const action of actions) {
+      if (action.type === 'know-claims') counts.lookedUp++
+      else if (action.type === 'collect') {
+        const keys = action.copies.map(({ key }) => key)
+        gone.get(id)?.push(...keys)
+        onCollected(state, keys)
+      } else if (action.type === 'send') {
+        counts.asked += askedIn(action.message)
+        perform(action.to, onMessage(states.get(action.to) as Collecting, id, action.message, nowMs), nowMs)
+      } else if (action.type === 'list-ended') {
+        const isFirst = !action.collected && nowMs === 0
+        const copies = isFirst ? young(copiesOf(id)) : []
+        const slots = isFirst ? undefined : []
+        const listed = { token: action.token, copies, spent: [], slots, next: undefined }
+        perform(id, onEnded(state, AROUND, listed, nowMs), nowMs)
+      }
+    }
+  }
+  for (let nowMs = 0; nowMs <= collectGraceMs + 4 * collectIntervalMs; nowMs += collectIntervalMs) {
+    for (const [id, state] of states) perform(id, collectTick(state, HOLDERS, nowMs), nowMs)
+  }
+  for (const id of ids) {
+    assert.equal(
+      gone.get(id)?.sort(),
+      copiesOf(id)
+        .map(({ key }) => key)
+        .sort()
+    )
+  }
+  assert.equal(counts, { asked: 2 * slots.length, lookedUp: 0 })
+
+  const asked = createCollecting(peer(1), LIFE, CONFIG)
+  const one = copy()
+  runTo(asked, [one], 0)
+  const copies = [{ ...one, claims: [...one.claims] }]
+  const question: CollectMessage = { type: 'ended', life: LIFE, round: 1, copies, forS: [] }
+  assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'send')
+  spare(asked, one.key)
+  assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'know-claims')
+})
+
+collect('what was collected is told to the holders, again when they change, and in messages that fit', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const claims = many(32)
+  const copies = Array.from({ length: 70 }, (_, i) => copy(keyIn(slotOfOthers, i), claims))
+  const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
+  assert.ok(list !== undefined)
+  const listed = { token: list.token, copies: young(copies), spent: [], next: undefined }
+  const told = questions(onEnded(state, AROUND, listed, 0))
+  assert.equal([...new Set(told.map(({ to }) => to))], [...acting(slotOf(keyIn(slotOfOthers)))])
+  for (const { message } of told) {
+    assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
+    assert.ok(message.type === 'ended' && message.forS.every((s) => s === 5))
+    assert.is(
+      message.type === 'ended' && message.forS.length,
+      message.type === 'ended' && message.copies.length
+    )
+  }
+  const atRest = runTo(state, [], collectedTellMs - 2 * collectIntervalMs, { fromMs: collectIntervalMs })
+  assert.is(listing(atRest, true), undefined)
+  HOLDERS.version++
+  const later = runTo(state, [], collectedTellMs, { fromMs: collectedTellMs - collectIntervalMs })
+  assert.ok(listing(later, true))
+  const fromMs = collectedTellMs + collectIntervalMs
+  const often = Array.from({ length: 60 }, (_, i) => {
+    HOLDERS.version++
+    const nowMs = fromMs + i * collectIntervalMs
+    return listing(runTo(state, [], nowMs, { fromMs: nowMs }), true)
+  })
+  const lists = often.filter((list) => list !== undefined).length
+  assert.ok(lists > 0 && lists <= 3, `${lists} lists while members come and go`)
+})
+
+collect(
+  'while holders stay the same they are told ever less often, and what is old is dropped each time',
+  () => {
+    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const [old, fresh] = [copy(keyIn(slotOfOthers, 0)), copy(keyIn(slotOfOthers, 1))]
+    const copies = [{ ...old, forMs: CONFIG.keepEndedMs }, ...young([fresh])]
+    const told: number[] = []
+    for (let round = 0; round < 9; round++) {
+      const nowMs = collectIntervalMs + round * (collectedTellMs + collectIntervalMs)
+      const list = listing(collectTick(state, HOLDERS, nowMs), true)
+      assert.ok(list !== undefined, `listed in round ${round}`)
+      const actions = onEnded(state, AROUND, { token: list.token, copies, spent: [], next: undefined }, nowMs)
+      assert.ok(actions.some(({ type }) => type === 'forget-claims'))
+      if (questions(actions).length > 0) told.push(round)
+    }
+    assert.equal(told, [0, 1, 2, 4, 8])
+  }
+)
+
+collect('who asks is answered at once, if of nothing; who only tells is not', () => {
+  for (const round of [0, 1]) {
+    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const copies = [{ ...copy(), claims: [ENDED] }]
+    const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round, copies, forS: [] })
+    assert.ok(look?.type === 'know-claims')
+    const found = { token: look.token, known: new Map() }
+    const said = onQuestionKnown(state, createClaiming(), found, { sha256, isHolder: () => true })
+    const none = { type: 'ended-too', life: LIFE, round, keys: [] } as const
+    assert.equal(said, round === 0 ? [] : [{ type: 'send', to: peer(1), message: none }])
+  }
+})
+
+collect('once all have answered, what they did not agree to waits behind the rest', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  hurry(state)
+  const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
+  const first = questions(runTo(state, copies, collectIntervalMs))
+  const { round } = state
+  for (const { to } of first) {
+    assert.is(state.round, round)
+    onCollectMessage(state, to, { type: 'ended-too', life: LIFE, round, keys: [] })
+  }
+  assert.is(state.asked.size, 0)
+  const [next] = questions(collectTick(state, HOLDERS, 2 * collectIntervalMs))
+  assert.ok(next?.message.type === 'ended')
+  assert.is(next.message.copies[0]?.key, copies.at(-1)?.key)
+})
+
+/** A disk that tells of what nobody claims, and counts what that costs; others agree to all of it. */
+function countingDisk(count: number) {
+  const slots = Array.from({ length: 4 * count }, (_, slot) => slot).filter((slot) =>
+    acting(slot).includes(peer(0))
+  )
+  const held = new Map(slots.slice(0, count).map((slot) => [slot, copy(keyIn(slot))]))
+  const changedAt = new Map([...held.keys()].map((slot) => [slot, 1]))
+  const counts = { listed: 0, asked: 0, messages: 0 }
+  let version = 1
+  const perform = (state: Collecting, action: CollectAction, nowMs: number): CollectAction[] => {
+    if (action.type === 'list-ended') {
+      const { token, since, collected } = action
+      const slots = collected
+        ? []
+        : [...changedAt.keys()].filter((slot) => (changedAt.get(slot) ?? 0) > since)
+      const copies = young(slots.flatMap((slot) => held.get(slot) ?? []))
+      counts.listed += copies.length
+      return onEnded(state, AROUND, { token, copies, spent: [], slots, next: undefined, version }, nowMs)
+    }
+    if (action.type === 'send' && action.message.type === 'ended') {
+      const { life, round, copies } = action.message
+      counts.messages++
+      counts.asked += copies.length
+      const keys = copies.map(({ key }) => key)
+      return onCollectMessage(state, action.to, { type: 'ended-too', life, round, keys })
+    }
+    if (action.type !== 'collect') return []
+    const keys = action.copies.map(({ key }) => key)
+    for (const key of keys) {
+      held.delete(slotOf(key))
+      changedAt.set(slotOf(key), ++version)
+    }
+    onCollected(state, keys)
+    return []
+  }
+  return { held, counts, perform }
+}
+
+collect(
+  'a block that nobody claims is listed twice in its grace, and asked about once of each holder',
+  () => {
+    const count = 1_000
+    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const { held, counts, perform } = countingDisk(count)
+    for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
+      const actions = collectTick(state, HOLDERS, nowMs)
+      for (const action of actions) actions.push(...perform(state, action, nowMs))
+      nowMs = Math.max(nowMs + 1, collectDeadline(state))
+    }
+    assert.is(held.size, 0)
+    assert.is(counts.asked, 2 * count)
+    assert.ok(counts.listed <= 2 * count, `${counts.listed} listed`)
+    assert.ok(counts.messages <= (2 * count) / LIMITS.collectKeys + 32, `${counts.messages} messages`)
+  }
+)
+
+/** Two members with the same unclaimed blocks, as disks listed them; `peer(0)` asks first. */
+function alike(count: number) {
+  const slots = Array.from({ length: 4 * count }, (_, slot) => slot).filter(
+    (slot) => acting(slot)[0] === peer(0) && acting(slot).includes(peer(1))
+  )
+  const copies = slots.slice(0, count).map((slot) => copy(keyIn(slot)))
+  const [asker, other] = [0, 1].map((n) => createCollecting(peer(n), LIFE, CONFIG)) as [
+    Collecting,
+    Collecting
+  ]
+  for (const state of [asker, other]) {
+    hurry(state)
+    runTo(state, copies, 0)
+  }
+  return { asker, other, copies }
+}
+/** What a round says to one member, by type. */
+const saidTo = (actions: readonly CollectAction[], to: PeerId) =>
+  actions.flatMap((action) => (action.type === 'send' && action.to === to ? [action.message] : []))
+
+collect('who understands it is asked about a thousand blocks in one message, and answers in bits', () => {
+  const { asker, other, copies } = alike(500)
+  const [startMs, againMs] = [1_000, 1_000 + collectTimeoutMs]
+  const first = saidTo(collectTick(asker, HOLDERS, startMs), peer(1))
+  const [empty] = first.filter(({ type }) => type === 'ended-many')
+  assert.ok(first.length > 1 && empty !== undefined, 'it may be of an older version')
+  assert.is(askedIn(empty), 0)
+  for (const action of onCollectMessage(other, peer(0), empty, startMs)) {
+    assert.ok(action.type === 'send')
+    assert.equal(onCollectMessage(asker, peer(1), action.message, startMs), [])
+  }
+
+  const next = saidTo(collectTick(asker, HOLDERS, againMs), peer(1))
+  assert.equal(
+    next.map(({ type }) => type),
+    ['ended-many']
+  )
+  const [question] = next as [CollectMessage & { type: 'ended-many' }]
+  const keys = question.groups.flatMap((group) => group.keys)
+  assert.is(question.groups.length, 1, 'their claims are said once')
+  assert.ok(keys.length > LIMITS.collectPerMember && encodeMessage(question).length < 36 * keys.length)
+
+  const claimed = keys[9] as BlockKey
+  spare(other, claimed) // only the disk knows whether its claims are still the same
+  const [look] = onCollectMessage(other, peer(0), question, againMs)
+  assert.ok(look?.type === 'know-claims')
+  assert.equal(look.keys, [claimed])
+  const known = new Map([[claimed, { held: true, replicas: N, claims: [ENDED, LIVE] }]])
+  const about = { token: look.token, known }
+  const said = onQuestionKnown(other, createClaiming(), about, { sha256, isHolder: () => true })
+  const types = said.map((action) => (action.type === 'send' ? action.message.type : action.type))
+  assert.equal(types, ['ended-same', 'more-claims'])
+  const answer = said.flatMap((action) =>
+    action.type === 'send' && action.message.type === 'ended-same' ? [action.message] : []
+  )[0] as CollectMessage
+  for (let twice = 0; twice < 2; twice++) onCollectMessage(asker, peer(1), answer, againMs)
+  const gone = collected(collectTick(asker, HOLDERS, againMs + CONFIG.collectHurryMs))
+  assert.equal(gone.sort(), keys.filter((key) => key !== claimed).sort())
+  assert.ok(copies.some(({ key }) => key === claimed))
+})
+
+collect('who no longer answers that is asked in the old form', () => {
+  const { asker } = alike(10)
+  asker.many.by.set(peer(1), 2)
+  const types = (round: number) => {
+    const actions = collectTick(asker, HOLDERS, 1_000 + round * collectTimeoutMs)
+    return saidTo(actions, peer(1)).map(({ type }) => type)
+  }
+  assert.equal(types(0), ['ended-many'])
+  assert.equal(types(1), ['ended', 'ended-many'])
+  assert.equal(types(2), ['ended'], 'and is seldom tried again')
+})
+
+collect('so many questions for one, and so many for all', () => {
+  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const copies = [{ ...copy(), claims: [ENDED] }]
+  const ask = (from: number) =>
+    onCollectMessage(state, peer(from), { type: 'ended', life: LIFE, round: 1, copies, forS: [] })
+  for (let i = 0; i < 100; i++) ask(1)
+  assert.is(state.questions.size, LIMITS.releaseChecksPerMember)
+  for (let i = 0; i < 100; i++) ask(2 + i)
+  assert.is(state.questions.size, LIMITS.releaseChecks)
+})
+
+collect.run()

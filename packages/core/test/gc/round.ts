@@ -1,0 +1,40 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
+import { createMany } from '../../src/gc/many.ts'
+import { type Asking, chosen } from '../../src/gc/round.ts'
+import { createSweep, noteFound } from '../../src/gc/sweep.ts'
+import { actingHolders } from '../../src/placement/holders.ts'
+import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
+
+const HOLDERS = holdersOf(4)
+const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 2, live: false }]
+/** Slots that another holder asks about, and one that we do. */
+const first = (slot: number) => actingHolders(HOLDERS, slot, 3)[0]
+const slots = Array.from({ length: 1_000 }, (_, slot) => slot)
+const [theirs, ours] = [
+  slots.find((slot) => first(slot) === peer(1)),
+  slots.find((slot) => first(slot) === peer(0))
+]
+
+const round = suite('round')
+
+round('what others should ask about keeps nothing behind it waiting, however much it is', () => {
+  const asked: Asking['asked'] = new Map()
+  const state: Asking = {
+    ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },
+    ...{ asked, many: createMany(), isStuck: false }
+  }
+  const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
+  const last = keyIn(ours as number)
+  const copies = [...before, last].map((key) => ({ key, replicas: 3, claims: CLAIMS }))
+  noteFound(state.sweep, { token: 0, copies, next: undefined }, 0)
+  let rounds = 0
+  for (; !asked.has(last) && rounds < 10; rounds++) {
+    asked.clear()
+    chosen(state, { holders: HOLDERS, members: 4 }, 1_000)
+  }
+  assert.is(rounds, 4)
+})
+
+round.run()

@@ -1,0 +1,155 @@
+import { configure, deadline, type MembershipAction } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
+import { tryTold } from '../../src/membership/join.ts'
+import { alive, answer, peer, type Scene, scene, sent } from '../support/scene.ts'
+
+const join = suite('join')
+
+const dials = (actions: MembershipAction[]) =>
+  actions.flatMap((action) => (action.type === 'dial' ? [action.addresses.join()] : []))
+
+const meet = (self: Scene, name: string) =>
+  self.hear(name, { type: 'news', rumours: [{ type: 'facts', member: alive(name) }] })
+
+/** Runs until then, with `a` answering. */
+function live(self: Scene, untilMs: number): MembershipAction[] {
+  const actions: MembershipAction[] = []
+  while (self.nowMs < untilMs) {
+    const some = self.runTo(self.nowMs + 100)
+    actions.push(...some, ...answer(self, some, ['a']))
+  }
+  return actions
+}
+
+join('dials every address given, ever less often, until a member has it', () => {
+  const self = scene()
+  self.on({ type: 'join', addresses: ['/dns/a', '/y'] })
+  const dialled = dials(self.runTo(600_000))
+  assert.equal(dialled.slice(0, 2), ['/dns/a', '/y'])
+  const each = dialled.filter((address) => address === '/dns/a').length
+  const { joinRetryMaxMs } = configure()
+  assert.ok(each > 600_000 / joinRetryMaxMs && each < 25, `${each} dials`)
+  meet(self, 'a')
+  const after = dials(live(self, 700_000))
+  assert.not(after.includes('/dns/a'))
+  assert.ok(after.includes('/y'), 'who is there may be on the other side of a cut, and has not been met')
+})
+
+join('dials a few of the hundreds that it remembers, and then asks whoever answered', () => {
+  const self = scene()
+  const names = Array.from({ length: 200 }, (_, n) => `m${n}`)
+  const members = names.map((name) => ({ id: peer(name), addresses: [`/${name}`] }))
+  const dialled = dials(self.on({ type: 'remember', members }))
+  dialled.push(...dials(self.runTo(100)))
+  assert.is(dialled.length, GOSSIP_LIMITS.dials)
+  assert.equal(dials(self.on({ type: 'join', addresses: ['/y'] })).concat(dials(self.runTo(120))), ['/y'])
+  for (const name of names) meet(self, name)
+  assert.equal(dials(self.runTo(900)), [], 'the others are known')
+  const alone = scene()
+  alone.on({ type: 'remember', members })
+  const tried = new Set(dials(alone.runTo(10_000)))
+  assert.is(tried.size, names.length, 'where nobody answers, all are tried')
+})
+
+join('dials at once an address that it is given again', () => {
+  const self = scene(['a'])
+  self.on({ type: 'join', addresses: ['/y'] })
+  dials(live(self, 300_000))
+  self.on({ type: 'join', addresses: ['/y'] })
+  assert.equal(dials(live(self, 300_500)), ['/y'])
+})
+
+join('greets whom it gets connected to, and says who it is', () => {
+  const self = scene()
+  const [ping] = sent(self.on({ type: 'connected', peer: peer('a') }), 'ping')
+  assert.is(ping?.to, 'a')
+  const [rumour] = ping?.message.rumours ?? []
+  assert.is(rumour?.type === 'facts' ? rumour.member.id : undefined, 'me')
+  assert.ok(sent(self.runTo(2_000), 'ping').length > 0, 'the greeting may have been lost')
+})
+
+join('tries kept members, not those that are alive, and stale ones seldom once joined', () => {
+  const self = scene(['a'])
+  self.on({
+    type: 'found',
+    members: ['a', 'b', 'me'].map((name) => ({ id: peer(name), addresses: [`/${name}`] }))
+  })
+  const dialled = dials(live(self, 30_000))
+  assert.equal([...new Set(dialled)], ['/b'])
+  assert.ok(dialled.length <= 5)
+  const later = dials(live(self, 7_200_000))
+  assert.ok(later.length > 5 && later.length < 25, `${later.length} dials in two hours`)
+  meet(self, 'b')
+  live(self, 9_000_000)
+  assert.is(self.state.joining.candidates.size, 0)
+})
+
+join('who misses a member for a minute asks for it nearby, and dials it where it is found', () => {
+  const self = scene()
+  const { lookAfterMs } = configure()
+  const looks = (actions: MembershipAction[]) => actions.filter(({ type }) => type === 'look')
+  self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/old'] }] })
+  assert.equal(looks(self.runTo(lookAfterMs - 1)), [])
+  const alone = self.runTo(3 * lookAfterMs)
+  assert.is(looks(alone).length, 3, 'it asks again')
+  assert.equal(looks(alone)[0], { type: 'look', how: 'ask' })
+  const told = alone.filter(({ type }) => type === 'alone')
+  assert.equal(told, [{ type: 'alone', missed: ['a'] }], 'once')
+  self.on({ type: 'found', members: [{ id: peer('a'), addresses: ['/new'] }] })
+  assert.equal(dials(self.runTo(self.nowMs)), ['/new,/old'])
+  meet(self, 'a')
+  assert.equal(looks(live(self, 5 * lookAfterMs)), [{ type: 'look', how: 'off' }])
+})
+
+join('of members that know each other one asks for who is away, and all answer', () => {
+  const how = (name: string) => {
+    const self = scene(['b'], {}, name)
+    self.hear('b', { type: 'news', rumours: [{ type: 'facts', member: alive('c') }] })
+    self.hear('b', { type: 'news', rumours: [{ type: 'dead', id: peer('c'), incarnation: 0 }] })
+    const actions: MembershipAction[] = []
+    while (self.nowMs < 200_000) {
+      const some = self.runTo(self.nowMs + 100)
+      actions.push(...some, ...answer(self, some, ['b']))
+    }
+    self.on({ type: 'found', members: [{ id: peer('c'), addresses: ['/new'] }] })
+    assert.ok(dials(self.runTo(self.nowMs)).includes('/new'), 'where it told to be is not where it is')
+    return actions.flatMap((action) => (action.type === 'look' ? [action.how] : []))
+  }
+  assert.equal([...new Set(how('a'))], ['ask'])
+  assert.equal(how('z'), ['answer'])
+})
+
+join('who is away is remembered over restarts, however often nobody is met', () => {
+  const self = scene()
+  self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/a'] }] })
+  self.on({ type: 'describe', facts: { capacity: 7 } })
+  const kept = self.runTo(5_000).flatMap((action) => (action.type === 'keep' ? [action.members] : []))
+  assert.equal(kept, [[{ id: peer('a'), addresses: ['/a'] }]])
+})
+
+join('dials few at a time and remembers no more than its limit', () => {
+  const self = scene()
+  const members = Array.from({ length: 5_000 }, (_, i) => ({ id: peer(`p${i}`), addresses: [`/${i}`] }))
+  self.on({ type: 'found', members })
+  assert.is(self.state.joining.candidates.size, GOSSIP_LIMITS.candidates)
+  self.nowMs = deadline(self.state)
+  assert.is(dials(self.on({ type: 'tick' })).length, GOSSIP_LIMITS.dials)
+})
+
+join('of two strangers that hear of each other one dials, and the other only if nobody came', () => {
+  const dialsAt = (self: string, other: string): number => {
+    const { state, runTo } = scene([], {}, self)
+    tryTold(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
+    for (let nowMs = 0; nowMs < 10_000; nowMs += 100) {
+      if (dials(runTo(nowMs)).includes('/there')) return nowMs
+    }
+    return Number.NaN
+  }
+  assert.is(dialsAt('a', 'b'), 0)
+  const late = dialsAt('b', 'a')
+  assert.ok(late >= 1_000 && late <= 3_000, `${late}`)
+})
+
+join.run()

@@ -1,0 +1,79 @@
+import { type Rumour, signFacts } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { isNeighbour } from '../../src/membership/neighbours.ts'
+import { alive, answer, peer, scene, sealOf, sent } from '../support/scene.ts'
+
+/** Enough that each has some of the others as neighbours. */
+const OTHERS = Array.from({ length: 150 }, (_, n) => `other ${n}`)
+const facts = (of: string): Rumour => {
+  return { type: 'facts', member: signFacts(alive(of), { sign: (bytes) => sealOf(of, bytes) }) }
+}
+
+const strangers = suite('strangers')
+
+strangers('in a large public network a newcomer is dialled by its neighbours alone', () => {
+  const self = scene(OTHERS, {}, 'me', { isPublic: true })
+  const newcomers = Array.from({ length: 60 }, (_, n) => `new ${n}`)
+  const near = newcomers.filter((id) => isNeighbour(self.state, peer(id)))
+  assert.ok(near.length > 3 && near.length < 30, `${near.length}`)
+  // each told by another one, as nobody may send us to many
+  for (const [n, id] of newcomers.entries()) {
+    self.hear(OTHERS[n] as string, { type: 'news', rumours: [facts(id)] })
+  }
+  const dials = self.runTo(10_000).flatMap((action) => (action.type === 'dial' ? [action.peer] : []))
+  assert.equal([...new Set(dials)].sort(), near.map(peer).sort())
+  assert.not(newcomers.some((id) => self.member(id) !== undefined))
+})
+
+strangers('whoever its witnesses vouch for is known without a connection, by its own signed facts', () => {
+  const self = scene(OTHERS, {}, 'me', { isPublic: true, isVouched: (id) => id.startsWith('vouched') })
+  const forged = signFacts(alive('vouched 2'), { sign: (bytes) => sealOf('other 1', bytes) })
+  const rumours = [facts('vouched 1'), { type: 'facts', member: forged } as const, facts('made up')]
+  const actions = self.hear('other 1', { type: 'news', rumours })
+  assert.is(self.member('vouched 1')?.state, 'alive')
+  assert.is(self.member('vouched 2'), undefined)
+  assert.is(self.member('made up'), undefined)
+  assert.not(actions.some(({ type }) => type === 'dial'))
+  const asked = sent(self.on({ type: 'vouched' }), 'digests')
+  assert.is(asked.length, 1, 'a member is asked again when there are more')
+})
+
+strangers('an accusation has the neighbours probe, and a death everybody', () => {
+  const self = scene(OTHERS, {}, 'me', { isPublic: true })
+  const isNear = (id: string) => isNeighbour(self.state, peer(id))
+  const near = OTHERS.find(isNear) as string
+  const far = OTHERS.filter((id) => !isNear(id)).slice(0, 2) as [string, string]
+  const suspect = (id: string): Rumour => {
+    return { type: 'suspect', id: peer(id), incarnation: 0, accuser: peer('other 3') }
+  }
+  const rumours = [
+    suspect(near),
+    suspect(far[0]),
+    { type: 'dead', id: peer(far[1]), incarnation: 0 } as const
+  ]
+  const actions = self.hear('other 3', { type: 'news', rumours })
+  assert.equal(
+    sent(actions, 'ping').map(({ to }) => to),
+    [near, far[1]]
+  )
+})
+
+strangers('whoever missed a death is told when tables are compared, and looks itself', () => {
+  const self = scene(['a', 'b'], {}, 'me', { isPublic: true })
+  while (self.member('b')?.state !== 'dead') answer(self, self.runTo(self.nowMs + 100), ['a'])
+  const entries = [{ member: alive('b'), agoS: 0, signature: undefined }]
+  const actions = self.hear('a', { type: 'entries', bits: 0, entries, wants: [], more: false })
+  assert.equal(
+    sent(actions, 'news').map(({ to, message }) => [to, message.rumours]),
+    [['a', [{ type: 'dead', id: 'b', incarnation: 0 }]]]
+  )
+  const other = scene(['b', 'c'], {}, 'a', { isPublic: true })
+  const told = other.hear('me', sent(actions, 'news')[0]?.message ?? { type: 'news', rumours: [] })
+  assert.equal(
+    sent(told, 'ping').map(({ to }) => to),
+    ['b']
+  )
+})
+
+strangers.run()

@@ -1,0 +1,111 @@
+/** What is kept, by name: the list, and how many copies there are of each while not all is safe. */
+import { type Pin, putFacts, type Ref } from '@cairn/client'
+import { KEYS_BUCKET } from '@cairn/core'
+import { signal } from '@preact/signals'
+import { nameLines } from '../text/story.ts'
+import { client, hear, status } from './state.ts'
+
+export interface Named {
+  /** `name:OWNER/NAME` or `pin:CID/LABEL`, which tells it from the others. */
+  key: string
+  name: string
+  root: Pin['root']
+  /** Absent if the record of the name does not say. */
+  bytes: number | undefined
+  putMs: number | undefined
+  replicas: number
+  /** Only for a name, which can point to something else tomorrow. */
+  ref: Ref | undefined
+}
+
+export const names = signal<readonly Named[] | undefined>(undefined)
+/**
+ * For each root, how many copies there are of the block that has the fewest. Asked only while something is
+ * short.
+ */
+export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
+
+/** How many roots are asked about in one round. Each is a question to all members for every block. */
+const ASKED_MAX = 50
+
+let loading = false
+let again = false
+
+/** Reads the list, once at a time. If it is called meanwhile, it runs once more. */
+export async function loadNames(): Promise<void> {
+  again = loading
+  if (loading || client.value === undefined) return
+  loading = true
+  try {
+    do {
+      again = false
+      take(await listNames())
+    } while (again)
+  } catch (error) {
+    hear({
+      atMs: Date.now(),
+      tone: 'warn',
+      text: `The list of names could not be read: ${(error as Error).message}`
+    })
+  } finally {
+    loading = false
+  }
+}
+
+function take(next: readonly Named[]): void {
+  if (names.value !== undefined) for (const line of nameLines(names.value, next, Date.now())) hear(line)
+  names.value = next
+}
+
+async function listNames(): Promise<Named[]> {
+  if (client.value === undefined) return []
+  const refs = await client.value.refs.list({ all: true })
+  const named = refs.flatMap((ref) =>
+    ref.root === undefined || ref.name === KEYS_BUCKET ? [] : [ofRef(ref, ref.root)]
+  )
+  for await (const pin of client.value.pins.list()) named.push(ofPin(pin))
+  return named.sort((a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name))
+}
+
+function ofRef(ref: Ref, root: Pin['root']): Named {
+  const { name, owner, replicas } = ref
+  const facts = putFacts(ref)
+  return {
+    key: `name:${owner}/${name}`,
+    name: readable(name),
+    root,
+    replicas,
+    ref,
+    bytes: facts?.bytes,
+    putMs: facts?.putMs
+  }
+}
+
+/** Only its owner can read what encrypted content is called. */
+const readable = (name: string): string => (name.startsWith('encrypted:') ? 'Encrypted' : name)
+
+function ofPin({ root, name = '', replicas, bytes, createdMs }: Pin): Named {
+  const shown = name === '' ? root.toString() : readable(name)
+  return { key: `pin:${root}/${name}`, name: shown, root, replicas, bytes, putMs: createdMs, ref: undefined }
+}
+
+let counting = false
+
+/** Called after each look. While all is safe, each name has the copies that it wants. */
+export async function countCopies(): Promise<void> {
+  if (status.value?.verdict === 'healthy') copiesOf.value = new Map()
+  if (counting || status.value?.verdict === 'healthy') return
+  counting = true
+  try {
+    for (const { root } of (names.value ?? []).slice(0, ASKED_MAX)) {
+      const safety = await client.value?.status(root)
+      if (safety === undefined) return
+      const copies = safety.byCopies.findIndex((blocks) => blocks > 0)
+      copiesOf.value = new Map(copiesOf.value).set(`${root}`, copies)
+    }
+  } catch {
+    // the next look says why nobody answers, and it is asked again after that
+  } finally {
+    counting = false
+  }
+}

@@ -1,0 +1,86 @@
+/** Who looks at the page: with the token of the node, with one that may less, or with none. */
+import { CairnError, createClient } from '@cairn/client'
+import { placeIn } from '../text/place.ts'
+import { place } from './browse.ts'
+import { follow } from './follow.ts'
+import { loadNames } from './names.ts'
+import { client, type Rights, refusal, rights, trouble } from './state.ts'
+
+/** Where the browser keeps the token for this page alone: its origin is the node's address and port. */
+const KEPT_AS = 'cairn-token'
+
+let following: AbortController | undefined
+
+/** What `cairn open` and `cairn start` put into the address, to be exchanged for the token once. */
+const CODE = /^#sign-in=([\w-]+)$/
+
+/** Begins with the token that was kept. While nobody sees the page it asks for nothing. */
+export function open(): void {
+  if (!CODE.test(location.hash)) void enter(localStorage.getItem(KEPT_AS) ?? undefined)
+  onHash()
+  addEventListener('hashchange', onHash)
+  document.addEventListener('visibilitychange', () => {
+    if (document.visibilityState === 'hidden') following?.abort()
+    else begin()
+  })
+}
+
+function onHash(): void {
+  const [, code] = CODE.exec(location.hash) ?? []
+  if (code === undefined) {
+    place.value = placeIn(location.hash)
+    return
+  }
+  history.replaceState(undefined, '', '/') // first: the code is never in an address that is kept
+  exchange(code).then(signIn, (error: Error) => {
+    refusal.value = error.message
+    void enter(localStorage.getItem(KEPT_AS) ?? undefined)
+  })
+}
+
+async function exchange(code: string): Promise<string> {
+  const response = await fetch('/v1/sign-in', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ code })
+  })
+  const said = (await response.json()) as { token?: string; error?: { message: string; hint?: string } }
+  if (said.token !== undefined) return said.token
+  throw new CairnError('UNAUTHORIZED', [said.error?.message, said.error?.hint].filter(Boolean).join('; '))
+}
+
+/** @throws CairnError UNAUTHORIZED for a token that is not of this node: then nothing changes */
+export async function signIn(token: string): Promise<void> {
+  await rightsOf(token)
+  refusal.value = ''
+  localStorage.setItem(KEPT_AS, token)
+  await enter(token)
+}
+
+export function signOut(): void {
+  localStorage.removeItem(KEPT_AS)
+  void enter(undefined)
+}
+
+async function enter(token: string | undefined): Promise<void> {
+  const url = location.origin
+  client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
+  trouble.value = undefined
+  begin()
+  rights.value = token === undefined ? { may: [] } : await rightsOf(token).catch(() => ({ may: [] }))
+}
+
+function begin(): void {
+  following?.abort()
+  if (client.value === undefined || document.visibilityState === 'hidden') return
+  following = new AbortController()
+  follow(client.value, { signal: following.signal, onChange: loadNames })
+  void loadNames()
+}
+
+async function rightsOf(token: string): Promise<Rights> {
+  const response = await fetch('/v1/token', { headers: { authorization: `Bearer ${token}` } })
+  const said = (await response.json()) as { may?: string[]; error?: { message: string } }
+  if (response.ok) return { may: said.may ?? [] }
+  throw new CairnError('UNAUTHORIZED', said.error?.message ?? 'the token is not the one of this node')
+}

@@ -1,0 +1,80 @@
+/** All that the page knows, as signals: what reads one is drawn again when it changes. */
+import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
+import { computed, signal } from '@preact/signals'
+import { followed, type Point, rateOf } from '../text/course.ts'
+import { shown } from '../text/shown.ts'
+import { added, type Line, memberLines, turnOf, wholeLine } from '../text/story.ts'
+
+/** What the token may do: all, `read`, `put`, `name:NAME`. Without a token nothing. */
+export interface Rights {
+  may: readonly string[]
+}
+
+export const client = signal<Client | undefined>(undefined)
+export const rights = signal<Rights>({ may: [] })
+export const node = signal<NodeInfo | undefined>(undefined)
+export const status = signal<NodeStatus | undefined>(undefined)
+export const peers = signal<readonly PeerInfo[]>([])
+export const story = signal<readonly Line[]>([])
+export const course = signal<readonly Point[]>([])
+/** Why nothing new comes from the node, and since when. */
+export const trouble = signal<{ sinceMs: number; text: string; needsToken: boolean } | undefined>(undefined)
+
+/** Why a link that was to sign in did not. */
+export const refusal = signal('')
+
+export const rate = computed(() => rateOf(course.value))
+export const isOwner = computed(() => rights.value.may.includes('all'))
+export const mayPut = computed(() => isOwner.value || rights.value.may.includes('put'))
+
+/**
+ * For how long blocks that look short are no news, ms. Those put a moment ago do until their holders have
+ * compared them.
+ */
+const NEWS_MS = 3_000
+
+/** Since when blocks are short, and what was told last. */
+let short: { sinceMs: number } | undefined
+let told: NodeStatus | undefined
+/** When a member died, until it was told that nothing is missing. */
+let diedMs: number | undefined
+
+export function hear(line: Line | undefined): void {
+  story.value = added(story.value, line && { ...line, text: shown(line.text) })
+}
+
+export function meet(members: readonly PeerInfo[], atMs: number): void {
+  const known = new Map(peers.value.map(({ id, state }) => [id, state]))
+  if (members.some(({ id, state }) => state === 'dead' && isLiving(known.get(id)))) diedMs = atMs
+  if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) hear(line)
+  peers.value = members
+}
+
+/** Takes what a look at all members brought. */
+export function see(next: NodeStatus, atMs: number): void {
+  status.value = next
+  const isSafe = next.verdict === 'healthy'
+  if (!isSafe) short ??= { sinceMs: atMs }
+  // nothing is known to be short while a member is silent that may know of some: it is told by its name
+  const isUnsure = next.verdict === 'under-replicated' && next.repairing.blocks === 0
+  const isLasting = peers.value.some(isAway) || atMs - (short?.sinceMs ?? atMs) >= NEWS_MS
+  if (isSafe || (isLasting && !isUnsure)) {
+    course.value = followed(course.value, { atMs, ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing) })
+    const turn = told && turnOf(told, next, { atMs, sinceMs: short?.sinceMs })
+    hear(turn)
+    told = next
+    // A loss that was repaired between two looks is told, too, once that is sure.
+    const isOver = isSafe && diedMs !== undefined && (turn !== undefined || atMs - diedMs >= NEWS_MS)
+    if (isOver && turn === undefined) hear(wholeLine(next, atMs))
+    if (isOver) diedMs = undefined
+  }
+  if (isSafe) short = undefined
+}
+
+function isLiving(state: PeerInfo['state'] | undefined): boolean {
+  return state === 'alive' || state === 'suspect'
+}
+
+function isAway({ state }: PeerInfo): boolean {
+  return state === 'dead' || state === 'suspect'
+}

@@ -1,0 +1,54 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { judge } from '../../src/text/verdict.ts'
+
+const three = { wanted: 3, alive: 4, blocks: 10, bytes: 10e6, repairing: { blocks: 0, bytes: 0 } }
+const short = { ...three, repairing: { blocks: 4, bytes: 4e6 } }
+
+const verdict = suite('verdict')
+
+verdict('says what is so, and no more', () => {
+  const table = [
+    [
+      { ...three, verdict: 'healthy', reason: 'every block has 3 copies', byCopies: [0, 0, 0, 10] },
+      ['calm', 'Everything is safe', 3, '']
+    ],
+    [
+      { ...short, verdict: 'under-replicated', reason: 'x', byCopies: [0, 0, 4, 6], etaSeconds: 12 },
+      ['busy', 'Repairing', 2, 'Safe again in about 12 seconds.']
+    ],
+    [
+      // nobody can take them: that is no repair
+      { ...short, verdict: 'under-replicated', reason: 'x', byCopies: [0, 0, 4, 6] },
+      ['warn', 'Fewer copies than you want', 2, '']
+    ],
+    [
+      { ...short, verdict: 'at-risk', reason: 'x', byCopies: [0, 1, 3, 6], etaSeconds: 90 },
+      ['warn', 'At risk: a single copy of some of it', 1, 'Safe again in about 90 seconds.']
+    ],
+    [
+      { ...short, verdict: 'lost', reason: 'x', byCopies: [1, 0, 3, 6], etaSeconds: 600 },
+      ['bad', 'Some of it has no copy left', 0, 'The rest is safe in about 10 minutes.']
+    ]
+  ] as const
+  for (const [status, said] of table) {
+    const { tone, title, copies, when } = judge(status as unknown as Parameters<typeof judge>[0])
+    assert.equal([tone, title, copies, when], said)
+  }
+})
+
+verdict('an empty network of too few machines is not called ready', () => {
+  const empty = {
+    ...three,
+    verdict: 'healthy',
+    reason: 'x',
+    blocks: 0,
+    bytes: 0,
+    byCopies: [0, 0, 0, 0]
+  } as const
+  assert.is(judge({ ...empty, byCopies: [0, 0, 0, 0] }).title, 'Ready for your first files')
+  const alone = judge({ ...empty, byCopies: [0, 0, 0, 0], alive: 1 })
+  assert.equal([alone.tone, alone.title], ['warn', 'Add 2 more machines'])
+})
+
+verdict.run()

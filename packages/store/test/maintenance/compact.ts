@@ -1,0 +1,286 @@
+// limit: 120 s
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type BlockKey, CairnError } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Op } from '../../src/blocks/plan.ts'
+import { Reader } from '../../src/blocks/reader.ts'
+import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
+import { type CompactContext, compactOne } from '../../src/maintenance/compact.ts'
+import { Pace } from '../../src/maintenance/pace.ts'
+import {
+  entry,
+  failed,
+  flip,
+  hold,
+  inScratch,
+  placesOf,
+  putOf,
+  segmentNames,
+  withStore,
+  withWriter
+} from '../scratch.ts'
+
+const compact = suite('compactOne')
+
+/** What a reader needs of a node that signs nothing. */
+const alone = { onLost: () => {}, memory: Buffer.allocUnsafeSlow, prove: undefined }
+
+const MANY = Array.from({ length: 60 }, (_, i) => entry(i, 300_000))
+const KEPT = MANY.filter((_, i) => i % 6 === 0)
+const GONE = MANY.filter((_, i) => i % 6 !== 0).map(({ key }) => key)
+
+compact('what is in use is kept, the rest leaves the disk, and a rebuild agrees', () =>
+  inScratch(async (directory) => {
+    await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
+      await store.put(MANY)
+      await store.put(KEPT.map(({ key }) => ({ key, claims: [sampleClaim('02')] })))
+      await store.delete(GONE)
+      await store.compactNow()
+      assert.ok((await segmentNames(directory)).length <= 3, 'of five segments')
+      for (const { key, bytes } of KEPT) assert.equal(await store.get(key), bytes)
+    })
+    await withStore({ directory, rebuild: true }, async (store) => {
+      assert.is(store.usage().blocks, KEPT.length)
+      for (const { key } of KEPT) assert.is((await store.stat(key))?.claims.length, 2)
+      for (const key of GONE) assert.is(await store.stat(key), undefined)
+    })
+  })
+)
+
+compact('ended claims of what was collected outlive their segment, and a rebuild', () =>
+  inScratch(async (directory) => {
+    const ended = [{ ...sampleClaim('01'), sequence: 2, live: false }]
+    await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
+      await store.put(MANY)
+      await store.put(MANY.map(({ key }) => ({ key, claims: ended })))
+      await store.collect(GONE.map((key) => ({ key, claims: ended })))
+      await store.compactNow()
+      await store.delete(KEPT.map(({ key }) => key))
+      await store.compactNow()
+      assert.ok((await segmentNames(directory)).length <= 3, 'of five segments')
+      for (const key of GONE) assert.equal((await store.known(key))?.claims, ended)
+    })
+    await withStore({ directory, rebuild: true }, async (store) => {
+      assert.is(store.usage().blocks, 0)
+      for (const key of GONE)
+        assert.equal(await store.known(key), { key, held: false, replicas: 3, claims: ended })
+      for (const { key } of KEPT) assert.is(await store.known(key), undefined)
+    })
+  })
+)
+
+compact('a byte freed costs at most one written while there is room', () =>
+  inScratch((directory) =>
+    withStore({ directory }, async (store) => {
+      const entries = MANY.slice(0, 26)
+      await store.put(entries)
+      await store.delete(entries.filter((_, i) => i % 3 === 0).map(({ key }) => key))
+      const before = await segmentNames(directory)
+      await store.compactNow()
+      assert.equal(await segmentNames(directory), before, 'two thirds in use are left alone')
+    })
+  )
+)
+
+/** A sealed segment of twenty blocks, five of them in use. */
+function withVictim(work: (context: CompactContext) => Promise<void>): Promise<void> {
+  return withWriter(async (parts) => {
+    const { writer, files, catalog } = parts
+    const puts = await Promise.all(Array.from({ length: 20 }, (_, seed) => putOf(writer, seed, 100_000)))
+    assert.ok(puts.every((refusal) => refusal === undefined))
+    const gone = Array.from(
+      { length: 15 },
+      (_, seed) => ({ type: 'delete', key: entry(seed, 100_000).key }) as const
+    )
+    await writer.submit(gone, true)
+    const claims = [sampleClaim('02', { proof: new Uint8Array(500).fill(7) })]
+    await writer.submit([{ type: 'put', key: entry(19, 100_000).key, claims }], true)
+    await writer.seal()
+    const write = (ops: readonly Op[]): Promise<void> => writer.submit(ops, true)
+    const reader = new Reader({ files, catalog, write, ...alone })
+    await work({ ...parts, reader, pace: new Pace(() => Number.POSITIVE_INFINITY) })
+  })
+}
+
+compact('one bad read of a block or of a proof costs nothing', () =>
+  withVictim(async (context) => {
+    const { files, catalog, reader } = context
+    const readInto = files.readInto.bind(files)
+    const misread = new Set<number>()
+    files.readInto = async (bytes, segment, offset) => {
+      const read = await readInto(bytes, segment, offset)
+      if ((read.length === 100_000 || read.length === 500) && !misread.has(offset)) {
+        misread.add(offset)
+        read[0] = (read[0] as number) ^ 1
+      }
+      return read
+    }
+    assert.ok(await compactOne(context))
+    assert.is(misread.size, 6)
+    for (let seed = 15; seed < 20; seed++) {
+      const { key, bytes } = entry(seed, 100_000)
+      assert.equal(await reader.get(key), bytes)
+      assert.is((await catalog.row(key))?.claims.length, seed === 19 ? 2 : 1)
+    }
+  })
+)
+
+compact('a segment stays as long as anything is known to lie there', () =>
+  withVictim(async (context) => {
+    const { files, catalog } = context
+    const write = async (): Promise<void> => {
+      throw new CairnError('BUSY', 'for now')
+    }
+    const reader = new Reader({ files, catalog, write, ...alone })
+    const { path, at } = (await placesOf(files.directory, entry(17, 100_000).key))[0] as {
+      path: string
+      at: number
+    }
+    await flip(path, at)
+    assert.not(await compactOne({ ...context, reader }))
+    assert.ok((await segmentNames(files.directory)).includes('00000001.car'))
+    assert.ok(await compactOne(context))
+    assert.not((await segmentNames(files.directory)).includes('00000001.car'))
+  })
+)
+
+compact('a segment whose removal could not be synced is gone at the next try', () =>
+  withVictim(async (context) => {
+    const { files, segments } = context
+    const remove = files.remove.bind(files)
+    files.remove = async (segment) => {
+      files.remove = remove
+      await remove(segment)
+      throw failed()
+    }
+    assert.instance(await compactOne(context).catch((cause) => cause), Error)
+    assert.ok(await compactOne(context))
+    assert.not(segments.has(1))
+    assert.not(await compactOne(context))
+  })
+)
+
+compact('what is moved is taken off the budget', () =>
+  withVictim(async (context) => {
+    let spent = 0
+    context.pace.spend = async (bytes) => {
+      spent += bytes
+    }
+    assert.ok(await compactOne(context))
+    assert.ok(spent >= 500_000 && spent < 510_000, `${spent} bytes`)
+    assert.not((await segmentNames(context.files.directory)).includes('00000001.car'))
+  })
+)
+
+compact('a segment stays when the disk fails before the index knows that it is empty', () =>
+  withVictim(async (context) => {
+    const { writer, files, pace } = context
+    let spent = 0
+    pace.spend = async (bytes) => {
+      spent += bytes
+      if (spent < 500_000) return // the last of the five is moved
+      const [sync, put] = [hold(files, 'sync'), putOf(writer, 100)]
+      sync.end(failed())
+      assert.instance(await put, Error)
+    }
+    const error = await compactOne(context).catch((cause) => cause)
+    assert.ok(CairnError.is(error, 'READ_ONLY'), String(error))
+    assert.ok((await segmentNames(files.directory)).includes('00000001.car'))
+  })
+)
+
+compact('reads and compaction do not disturb each other', () =>
+  inScratch((directory) =>
+    withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
+      await store.put(MANY)
+      await store.delete(GONE)
+      const compacting = store.compactNow()
+      for (let i = 0; i < 20; i++) {
+        const got = await store.getMany(KEPT.map(({ key }) => key))
+        got.forEach((bytes, j) => {
+          assert.ok(bytes !== undefined && Buffer.compare(bytes, KEPT[j]?.bytes as Uint8Array) === 0)
+        })
+      }
+      await compacting
+    })
+  )
+)
+
+compact('a damaged copy is not moved but lost, and its neighbours are moved', () =>
+  inScratch(async (directory) => {
+    const lost: BlockKey[] = []
+    const [bad] = KEPT
+    await withStore(
+      { directory, compactBytesPerSecond: 1, onLost: (key) => lost.push(key) },
+      async (store) => {
+        await store.put(MANY)
+        for (const { path, at } of await placesOf(directory, bad?.key as BlockKey)) await flip(path, at)
+        await store.delete(GONE)
+        await store.compactNow()
+        assert.equal(lost, [bad?.key])
+        for (const { key, bytes } of KEPT.slice(1)) assert.equal(await store.get(key), bytes)
+      }
+    )
+  })
+)
+
+compact('a deletion outlives the segment it was written to, as long as what it deletes lies in another', () =>
+  inScratch(async (directory) => {
+    const [gone, ...rest] = MANY.slice(0, 13) as [(typeof MANY)[0], ...typeof MANY]
+    await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
+      for (const one of [gone, ...rest]) await store.put([one])
+      const others = Array.from({ length: 26 }, (_, i) => entry(1000 + i, 300_000))
+      for (const one of others.slice(0, 3)) await store.put([one])
+      await store.delete([gone.key])
+      for (const one of others.slice(3)) await store.put([one])
+      const before = await segmentNames(directory)
+      await store.delete(others.map(({ key }) => key))
+      await store.compactNow()
+      const after = await segmentNames(directory)
+      assert.ok(after.includes(before[0] as string), 'where the block lies')
+      assert.not(after.includes(before[1] as string), 'where it was deleted')
+    })
+    await withStore({ directory, rebuild: true }, async (store) => {
+      assert.is(await store.stat(gone.key), undefined)
+      assert.is(store.usage().blocks, rest.length)
+    })
+  })
+)
+
+compact('deletions do not grow without bound beside blocks that stay', () =>
+  inScratch(async (directory) => {
+    const kept = MANY.slice(0, 13)
+    await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
+      await store.put(kept) // a segment is full of them
+      const gone = Array.from({ length: 25_000 }, (_, i) => entry(100 + i, 8))
+      await store.put(gone)
+      await store.delete(gone.map(({ key }) => key))
+      await store.compactNow()
+      assert.not((await segmentNames(directory)).includes('00000001.car'))
+      let bytes = 0
+      for (const name of await segmentNames(directory)) bytes += (await stat(join(directory, name))).size
+      assert.ok(bytes < 9 * 1024 * 1024, `${bytes} bytes`)
+    })
+    await withStore({ directory, rebuild: true }, async (store) =>
+      assert.is(store.usage().blocks, kept.length)
+    )
+  })
+)
+
+compact('what was deleted stays deleted through compactions and rebuilds in turn', () =>
+  inScratch(async (directory) => {
+    for (let round = 0; round < 4; round++) {
+      await withStore({ directory, rebuild: round % 2 === 1 }, async (store) => {
+        for (const key of GONE) assert.is(await store.stat(key), undefined)
+        await store.put(Array.from({ length: 20 }, (_, i) => entry(1000 + i, 250_000)))
+        if (round === 0) await store.put(MANY)
+        await store.delete([...GONE, sampleBlock(1000 + round, 250_000).key])
+        await store.compactNow()
+      })
+    }
+  })
+)
+
+compact.run()
