@@ -108,9 +108,16 @@ export async function bundle(root: string, folder: string): Promise<string> {
       ...common,
       // each by itself, so that a page need not load the words of recovery phrases
       entryPoints: Object.fromEntries(
-        ['index', 'unstorage', 'keyv', 'client', 'sealed/phrase', 'sealed/link', 'names/keys', 'copies'].map(
-          (name) => [name, source(`client/src/${name}.ts`)]
-        )
+        [
+          'index',
+          'unstorage',
+          'keyv',
+          'client',
+          'encryption/phrase',
+          'encryption/link',
+          'names/keys',
+          'copies'
+        ].map((name) => [name, source(`client/src/${name}.ts`)])
       ),
       splitting: true,
       plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],

@@ -12,7 +12,7 @@ const UNTESTED: Record<string, string> = {
   'packages/node/test/api/': 'has types alone',
   'packages/client/test/nodes/': 'needs nodes: see test/client',
   'packages/client/test/names/': 'needs nodes: see test/client and test/refs',
-  'packages/page/test/live/': 'needs a browser: see test/page',
+  'packages/page/test/state/': 'needs a browser: see test/page',
   'packages/page/test/views/': 'needs a browser: see test/page',
   'packages/cli/test/commands/': 'is tried by packages/cli/test/program and test/cluster-*'
 }
