@@ -4,14 +4,13 @@ export { DEFAULT_DIGESTS } from '#digests'
 export { digest, loadHash } from '#hash'
 export { keepYoung, noteGarbage, setYoung } from '#young'
 export type * from './api.ts'
-export { type Base, bucketOver, isOverBase } from './bucket/base.ts'
 export {
   applyChanges,
   type Changed,
   emptyBucket,
   type ObjectChange
 } from './bucket/change.ts'
-export { type BaseTree, treeOfBase, withoutBase } from './bucket/fold.ts'
+export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf } from './bucket/folder.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export {
@@ -21,8 +20,9 @@ export {
   type ObjectFacts,
   type StoredObject
 } from './bucket/object.ts'
+export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
+export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
 export { getObject, type Page, type PageOptions, pageOf, walkObjects } from './bucket/read.ts'
-export { type Condition, type MadeChange, type Settled, settle } from './bucket/settle.ts'
 export type { Attributes } from './dag/attributes.ts'
 export * from './dag/cid.ts'
 export type { Link } from './dag/dag-pb.ts'

@@ -20,9 +20,9 @@ import type { CairnNode, Pin, Upload } from './api/node.ts'
 import type { RefAsked } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
 import { auditOf } from './blocks/audits.ts'
-import { keepBlocks } from './blocks/keep.ts'
+import { claimExistingBlocks } from './blocks/claim-existing.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
-import { checkServed } from './blocks/serving.ts'
+import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
 import { depart } from './health/departure.ts'
@@ -334,7 +334,7 @@ function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
   return {
     id,
     put: (blocks, options) => shell.uploads.put(id, blocks, options),
-    keep: (cids, options) => keepBlocks(shell, id, { cids, options }),
+    keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }),
     async finish(root, about) {
       await shell.reads.get(root) // a pin would promise to keep what nobody has
       const replicas = about.replicas ?? shell.network.replicas

@@ -24,9 +24,9 @@ import { broadcast } from './base/broadcast.ts'
 import { type Ending, endingOf, withinLimit } from './base/ending.ts'
 import { asCairnError } from './base/errors.ts'
 import { VERSION } from './base/version.ts'
-import { outOfRoom } from './blocks/changes.ts'
-import { bulkServer } from './blocks/receive.ts'
-import { lifeOf } from './blocks/release.ts'
+import { bulkServer } from './blocks/block-server.ts'
+import { isOutOfSpace } from './blocks/slot-summaries.ts'
+import { incarnationOf } from './blocks/surplus-replicas.ts'
 import { faceOf } from './cairn-node.ts'
 import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
@@ -271,7 +271,7 @@ function coreOf(parts: CoreParts): Core {
     // Among strangers a node's zone follows from its addresses: its owner's word is not trusted.
     zone: network.genesis === undefined ? settings.zone : undefined,
     name: settings.name,
-    full: outOfRoom(store.usage()),
+    full: isOutOfSpace(store.usage()),
     http: undefined,
     version: VERSION
   }
@@ -281,7 +281,7 @@ function coreOf(parts: CoreParts): Core {
       facts,
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
-      life: lifeOf(store.identity),
+      life: incarnationOf(store.identity),
       config: { ...options.config, replicas: network.replicas },
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),

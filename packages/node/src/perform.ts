@@ -2,11 +2,11 @@
 import { cidOfKey } from '@cairn/blocks'
 import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
-import { makeChallenge, prove, tellFault } from './blocks/audits.ts'
-import { collect, forgetClaims, knowClaims, listEnded, takeClaims } from './blocks/collect.ts'
-import { dropLapsed, listOwned } from './blocks/lapses.ts'
-import { listSlots, lookUp } from './blocks/lookups.ts'
-import { letGo, listCopies, verifyCopies } from './blocks/release.ts'
+import { listSlots, lookUp } from './blocks/anti-entropy.ts'
+import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
+import { collect, forgetClaims, knowClaims, listTombstoned, takeClaims } from './blocks/gc.ts'
+import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
+import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { aloneText } from './health/reasons.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Answered, Shell } from './shell/shell.ts'
@@ -78,18 +78,18 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'check-copy': checkCopy,
   'list-copies': listCopies,
   'verify-copies': verifyCopies,
-  'let-go': letGo,
+  'let-go': trimReplicas,
   'take-claims': takeClaims,
   'know-claims': knowClaims,
-  'list-ended': listEnded,
+  'list-ended': listTombstoned,
   collect,
   'list-owned': listOwned,
-  'drop-lapsed': dropLapsed,
+  'drop-lapsed': dropExpired,
   'forget-claims': forgetClaims,
   'make-challenge': makeChallenge,
   prove,
   'scrub-message': ({ scrubs }, { from, message }) => scrubs.heard(from, message),
-  fault: tellFault,
+  fault: reportFault,
   challenged: tellAsker,
   surveyed: tellAsker,
   inquired: tellAsker,

@@ -4,22 +4,22 @@
  */
 import { CID } from 'multiformats/cid'
 import type { Block, GetBlock } from '../dag/cid.ts'
-import { hasBase, removedEntry } from './base.ts'
 import { checkKey, compareKeys, HIDDEN } from './keys.ts'
 import {
-  Cutter,
+  childPosition,
   countBefore,
   decodeTreeNode,
   entryFor,
   LEVEL_MAX,
+  NodeChunker,
   type NodeEntry,
+  type NodePosition,
   nodeAt,
   nodeBlock,
-  type Place,
-  placeBelow,
   type TreeNode
 } from './node.ts'
 import { encodeFacts, type StoredObject } from './object.ts'
+import { hasBase, removedEntry } from './overlay.ts'
 
 /** The new object under a key. Without an object the key is removed, if it is there. */
 export interface ObjectChange {
@@ -93,7 +93,7 @@ function inOrder(edits: Iterable<Edit>): Edit[] {
 
 /** A tree while it is changed. */
 interface Tree {
-  readonly root: Place
+  readonly root: NodePosition
   readonly getBlock: GetBlock
   /** The last node that was read, by its distance from the root: the next one wanted is near. */
   readonly last: { cid: CID; node: TreeNode }[]
@@ -107,7 +107,7 @@ function openTree(root: CID, getBlock: GetBlock): Tree {
 }
 
 interface Located {
-  readonly place: Place
+  readonly place: NodePosition
   readonly node: TreeNode
 }
 
@@ -120,11 +120,11 @@ async function locate(tree: Tree, level: number, isNotAfter: (key: string) => bo
   for (let depth = 0; ; depth++) {
     const node = await readAt(tree, place, depth)
     if (node.level <= level) return { place, node }
-    place = placeBelow(place, node, Math.max(0, countBefore(node.entries, isNotAfter) - 1))
+    place = childPosition(place, node, Math.max(0, countBefore(node.entries, isNotAfter) - 1))
   }
 }
 
-async function readAt({ last, getBlock }: Tree, place: Place, depth: number): Promise<TreeNode> {
+async function readAt({ last, getBlock }: Tree, place: NodePosition, depth: number): Promise<TreeNode> {
   const known = last[depth]
   if (known?.cid.equals(place.cid) === true) return known.node
   const node = nodeAt(place, await getBlock(place.cid))
@@ -161,7 +161,7 @@ async function cutAnew(
   start: Located,
   { edits, done: from, above }: { edits: readonly Edit[]; done: number; above: Map<string, Edit> }
 ): Promise<number> {
-  const cutter = new Cutter(start.node.level)
+  const cutter = new NodeChunker(start.node.level)
   const keep = (node: TreeNode | undefined): void => {
     if (node === undefined) return
     const entry = entryOf(tree, node)
@@ -221,7 +221,7 @@ function entryOf(tree: Tree, node: TreeNode): NodeEntry {
 function grown(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number): CID {
   let heads = nodes
   for (let level = firstLevel; heads.length > 1; level++) {
-    const cutter = new Cutter(level)
+    const cutter = new NodeChunker(level)
     const done = heads.flatMap((head) => cutter.add(head) ?? [])
     heads = [...done, cutter.end() as TreeNode].map((node) => entryOf(tree, node))
   }

@@ -6,7 +6,7 @@
 import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'
 import { utf8 } from '../dag/dag-pb.ts'
-import { getObject, pageOf, toldEntries } from './read.ts'
+import { getObject, listedEntries, pageOf } from './read.ts'
 
 export interface Folder {
   /** The bucket's root. */
@@ -58,7 +58,7 @@ export async function* entriesIn(
   { bucket, prefix }: Folder,
   getBlock: GetBlock
 ): AsyncGenerator<FolderEntry, void> {
-  for await (const entry of toldEntries(bucket, getBlock, { prefix, delimiter: '/' })) {
+  for await (const entry of listedEntries(bucket, getBlock, { prefix, delimiter: '/' })) {
     if ('prefix' in entry) {
       const cid = cidOfFolder({ bucket, prefix: entry.prefix })
       yield { name: entry.prefix.slice(prefix.length, -1), cid, size: 0, type: undefined }

@@ -114,7 +114,7 @@ export function noKey(): CairnError {
 }
 
 /** Where a node lies, as those above it say. */
-export interface Place {
+export interface NodePosition {
   readonly cid: CID
   /** Absent for the root, whose level is not known. */
   readonly level?: number
@@ -125,7 +125,7 @@ export interface Place {
 }
 
 /** The node that lies there: elsewhere its objects were listed and not found. @throws CairnError BAD_DAG */
-export function nodeAt({ cid, level, from, to }: Place, bytes: Uint8Array): TreeNode {
+export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array): TreeNode {
   const node = decodeTreeNode(cid, bytes)
   if (level === undefined) return node
   const last = node.entries.at(-1)?.key ?? ''
@@ -135,7 +135,7 @@ export function nodeAt({ cid, level, from, to }: Place, bytes: Uint8Array): Tree
 }
 
 /** Where the node of the `i`th entry lies, given where the node itself does. */
-export function placeBelow({ to }: Place, { level, entries }: TreeNode, i: number): Place {
+export function childPosition({ to }: NodePosition, { level, entries }: TreeNode, i: number): NodePosition {
   const { key, link } = entries[i] as NodeEntry
   return { cid: cidOfLink(link), level: level - 1, from: key, to: entries[i + 1]?.key ?? to }
 }
@@ -157,7 +157,7 @@ export function countBefore(
 }
 
 /** Cuts a level's entries, given in order from the first of a node on, into nodes. */
-export class Cutter {
+export class NodeChunker {
   readonly #level: number
   #entries: NodeEntry[] = []
   #bytes = 0

@@ -7,11 +7,18 @@ import type { GetBlock } from '../dag/cid.ts'
 import { depthFirst } from '../dag/depth-first.ts'
 import type { LeaveOut } from '../dag/names.ts'
 import { cidOfLink } from '../dag/unixfs.ts'
-import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './base.ts'
 import type { ObjectChange } from './change.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
-import { countBefore, type NodeEntry, nodeAt, type Place, placeBelow, type TreeNode } from './node.ts'
+import {
+  childPosition,
+  countBefore,
+  type NodeEntry,
+  type NodePosition,
+  nodeAt,
+  type TreeNode
+} from './node.ts'
 import { decodeFacts, type StoredObject } from './object.ts'
+import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
 import { isBefore, isPast, type Range } from './range.ts'
 
 /** How many nodes are asked for ahead while all objects are told. */
@@ -39,7 +46,7 @@ export async function getObject(
   key: string,
   getBlock: GetBlock
 ): Promise<StoredObject | undefined> {
-  let place: Place = { cid: root }
+  let place: NodePosition = { cid: root }
   let mayBeBelow = false
   for (;;) {
     const node = nodeAt(place, await getBlock(place.cid))
@@ -47,7 +54,7 @@ export async function getObject(
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]
     if (entry !== undefined && node.level > 0) {
-      place = placeBelow(place, node, found)
+      place = childPosition(place, node, found)
       continue
     }
     if (entry?.key === key) return isRemoved(entry) ? undefined : objectOf(entry)
@@ -67,7 +74,7 @@ async function getFromBase(root: CID, key: string, getBlock: GetBlock): Promise<
 /** One page of the objects, in order. @throws as `getObject` does */
 export async function pageOf(root: CID, getBlock: GetBlock, options: PageOptions): Promise<Page> {
   const entries: (StoredObject | { prefix: string })[] = []
-  for await (const entry of toldEntries(root, getBlock, options)) {
+  for await (const entry of listedEntries(root, getBlock, options)) {
     if (entries.length >= options.limit) return { entries, more: true }
     entries.push(entry)
   }
@@ -75,7 +82,7 @@ export async function pageOf(root: CID, getBlock: GetBlock, options: PageOptions
 }
 
 /** As a page tells them, to the end. */
-export async function* toldEntries(
+export async function* listedEntries(
   root: CID,
   getBlock: GetBlock,
   { prefix = '', delimiter, after }: Omit<PageOptions, 'limit'>
@@ -200,8 +207,8 @@ async function* ownEntries(
   range: Range,
   readAhead: number
 ): AsyncGenerator<NodeEntry, void> {
-  const nodes = new Map<Place, TreeNode>()
-  const walk = depthFirst<Place, Uint8Array>(
+  const nodes = new Map<NodePosition, TreeNode>()
+  const walk = depthFirst<NodePosition, Uint8Array>(
     { cid: root },
     {
       fetch: ({ cid }) => getBlock(cid),
@@ -229,8 +236,8 @@ async function* ownEntries(
   }
 }
 
-function placesBelow(place: Place, node: TreeNode): Place[] {
-  return node.level === 0 ? [] : node.entries.map((_, i) => placeBelow(place, node, i))
+function placesBelow(place: NodePosition, node: TreeNode): NodePosition[] {
+  return node.level === 0 ? [] : node.entries.map((_, i) => childPosition(place, node, i))
 }
 
 function objectOf({ key, link, facts }: NodeEntry): StoredObject {

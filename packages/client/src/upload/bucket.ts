@@ -16,8 +16,8 @@ import type { Nodes } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { digestedBlocks } from './digested.ts'
+import type { EncryptedBucket, Kind } from './encrypted-bucket.ts'
 import { begun, type Put, startPut } from './put.ts'
-import type { Kind, SealedBucket } from './sealed-bucket.ts'
 import { bytesOf, type Source } from './source.ts'
 import type { Means, UploadOptions } from './upload.ts'
 
@@ -98,9 +98,9 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
   const { secrets } = encryption
-  let opened: Promise<SealedBucket> | undefined
-  const sealed = (): Promise<SealedBucket> => {
-    opened ??= import('./sealed-bucket.ts').then(({ createSealedBucket }) =>
+  let opened: Promise<EncryptedBucket> | undefined
+  const sealed = (): Promise<EncryptedBucket> => {
+    opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket: createSealedBucket }) =>
       createSealedBucket({ ...means, secrets, root: () => rootOf() }, name)
     )
     return opened

@@ -28,7 +28,7 @@ export async function makeChallenge(shell: Shell, action: Of<'make-challenge'>):
   const items: (Range & { digest: Uint8Array | undefined })[] = []
   for (const { key, size } of action.items) {
     const bytes = await own(shell, key)
-    const range = rangeOf(key, bytes?.length ?? size, chance())
+    const range = rangeOf(key, bytes?.length ?? size, randomFraction())
     const digest = bytes && proveRange({ nonce, holder, ...range }, bytes, shell.crypto.sha256)
     items.push({ ...range, digest })
   }
@@ -36,7 +36,7 @@ export async function makeChallenge(shell: Shell, action: Of<'make-challenge'>):
 }
 
 /** Where a range begins. The member that must answer can't know it before. */
-export function chance(): number {
+export function randomFraction(): number {
   return randomInt(2 ** 32) / 2 ** 32
 }
 
@@ -74,7 +74,7 @@ const WHAT = {
   'asked-for-it': 'signed that it holds, and then asked for,'
 } as const
 
-export function tellFault(shell: Shell, { peer, fault }: Of<'fault'>): void {
+export function reportFault(shell: Shell, { peer, fault }: Of<'fault'>): void {
   const cid = cidOfKey(fault.key, 'raw')
   const { kind, accuser } = fault
   const name = shell.nameOf(peer)

@@ -23,8 +23,8 @@ import type { Got } from '../net/bulk.ts'
 import type { Answer } from '../net/serve.ts'
 import type { Reads } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
-import { outOfRoom } from './changes.ts'
-import { DAMAGED } from './serving.ts'
+import { DAMAGED } from './serving-policy.ts'
+import { isOutOfSpace } from './slot-summaries.ts'
 import { storeEntries } from './storing.ts'
 
 interface Waiting {
@@ -183,7 +183,7 @@ function startTransfer(state: State, action: Fetch): void {
     shell().dispatch({ type: 'fetch-ended', transfer, reason })
   }
   // There is no room for the bytes.
-  if (purpose === 'repair' && outOfRoom(shell().store.usage())) {
+  if (purpose === 'repair' && isOutOfSpace(shell().store.usage())) {
     ended('no room on this disk')
     return
   }

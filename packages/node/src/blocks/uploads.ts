@@ -29,7 +29,7 @@ import { openUploadJournal } from '../home/upload-journal.ts'
 import type { Answer } from '../net/serve.ts'
 import type { Claimant, Pending, Uploads } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
-import { outcomeOf } from './outcome.ts'
+import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { keepEntries } from './storing.ts'
 

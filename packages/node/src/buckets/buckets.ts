@@ -11,11 +11,11 @@ import type { RefRecordView } from '../api/refs.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
-import { contentReader, timesOf } from './contents.ts'
-import { createFolding } from './folding.ts'
+import { replaceBucket } from './client-commit.ts'
+import { type Committer, createCommitter } from './committer.ts'
+import { createFlattener } from './flatten.ts'
 import { createBucketLeader } from './leader.ts'
-import { replaceBucket } from './replace.ts'
-import { createVotes, type Votes } from './votes.ts'
+import { createBucketTrees, timesOf } from './trees.ts'
 
 /** For how long it is remembered whether a bucket is encrypted, ms. Another of the same name may be made. */
 const KIND_MS = 10_000
@@ -24,9 +24,9 @@ const KINDS_MAX = 1_000
 
 export function createBuckets(shell: Shell): NodeBuckets {
   const { refs, claimer } = shell
-  const contents = contentReader(shell)
-  const votes: Votes = createVotes(shell, contents, (name) => folding.due(name))
-  const folding = createFolding(shell, contents, votes)
+  const contents = createBucketTrees(shell)
+  const votes: Committer = createCommitter(shell, contents, (name) => folding.due(name))
+  const folding = createFlattener(shell, contents, votes)
   const orders = createBucketLeader(shell, votes)
   const kinds = new Map<string, { files: Files | undefined; untilMs: number }>()
 

@@ -12,9 +12,9 @@ import { asCairnError } from '../base/errors.ts'
 import { QUESTION_BYTES_MAX } from '../net/questions.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Batch, newBatch, type Outcome } from './batch.ts'
-import { checkChanges, decodeBatch, decodeOutcome, encodeBatch, encodeOutcome } from './message.ts'
+import { checkChanges, decodeBatch, decodeOutcome, encodeBatch, encodeOutcome } from './codec.ts'
+import type { Committer } from './committer.ts'
 import { type BatchQueue, batchQueue, type ChangeQueue, changeQueue } from './queue.ts'
-import type { Votes } from './votes.ts'
 
 /** The subject of members' questions about this. */
 const SUBJECT = 'changes of a bucket'
@@ -24,7 +24,7 @@ export interface BucketLeader {
   change(name: string, changes: readonly Change[]): Promise<void>
 }
 
-export function createBucketLeader(shell: Shell, votes: Votes): BucketLeader {
+export function createBucketLeader(shell: Shell, votes: Committer): BucketLeader {
   const { claimer, core, transport, crypto } = shell
   const handing = new Map<string, ChangeQueue>()
   const making = new Map<string, BatchQueue>()

@@ -1,6 +1,6 @@
 /** The blocks of a long file, put in batches of which some are on their way at once. */
 import type { Block, Root } from '@cairn/blocks'
-import type { Place } from './places.ts'
+import type { MemoryShare } from './memory-share.ts'
 
 /**
  * Bytes and blocks of one put to the holders. It is two frames of a push, and waits for the disks of all
@@ -11,7 +11,7 @@ const BATCH_BLOCKS = 512
 
 export interface Batches {
   put(blocks: readonly Block[]): Promise<unknown>
-  place: Pick<Place, 'bytes'>
+  place: Pick<MemoryShare, 'bytes'>
 }
 
 /** Puts `first` and what follows. Once one batch fails no other is sent, and those under way are over. */

@@ -21,13 +21,13 @@ import {
   type StoredFile
 } from '../api/files.ts'
 import { asCairnError } from '../base/errors.ts'
-import { checkServed } from '../blocks/serving.ts'
+import { checkServed } from '../blocks/serving-policy.ts'
 import type { Shell } from '../shell/shell.ts'
 import { putInBatches } from './batches.ts'
-import { grouped, type KeepBlocks } from './group.ts'
-import { openIncoming } from './incoming.ts'
-import { type Place, takePlace } from './places.ts'
-import { carriedFile, readShort } from './short.ts'
+import { chunkFile } from './chunking.ts'
+import { inlinedFile, readIfInlinable } from './inline.ts'
+import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
+import { grouped, type KeepBlocks } from './small-files.ts'
 
 const UPLOAD_ID_BYTES = 16
 /** Other readers may look at the same encrypted block: nothing is decrypted where it lies. */
@@ -41,7 +41,7 @@ export async function endUpload(shell: Shell, id: string): Promise<void> {
 }
 
 interface Keeping extends PutFileOptions {
-  place: Place
+  place: MemoryShare
 }
 
 /** @param secret encrypts all that is put: such files are for encrypted buckets alone */
@@ -110,9 +110,9 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
   }
 
   const putAny: Files['put'] = async (source, options = {}) => {
-    const place = takePlace()
+    const place = takeMemoryShare()
     const { beside } = options
-    const { blocks: plain, md5 } = openIncoming(source, { place, beside, reuse: secret !== undefined })
+    const { blocks: plain, md5 } = chunkFile(source, { place, beside, reuse: secret !== undefined })
     const blocks = secret === undefined ? plain : sealFile(secret, plain)
     try {
       return { ...(await keepAll(blocks, { ...options, place })), md5: await md5() }
@@ -128,8 +128,8 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
   const files: Files = {
     async put(source, options = {}) {
       if (options.carried !== true || secret !== undefined) return await putAny(source, options)
-      const read = await readShort(source)
-      return await ('whole' in read ? carriedFile(read.whole, options) : putAny(read.longer, options))
+      const read = await readIfInlinable(source)
+      return await ('whole' in read ? inlinedFile(read.whole, options) : putAny(read.longer, options))
     },
     async join(parts, options = {}): Promise<StoredFile> {
       if (parts.some(({ cid }) => isEncrypted(cid) !== (secret !== undefined)))

@@ -19,7 +19,7 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ProofCount, ProofOptions, ProofResult } from '../api/node.ts'
-import { chance } from '../blocks/audits.ts'
+import { randomFraction } from '../blocks/audits.ts'
 import { reachableBlocks } from '../blocks/dag.ts'
 import { ask } from '../shell/ask.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -81,7 +81,7 @@ function addBlock(
   { key, bytes, wanted }: { key: BlockKey; bytes: Uint8Array; wanted: number }
 ): void {
   keys.push(key)
-  const range = rangeOf(key, bytes.length, chance())
+  const range = rangeOf(key, bytes.length, randomFraction())
   for (const holder of actingHolders(shell.core.holders, slotOf(key), wanted)) {
     const digest = proveRange({ nonce, holder, ...range }, bytes, shell.crypto.sha256)
     const items = asked.get(holder) ?? []

@@ -11,7 +11,7 @@ import {
   notesWith,
   type Outcome
 } from '../../src/buckets/batch.ts'
-import { decodeBatch, decodeOutcome, encodeBatch, encodeOutcome } from '../../src/buckets/message.ts'
+import { decodeBatch, decodeOutcome, encodeBatch, encodeOutcome } from '../../src/buckets/codec.ts'
 import { codeOf } from '../support/peers.ts'
 
 const batches = suite('batches')

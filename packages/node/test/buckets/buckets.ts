@@ -5,9 +5,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
-import { contentReader } from '../../src/buckets/contents.ts'
-import { foldBucket } from '../../src/buckets/folding.ts'
-import { createVotes } from '../../src/buckets/votes.ts'
+import { createCommitter } from '../../src/buckets/committer.ts'
+import { flattenBucket } from '../../src/buckets/flatten.ts'
+import { createBucketTrees } from '../../src/buckets/trees.ts'
 import { perform } from '../../src/perform.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { onDisk, openNodes, uploadOn } from '../support/nodes.ts'
@@ -141,9 +141,9 @@ buckets(
     }
     assert.ok((await blocksOf()).includes(`${root}`))
     const there = shell as Shell
-    const contents = contentReader(there)
+    const contents = createBucketTrees(there)
     const before = await keysOf(two, 'photos')
-    assert.ok(await foldBucket(there, { contents, votes: createVotes(there, contents) }, 'photos'))
+    assert.ok(await flattenBucket(there, { contents, votes: createCommitter(there, contents) }, 'photos'))
     assert.not.ok((await blocksOf()).includes(`${root}`), 'what was removed is kept no longer')
     assert.equal(await keysOf(two, 'photos'), before)
     await two.buckets.change('photos', [{ key: 'a/new' }])

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto'
 import { CairnError, createHolders, type PeerId, placeMember } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Committer } from '../../src/buckets/committer.ts'
 import { createBucketLeader } from '../../src/buckets/leader.ts'
-import type { Votes } from '../../src/buckets/votes.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
 const orders = suite('who makes the changes of a bucket')
@@ -35,11 +35,11 @@ function members(gone: ReadonlySet<PeerId>) {
         }
       }
     }
-    const make: Votes['make'] = async (_, batches) => {
+    const make: Committer['make'] = async (_, batches) => {
       makers.push(id)
       return batches.map(({ callers }) => callers.map(() => undefined))
     }
-    return createBucketLeader(shell as unknown as Shell, { make } as Votes)
+    return createBucketLeader(shell as unknown as Shell, { make } as Committer)
   })
   return { all, makers }
 }

@@ -41,7 +41,7 @@ const TRIES_MAX = 20
 const APART_MS = 20
 const ID_BYTES = 6
 
-export interface SealedMeans {
+export interface EncryptedBucketDeps {
   readonly nodes: Nodes
   /** Gives blocks as members keep them. */
   readonly fetchBlock: FetchBlock
@@ -59,7 +59,7 @@ export interface Kind {
   secret: Uint8Array | undefined
 }
 
-export interface SealedBucket {
+export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
   kind(): Promise<Kind>
   /** The blocks of one file for it. */
@@ -76,7 +76,7 @@ export interface SealedBucket {
  * @throws CairnError WRONG_SECRET for one that no secret here opens, and for a tree that was put encrypted
  */
 async function secretAt(
-  { fetchBlock, secrets }: Pick<SealedMeans, 'fetchBlock' | 'secrets'>,
+  { fetchBlock, secrets }: Pick<EncryptedBucketDeps, 'fetchBlock' | 'secrets'>,
   root: CID
 ): Promise<Uint8Array | undefined> {
   if (root.code === CODECS.raw) return undefined
@@ -89,7 +89,7 @@ async function secretAt(
   return (await openPart(secrets, root, bytes))?.secret
 }
 
-function kindOf(means: SealedMeans): () => Promise<Kind> {
+function kindOf(means: EncryptedBucketDeps): () => Promise<Kind> {
   let known: { kind: Kind; untilMs: number } | undefined
   return async () => {
     if (known !== undefined && performance.now() < known.untilMs) return known.kind
@@ -131,7 +131,7 @@ interface Waiting {
 }
 
 /** @param name as members call it */
-export function createSealedBucket(means: SealedMeans, name: string): SealedBucket {
+export function createEncryptedBucket(means: EncryptedBucketDeps, name: string): EncryptedBucket {
   const waiting: Waiting[] = []
   let busy = false
   const run = async (): Promise<void> => {
@@ -163,7 +163,7 @@ export function createSealedBucket(means: SealedMeans, name: string): SealedBuck
   }
 }
 
-async function create(means: SealedMeans, name: string, secret: Uint8Array): Promise<boolean> {
+async function create(means: EncryptedBucketDeps, name: string, secret: Uint8Array): Promise<boolean> {
   if ((await means.root()) !== undefined) return false
   const { root, blocks } = await emptySealedBucket(secret)
   try {
@@ -177,7 +177,7 @@ async function create(means: SealedMeans, name: string, secret: Uint8Array): Pro
 
 /** For each change, why it is not made. Undefined if it is. */
 async function make(
-  means: SealedMeans,
+  means: EncryptedBucketDeps,
   name: string,
   { changes: asked, secret }: { changes: readonly Change[]; secret: Uint8Array }
 ): Promise<readonly (CairnError | undefined)[]> {
@@ -216,7 +216,11 @@ interface Replaced {
 }
 
 /** Asked for by an id: when a node is lost, the next one knows whether it was done. */
-async function replace({ nodes }: SealedMeans, name: string, { before, ...now }: Replaced): Promise<void> {
+async function replace(
+  { nodes }: EncryptedBucketDeps,
+  name: string,
+  { before, ...now }: Replaced
+): Promise<void> {
   const body = {
     id: base64url.baseEncode(crypto.getRandomValues(new Uint8Array(ID_BYTES))),
     ...(before === undefined ? {} : { before: `${before}` }),

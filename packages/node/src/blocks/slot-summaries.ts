@@ -44,7 +44,7 @@ const SPARES_SHARE = 0.5
 
 /** Whether spare copies take room that is needed. */
 function shortOfRoom(usage: Usage): boolean {
-  return outOfRoom(usage) || usage.diskBytes > SPARES_SHARE * usage.capacity
+  return isOutOfSpace(usage) || usage.diskBytes > SPARES_SHARE * usage.capacity
 }
 
 type State = 'room' | 'full' | 'read-only'
@@ -61,7 +61,7 @@ function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {
 }
 
 /** Whether others should know this member as one that takes nothing more. */
-export function outOfRoom(usage: Usage): boolean {
+export function isOutOfSpace(usage: Usage): boolean {
   return stateOf(usage) !== 'room'
 }
 

@@ -2,24 +2,24 @@
 import { type Block, type ByteSource, CHUNK_BYTES, fileOver, type Root } from '@cairn/blocks'
 import { leavesAhead, openSum, sha256Soon } from '@cairn/blocks/hashing'
 import type { PutFileOptions } from '../api/files.ts'
-import type { Place } from './places.ts'
+import type { MemoryShare } from './memory-share.ts'
 
-export interface Incoming {
+export interface ChunkedFile {
   /** As `fileBlocks`. */
   blocks: AsyncGenerator<Block, Root>
   /** Of the whole file, once its last block came. */
   md5(): Promise<Uint8Array>
 }
 
-export interface IncomingOptions {
-  place: Pick<Place, 'grow' | 'ahead'>
+export interface ChunkOptions {
+  place: Pick<MemoryShare, 'grow' | 'ahead'>
   /** As of `put` of `Files`. */
   beside: PutFileOptions['beside']
   /** As of `leavesAhead`. */
   reuse: boolean
 }
 
-export function openIncoming(source: ByteSource, { place, reuse, beside }: IncomingOptions): Incoming {
+export function chunkFile(source: ByteSource, { place, reuse, beside }: ChunkOptions): ChunkedFile {
   let md5 = Promise.resolve('')
   async function* leaves(): AsyncGenerator<Block> {
     const sum = openSum()

@@ -7,7 +7,7 @@ import type { BlockHead } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
-import { copyOf } from './release.ts'
+import { copyOf } from './surplus-replicas.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -41,7 +41,7 @@ function liveClaimants({ claims }: BlockHead): string[] {
   return claims.flatMap(({ claimant, live }) => (live ? [claimant] : []))
 }
 
-export async function dropLapsed(shell: Shell, { copies }: ActionOf<'drop-lapsed'>): Promise<void> {
+export async function dropExpired(shell: Shell, { copies }: ActionOf<'drop-lapsed'>): Promise<void> {
   const what = "blocks whose owners are long gone can't be deleted"
   await attempt(shell, what, () => shell.store.letGo(copies))
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size

@@ -21,7 +21,7 @@ type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 const LIFE_BYTES = 8
 
 /** Numbers this run, by the store's id and how often it was opened, both of which are durable. */
-export function lifeOf({ id, openings }: Identity): string {
+export function incarnationOf({ id, openings }: Identity): string {
   return hash('sha256', `${id} ${openings}`).slice(0, 2 * LIFE_BYTES)
 }
 
@@ -57,7 +57,7 @@ export async function verifyCopies(shell: Shell, action: ActionOf<'verify-copies
   shell.dispatch({ type: 'verified', token, known })
 }
 
-export async function letGo(shell: Shell, { copies }: ActionOf<'let-go'>): Promise<void> {
+export async function trimReplicas(shell: Shell, { copies }: ActionOf<'let-go'>): Promise<void> {
   await attempt(shell, "spare copies can't be deleted", () => shell.store.letGo(copies))
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()

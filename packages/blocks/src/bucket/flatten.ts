@@ -6,8 +6,8 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Block, GetBlock } from '../dag/cid.ts'
-import { type Base, baseOf } from './base.ts'
 import { applyChanges, emptyBucket, type ObjectChange } from './change.ts'
+import { type Base, baseOf } from './overlay.ts'
 import { objectsOfBase, ownChanges } from './read.ts'
 
 /** Objects that are added at a time: whoever else waits is kept for some 20 ms. */

@@ -13,7 +13,7 @@ const FEW = 8
 const AHEAD_MAX = 32
 
 /** Of one file. */
-export interface Place {
+export interface MemoryShare {
   /** The file is longer than one chunk. Shorter ones are many, and take no share. */
   grow(): void
   /** How many of its bytes may be on their way now. One block always may. */
@@ -26,7 +26,7 @@ export interface Place {
 
 let long = 0
 
-export function takePlace(): Place {
+export function takeMemoryShare(): MemoryShare {
   let own = 0
   return {
     grow() {

@@ -19,7 +19,7 @@ import type { Answer, BulkServer } from '../net/serve.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createQuotas, type Quotas } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
-import { DAMAGED, whyNotServed } from './serving.ts'
+import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { keepEntries } from './storing.ts'
 
 /** Blocks that are read at a time. The callers limit their bytes. */
@@ -50,7 +50,7 @@ export function bulkServer(shell: () => Shell): BulkServer {
       return (await shell().during(shell().store.heads(keys))).map((head) => head?.size)
     },
     async read(from, key, forRepair) {
-      const reason = whyNotServed(shell(), { from, key, forRepair })
+      const reason = refusalToServe(shell(), { from, key, forRepair })
       if (reason !== undefined) return { reason }
       if (!forRepair) shell().served()
       const block = await read(key)

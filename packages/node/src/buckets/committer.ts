@@ -14,7 +14,7 @@ import { blocksBelow } from '../names/trees.ts'
 import type { Pending } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Batch, madeBefore, NOTES, notesWith, type Outcome } from './batch.ts'
-import type { BucketRef, ContentReader } from './contents.ts'
+import type { BucketRef, BucketTrees } from './trees.ts'
 
 /**
  * How often to look for the latest state. A majority has a second to tell it. Members that are busy, or were
@@ -47,7 +47,7 @@ export interface NewRoot {
   readonly files?: readonly Pending[]
 }
 
-export interface Votes {
+export interface Committer {
   /** What is acknowledged of the name now. Without a root, it was removed. @throws TOO_FEW_REPLICAS */
   look(name: string): Promise<RefRecordView | undefined>
   /** What is acknowledged of a name that must be there. @throws NOT_FOUND, TOO_FEW_REPLICAS */
@@ -61,18 +61,18 @@ export interface Votes {
 }
 
 /** @param overBase is told of names whose bucket lies over a directory, after each change */
-export function createVotes(
+export function createCommitter(
   shell: Shell,
-  contents: ContentReader,
+  contents: BucketTrees,
   overBase: (name: string) => void = () => {}
-): Votes {
+): Committer {
   const { refs, claimer } = shell
   /** What this node's last vote on each name left, so that the next one need not ask for it. */
   const last = new Map<string, BucketRef>()
 
   const latest = nextAnswer((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
 
-  const votes: Votes = {
+  const votes: Committer = {
     async look(name) {
       for (let looks = 1; ; looks++) {
         try {

@@ -10,7 +10,7 @@ import { replicasOf } from './uploads.ts'
  * What this node has to hold and lacks must be sent in any case, so nobody else is asked about it. Mostly an
  * upload is new: claims on all of its blocks would be signed, sent and checked everywhere in vain.
  */
-export async function keepBlocks(
+export async function claimExistingBlocks(
   shell: Shell,
   upload: string,
   { cids, options = {} }: { cids: readonly CID[]; options?: PutOptions | undefined }

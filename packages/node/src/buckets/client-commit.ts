@@ -4,11 +4,11 @@ import { BUCKET_CREATED, CairnError, fromRefName } from '@cairn/core'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { Shell } from '../shell/shell.ts'
 import { madeBefore, NOTES, notesWith } from './batch.ts'
-import { blocksOf, type Votes } from './votes.ts'
+import { blocksOf, type Committer } from './committer.ts'
 
 export async function replaceBucket(
   shell: Shell,
-  votes: Votes,
+  votes: Committer,
   { name, id, before, root, nodes, files }: ChangedBucket & { name: string }
 ): Promise<void> {
   shell.usable()

@@ -7,8 +7,8 @@ import { treeOfBase, withoutBase } from '@cairn/blocks'
 import { CairnError, fromRefName } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { ContentReader } from './contents.ts'
-import type { Votes } from './votes.ts'
+import type { Committer } from './committer.ts'
+import type { BucketTrees } from './trees.ts'
 
 /** After the first change, ms: many changes come together, and the node is at work for them. A guess. */
 const AFTER_MS = 60_000
@@ -17,12 +17,12 @@ const TRIES_MAX = 10
 /** The most directories that are remembered as such that can't be folded in. */
 const IMPOSSIBLE_MAX = 1_000
 
-export interface Folding {
+export interface Flattener {
   /** The name points to a bucket over a base. */
   due(name: string): void
 }
 
-export function createFolding(shell: Shell, contents: ContentReader, votes: Votes): Folding {
+export function createFlattener(shell: Shell, contents: BucketTrees, votes: Committer): Flattener {
   const waiting = new Map<string, NodeJS.Timeout>()
   /** Names whose directories can't be folded in, as far as this run of the node knows. */
   const impossible = new Set<string>()
@@ -38,7 +38,7 @@ export function createFolding(shell: Shell, contents: ContentReader, votes: Vote
   const fold = async (name: string): Promise<void> => {
     waiting.delete(name)
     try {
-      if (!(await foldBucket(shell, { contents, votes }, name))) due(name)
+      if (!(await flattenBucket(shell, { contents, votes }, name))) due(name)
     } catch (error) {
       if (hasStopped(shell) || CairnError.is(error, 'NOT_FOUND')) return
       if (CairnError.is(error, 'TOO_FEW_REPLICAS') || CairnError.is(error, 'NO_PROVIDER')) return due(name)
@@ -60,9 +60,9 @@ function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
 }
 
 /** False: others changed it all the time. */
-export async function foldBucket(
+export async function flattenBucket(
   shell: Pick<Shell, 'usable'>,
-  { contents, votes }: { contents: ContentReader; votes: Votes },
+  { contents, votes }: { contents: BucketTrees; votes: Committer },
   name: string
 ): Promise<boolean> {
   const found = await contents.open(await votes.latest(name))

@@ -14,7 +14,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RefRecordView } from '../../src/api/refs.ts'
-import { contentReader, timesOf } from '../../src/buckets/contents.ts'
+import { createBucketTrees, timesOf } from '../../src/buckets/trees.ts'
 
 const contents = suite('what a name points to, as objects')
 
@@ -30,7 +30,7 @@ function memory() {
     asked.push(`${cid}`)
     return all.get(keyOf(cid)) as Uint8Array
   }
-  const reads = { get } as Parameters<typeof contentReader>[0]['reads']
+  const reads = { get } as Parameters<typeof createBucketTrees>[0]['reads']
   return { add, asked, reads }
 }
 
@@ -53,7 +53,7 @@ contents('a file of a directory has the ETag that its kept digest is, else one o
   const told = encodeDigested({ path: '0', cid: cidOf(first), size: 3, digests: { md5 } })
   const bytes = new TextEncoder().encode(`${RECORD_HEADER}${told}`)
   const digests = add({ cid: cidOf(bytes), bytes })
-  const reader = contentReader({ reads, secrets: async () => [] })
+  const reader = createBucketTrees({ reads, secrets: async () => [] })
   const opened = await reader.open(refTo(root, { digests: `${digests}`, created: '7' }))
   const { entries } = await pageOf(opened.root, opened.getBlock, { limit: 10 })
   const objects = entries as readonly StoredObject[]
@@ -71,7 +71,7 @@ contents('a file of a directory has the ETag that its kept digest is, else one o
 contents('a node of a bucket is asked for once, and one that was just written not at all', async () => {
   const { add, asked, reads } = memory()
   const first = add(emptyBucket())
-  const reader = contentReader({ reads, secrets: async () => [] })
+  const reader = createBucketTrees({ reads, secrets: async () => [] })
   const opened = await reader.open(refTo(first))
   await reader.open(refTo(first))
   assert.equal(asked, [`${first}`])
@@ -85,14 +85,14 @@ contents('a node of a bucket is asked for once, and one that was just written no
 contents('of a bucket that others changed, many who ask at once read each node once', async () => {
   const { add, asked, reads } = memory()
   const first = add(emptyBucket())
-  const writer = contentReader({ reads, secrets: async () => [] })
+  const writer = createBucketTrees({ reads, secrets: async () => [] })
   const objects = Array.from({ length: 300 }, (_, i) => {
     return { key: `${i}`, object: { cid: first, size: 1, etag: '0'.repeat(32), modifiedMs: 0 } }
   })
   const { root, blocks } = await writer.change(await writer.open(refTo(first)), objects)
   for (const block of blocks) add(block)
   asked.length = 0
-  const reader = contentReader({ reads, secrets: async () => [] })
+  const reader = createBucketTrees({ reads, secrets: async () => [] })
   const found = await Promise.all(
     objects.map(async ({ key }) => {
       const opened = await reader.open(refTo(root))

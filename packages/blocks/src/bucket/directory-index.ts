@@ -12,15 +12,15 @@ import { compareKeys } from './keys.ts'
 /**
  * Where an entry of a directory may stand among the keys: as a file by its name, as a folder with a slash.
  */
-export interface PlaceIn {
+export interface IndexedEntry {
   readonly key: string
   readonly entry: Entry
 }
 
-export interface Places {
+export interface DirectoryIndex {
   readonly length: number
   /** Made anew with each call. */
-  at(i: number): PlaceIn
+  at(i: number): IndexedEntry
 }
 
 /** Directories that were read last, in order. */
@@ -28,7 +28,11 @@ const directories = new Map<string, Packed>()
 /** How many bytes these take: those of some 400,000 entries. */
 const REMEMBERED_BYTES_MAX = 32 * 1024 * 1024
 
-export async function placesIn(cid: CID, getBlock: GetBlock, leaveOut: LeaveOut): Promise<Places> {
+export async function indexDirectory(
+  cid: CID,
+  getBlock: GetBlock,
+  leaveOut: LeaveOut
+): Promise<DirectoryIndex> {
   const id = `${cid}`
   const before = directories.get(id)
   if (before !== undefined) {
@@ -59,7 +63,7 @@ function remember(id: string, places: Packed): void {
   }
 }
 
-interface Packed extends Places {
+interface Packed extends DirectoryIndex {
   /** What it takes in memory. */
   readonly bytes: number
 }

@@ -11,7 +11,7 @@ export const DAMAGED = 'its copy was damaged and is put aside'
  * Why another member does not get it. A member that must keep it, too, gets what is refused to readers: else
  * the network would lose a copy of it with each disk.
  */
-export function whyNotServed(
+export function refusalToServe(
   { home, core, lending, network }: Shell,
   { from, key, forRepair }: { from: PeerId; key: BlockKey; forRepair: boolean }
 ): string | undefined {

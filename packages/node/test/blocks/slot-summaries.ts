@@ -4,7 +4,7 @@ import type { CoreEvent, PeerId } from '@cairn/core'
 import { memoryStore } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startSummaries } from '../../src/blocks/changes.ts'
+import { startSummaries } from '../../src/blocks/slot-summaries.ts'
 import { blocksOf } from '../support/nodes.ts'
 
 const CLAIM = { claimant: '01', sequence: 1, live: true, replicas: 3, proof: new Uint8Array(1) }

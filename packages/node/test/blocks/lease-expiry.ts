@@ -4,7 +4,7 @@ import { type Change, type CoreEvent, type PeerId, SLOTS, signChange } from '@ca
 import { memoryStore } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { dropLapsed, listOwned } from '../../src/blocks/lapses.ts'
+import { dropExpired, listOwned } from '../../src/blocks/lease-expiry.ts'
 import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { blocksOf } from '../support/nodes.ts'
@@ -39,7 +39,7 @@ lapses('only what nobody else claims goes, and not what was claimed in the last 
   assert.equal(owned.copies.map(({ key }) => key).sort(), [alone.key, last.key].sort())
 
   await store.put([{ key: last.key, claims: claimed(THERE, 2).claims }])
-  await dropLapsed(shell, { type: 'drop-lapsed', copies: [...owned.copies] })
+  await dropExpired(shell, { type: 'drop-lapsed', copies: [...owned.copies] })
   assert.is(await store.get(alone.key), undefined)
   assert.ok(await store.get(last.key))
   assert.is(store.usage().blocks, 4)

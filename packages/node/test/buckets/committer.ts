@@ -1,8 +1,8 @@
 import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ContentReader } from '../../src/buckets/contents.ts'
-import { createVotes } from '../../src/buckets/votes.ts'
+import { createCommitter } from '../../src/buckets/committer.ts'
+import type { BucketTrees } from '../../src/buckets/trees.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
 const votes = suite('votes on buckets')
@@ -24,8 +24,8 @@ votes('the next change of a name need not ask for the last one, of a thousand na
   const contents = {
     open: async ({ root }: { root: unknown }) => ({ root }),
     change: async () => ({ root: rootOf(++made), blocks: [] })
-  } as unknown as ContentReader
-  const { make } = createVotes(shell, contents)
+  } as unknown as BucketTrees
+  const { make } = createCommitter(shell, contents)
   const names = Array.from({ length: 1_001 }, (_, i) => `${i}`)
   for (const name of names) await make(name, [])
   assert.equal(asked, names)

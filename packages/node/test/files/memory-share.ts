@@ -1,11 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { takePlace } from '../../src/files/places.ts'
+import { takeMemoryShare } from '../../src/files/memory-share.ts'
 
 const places = suite('places')
 
 places('long files share the chunks that wait for their hashes', () => {
-  const all = Array.from({ length: 9 }, takePlace)
+  const all = Array.from({ length: 9 }, takeMemoryShare)
   try {
     const shares = all.map((place) => {
       place.grow()

@@ -12,19 +12,19 @@ import { type LeaveOut, NESTING_MAX } from '../dag/names.ts'
 import { readFile } from '../dag/read-file.ts'
 import { cidOfLink, readNode, type UnixfsNode } from '../dag/unixfs.ts'
 import { readRecord, recordCids } from '../digests/record.ts'
+import { type DirectoryIndex, indexDirectory } from './directory-index.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
 import {
+  childPosition,
   decodeTreeNode,
   entryFor,
   type NodeEntry,
+  type NodePosition,
   nodeAt,
   nodeBlock,
-  type Place,
-  placeBelow,
   type TreeNode
 } from './node.ts'
 import { decodeFacts, EMPTY_FILE, encodeFacts, type StoredObject, SYMLINK_TYPE } from './object.ts'
-import { type Places, placesIn } from './places.ts'
 import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
 
 /**
@@ -85,10 +85,10 @@ export function removedEntry(key: string): NodeEntry {
 }
 
 /** @param place of the root */
-export async function baseOf(place: Place, getBlock: GetBlock): Promise<Base | undefined> {
+export async function baseOf(place: NodePosition, getBlock: GetBlock): Promise<Base | undefined> {
   const node = nodeAt(place, await getBlock(place.cid))
   if (!hasBase(node)) return undefined
-  if (node.level > 0) return baseOf(placeBelow(place, node, 0), getBlock)
+  if (node.level > 0) return baseOf(childPosition(place, node, 0), getBlock)
   const { link, facts } = node.entries[0] as NodeEntry
   const { modifiedMs, metadata: { name = '', digests } = {} } = decodeFacts(facts)
   return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests)[0] }
@@ -149,7 +149,7 @@ async function markerOf(
 ): Promise<InBase | undefined> {
   if ((await whatIs({ name: '', cid, dagSize: 0, type: undefined }, getBlock)).type !== 'directory')
     return undefined
-  const entries = await placesIn(cid, getBlock, () => {})
+  const entries = await indexDirectory(cid, getBlock, () => {})
   return entries.length === 0 ? objectIn(base, key, { cid: EMPTY_FILE, what: NO_BYTES, getBlock }) : undefined
 }
 
@@ -187,7 +187,7 @@ export async function* entriesInBase(
 
   async function* below(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
     if (depth > NESTING_MAX) badDag(`more than ${NESTING_MAX} directories in one another`)
-    const places = await placesIn(cid, getBlock, (name, why) => leaveOut(path + name, why))
+    const places = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why))
     if (places.length === 0 && path !== '' && !isBefore(path, range))
       yield objectIn(base, path, { cid: EMPTY_FILE, what: NO_BYTES, getBlock })
     const start = startOf(places, path, range)
@@ -256,7 +256,7 @@ async function readWhat(entry: Entry, getBlock: GetBlock): Promise<What> {
 }
 
 /** The first place from which on something can be in the range. */
-function startOf(places: Places, path: string, { prefix, after = '' }: Range): number {
+function startOf(places: DirectoryIndex, path: string, { prefix, after = '' }: Range): number {
   const first = compareKeys(prefix, after) < 0 ? after : prefix
   let low = 0
   let high = places.length

@@ -3,7 +3,7 @@ import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CARRIED_BYTES_MAX } from '../../src/api/files.ts'
-import { carriedFile, readShort } from '../../src/files/short.ts'
+import { inlinedFile, readIfInlinable } from '../../src/files/inline.ts'
 
 const short = suite('short files')
 
@@ -31,27 +31,27 @@ function sourceOf(bytes: Uint8Array, pieceBytes: number) {
 short('come whole, with their sums', async () => {
   for (const length of [0, 1, 4_096, CARRIED_BYTES_MAX]) {
     const bytes = bytesOf(length)
-    const read = await readShort(sourceOf(bytes, 1_000).pieces)
+    const read = await readIfInlinable(sourceOf(bytes, 1_000).pieces)
     assert.ok('whole' in read, `${length} bytes are short`)
     const beside: Uint8Array[] = []
-    const file = await carriedFile(read.whole, { beside: async (part) => beside.push(part) })
+    const file = await inlinedFile(read.whole, { beside: async (part) => beside.push(part) })
     assert.equal(file.bytes, bytes)
     assert.equal(Buffer.concat(beside), Buffer.from(bytes))
     assert.equal(`${file.cid}`, `${cidOf(bytes)}`)
-    assert.equal(await readShort([bytes]), { whole: bytes })
+    assert.equal(await readIfInlinable([bytes]), { whole: bytes })
     assert.equal(Buffer.from(file.md5), createHash('md5').update(bytes).digest())
   }
 })
 
 short('longer ones are read from their beginning, and closed by who stops', async () => {
   const bytes = bytesOf(CARRIED_BYTES_MAX + 1)
-  const read = await readShort(sourceOf(bytes, 5_000).pieces)
+  const read = await readIfInlinable(sourceOf(bytes, 5_000).pieces)
   assert.ok('longer' in read)
   const parts: Uint8Array[] = []
   for await (const part of read.longer) parts.push(Uint8Array.from(part))
   assert.equal(Buffer.concat(parts), Buffer.from(bytes))
   const source = sourceOf(bytesOf(3 * CARRIED_BYTES_MAX), 5_000)
-  const given = await readShort(source.pieces)
+  const given = await readIfInlinable(source.pieces)
   assert.ok('longer' in given)
   for await (const _ of given.longer) break
   assert.ok(source.closed)

@@ -52,7 +52,7 @@ function dateMs(text: string | undefined): number {
   return Number.isInteger(ms) && ms > 0 && ms <= DATE_MS_MAX ? ms : 0
 }
 
-export interface Contents {
+export interface BucketTree {
   /** The root of the bucket. */
   readonly root: CID
   readonly getBlock: GetBlock
@@ -62,21 +62,21 @@ export interface Contents {
   readonly secret: Uint8Array | undefined
 }
 
-export interface ContentReader {
+export interface BucketTrees {
   /** @throws WRONG_SECRET where this node can't read it */
-  open(ref: BucketRef, signal?: AbortSignal): Promise<Contents>
+  open(ref: BucketRef, signal?: AbortSignal): Promise<BucketTree>
   /** The secret that encrypts what the ref points to. Undefined for anything plain. @throws WRONG_SECRET */
   secretOf(ref: BucketRef): Promise<Uint8Array | undefined>
   /**
    * Makes the changes, and returns the new bucket. Its new nodes are remembered, because they will be read
    * next.
    */
-  change(of: Contents, changes: readonly ObjectChange[]): Promise<{ root: CID; blocks: readonly Block[] }>
+  change(of: BucketTree, changes: readonly ObjectChange[]): Promise<{ root: CID; blocks: readonly Block[] }>
 }
 
 export type BucketRef = RefRecordView & { root: CID }
 
-export function contentReader({ reads, secrets }: Pick<Shell, 'reads' | 'secrets'>): ContentReader {
+export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'secrets'>): BucketTrees {
   /** For nodes that were encrypted, by their plain bytes, the secret that opened them. */
   const openedWith = new WeakMap<Uint8Array, Uint8Array>()
   const nodes = new Map<string, Uint8Array>()

@@ -8,7 +8,7 @@ import { concat, pieceBytes } from '@cairn/core'
 import { CARRIED_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 
 /** The whole source if it is short, else all of it to be read from its beginning. */
-export async function readShort(
+export async function readIfInlinable(
   source: ByteSource
 ): Promise<{ whole: Uint8Array } | { longer: AsyncIterable<Uint8Array> }> {
   const pieces = Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]()
@@ -36,7 +36,7 @@ async function* joined(
 }
 
 /** Stored nowhere yet: whoever puts it into a bucket gives its bytes along. */
-export async function carriedFile(
+export async function inlinedFile(
   bytes: Uint8Array,
   { beside }: Pick<PutFileOptions, 'beside'>
 ): Promise<StoredFile> {

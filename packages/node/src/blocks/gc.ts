@@ -18,7 +18,7 @@ import { PROOFS_MAX } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkedClaims } from './reads.ts'
-import { knownOf, registersOf } from './release.ts'
+import { knownOf, registersOf } from './surplus-replicas.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number }>
@@ -80,7 +80,7 @@ export async function knowClaims(shell: Shell, action: ActionOf<'know-claims'>):
   shell.dispatch({ type: 'claims-known', token, known })
 }
 
-export async function listEnded(shell: Shell, action: ActionOf<'list-ended'>): Promise<void> {
+export async function listTombstoned(shell: Shell, action: ActionOf<'list-ended'>): Promise<void> {
   const { token, ...options } = action
   const found = await attempt(shell, "what was removed can't be listed", () =>
     shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
