@@ -3,10 +3,16 @@
 export { API_VERSION } from './routes/api.ts'
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
 export { ROUTES, type Route } from './routes/table.ts'
-export { type AccessKey, createKeyRing, type KeyRing, type KeyRingOptions, keyRingOf } from './s3/keys.ts'
-export { type S3OfNodeOptions, serveS3OfNode } from './s3/of-node.ts'
+export {
+  type AccessKey,
+  createKeyRing,
+  type KeyRing,
+  type KeyRingOptions,
+  keyRingOf
+} from './s3/access-keys.ts'
 export { S3_PORT, S3_REGION, type ServeS3Options, type ServingS3, serveS3 } from './s3/serve.ts'
-export type { Access, Keys } from './s3/signature.ts'
+export { type S3OfNodeOptions, serveS3OfNode } from './s3/serve-node.ts'
+export type { Access, Keys } from './s3/signature-v4.ts'
 export { type ServeOptions, type Serving, serveNode } from './serve.ts'
 export type { Site } from './web/asked.ts'
 export { FILES_PORT, type ServeFilesOptions, type ServingFiles, serveFiles } from './web/serve.ts'

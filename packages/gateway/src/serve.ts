@@ -7,13 +7,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
-import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/answer.ts'
-import { SMALL_BODY_BYTES_MAX } from './http/body.ts'
+import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
 import { LOOPBACK, originOf } from './http/host.ts'
-import { PATIENCE, type Patience, sendLate, takesLines } from './http/late.ts'
-import { answerBroken, inBrackets, listen, serverOf } from './http/listen.ts'
-import type { Holder } from './http/rights.ts'
-import { createSignIns, pathToSignIn } from './http/sign-ins.ts'
+import { answerMalformedRequests, createHttpServer, inBrackets, listen } from './http/listen.ts'
+import { SMALL_BODY_BYTES_MAX } from './http/schemas.ts'
+import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
+import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
+import type { Principal } from './http/token-scopes.ts'
 import { type JsonAnswers, jsonAnswers } from './routes/api.ts'
 import { type Bulk, createBulk } from './routes/bulk.ts'
 import { type ContentLinks, createContentLinks } from './routes/content.ts'
@@ -53,7 +53,7 @@ export interface ServeOptions {
   /** Told of what should never happen. Standard error by default. */
   onBug?: (error: unknown) => void
   /** After how long an answer begins whose work is not over. */
-  patience?: Patience
+  patience?: HeartbeatTiming
 }
 
 export interface Serving {
@@ -73,7 +73,7 @@ interface Parts {
   metrics: Metrics
   json: JsonAnswers
   links: ContentLinks
-  patience: Patience
+  patience: HeartbeatTiming
   onBug: (error: unknown) => void
 }
 
@@ -86,7 +86,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const own = inBrackets(host)
   const { freeReads = LOOPBACK.includes(own) } = options
   const guardOptions = { node, freeReads, origins: origins.map(originOf), hosts: [...hosts, own] }
-  const { patience = PATIENCE } = options
+  const { patience = HEARTBEAT_TIMING } = options
   const nowMs = (): number => performance.now()
   const signIns = createSignIns(nowMs)
   const doors = { signIns, links: createContentLinks(node, { nowMs, epochMs: Date.now }) }
@@ -101,12 +101,12 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     patience,
     onBug
   }
-  const server = serverOf({
+  const server = createHttpServer({
     answer: (req, res) => dispatch(parts, req, res),
     refuse: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
-  answerBroken(server)
+  answerMalformedRequests(server)
   const { url, close } = await listen(server, { host, port })
   return {
     url,
@@ -151,12 +151,12 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
 function json(
   { json, patience, onBug }: Parts,
   { name }: JsonRoute,
-  { req, res, params, query, holder }: Request & { holder: Holder | undefined }
+  { req, res, params, query, holder }: Request & { holder: Principal | undefined }
 ): Promise<void> {
   const asked = { params, query, holder, json: (bytesMax = SMALL_BODY_BYTES_MAX) => readJson(req, bytesMax) }
-  return sendLate(res, (work) => json[name]({ ...asked, ...work }), {
+  return sendWithHeartbeat(res, (work) => json[name]({ ...asked, ...work }), {
     patience,
-    lines: takesLines(req),
+    lines: acceptsNdjson(req),
     onBug
   })
 }

@@ -14,7 +14,7 @@ export interface Version {
 }
 
 /** @param header gives a header of the request by its name */
-export function judgeRead(
+export function evaluateRead(
   header: (name: string) => string | undefined,
   { etag, modifiedMs }: Version
 ): Verdict {
@@ -33,7 +33,7 @@ export function judgeRead(
 }
 
 /** Whether a reader that has a part and wants the rest has it of this version, as If-Range says. */
-export function isOfVersion(condition: string | undefined, { etag, modifiedMs }: Version): boolean {
+export function matchesIfRange(condition: string | undefined, { etag, modifiedMs }: Version): boolean {
   if (condition === undefined) return true
   if (condition.startsWith('"')) return plainEtag(condition) === etag
   return modifiedMs !== undefined && Date.parse(condition) === Math.floor(modifiedMs / 1_000) * 1_000

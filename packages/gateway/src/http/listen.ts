@@ -28,7 +28,7 @@ export interface Answering {
   keepAliveMs: number
 }
 
-export function serverOf({ answer, refuse, keepAliveMs }: Answering): Server {
+export function createHttpServer({ answer, refuse, keepAliveMs }: Answering): Server {
   const options = {
     headersTimeout: HEAD_MS,
     requestTimeout: 0, // a file takes as long as it takes; a body that stalls is cut off by who reads it
@@ -120,7 +120,7 @@ const NO_HTTP = new CairnError('BAD_REQUEST', 'this is no HTTP request', {
 })
 
 /** Answers what can't be read as a request, in the form of all other errors. */
-export function answerBroken(server: Server): void {
+export function answerMalformedRequests(server: Server): void {
   const busy = new WeakSet<object>()
   server.on('request', ({ socket }, res: ServerResponse) => {
     busy.add(socket)

@@ -3,11 +3,11 @@
  * is not here.
  */
 import * as z from 'zod'
-import { SCHEMAS } from '../http/body.ts'
-import { ACCESS_SCHEMAS } from '../http/body-access.ts'
-import { OBJECT_SCHEMAS } from '../http/body-object.ts'
-import { REF_SCHEMAS } from '../http/body-refs.ts'
-import { QUERIES } from '../http/query.ts'
+import { SCHEMAS } from '../http/schemas.ts'
+import { ACCESS_SCHEMAS } from '../http/schemas-access.ts'
+import { OBJECT_SCHEMAS } from '../http/schemas-buckets.ts'
+import { QUERIES } from '../http/schemas-query.ts'
+import { REF_SCHEMAS } from '../http/schemas-refs.ts'
 import * as shapes from './shapes.ts'
 import type { Route } from './table.ts'
 

@@ -2,37 +2,42 @@
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
+import type { Work } from '../http/heartbeat.ts'
+import { originOf } from '../http/host.ts'
 import {
-  askedFinish,
-  askedLosses,
-  askedPrefix,
-  askedPut,
-  askedToFinish,
-  askedToKeep,
-  askedUpload,
   check,
   KEEP_BODY_BYTES_MAX,
+  parseFinishQuery,
+  parseFinishRequest,
+  parseKeepRequest,
+  parseLossesQuery,
+  parsePrefixQuery,
+  parsePutQuery,
+  parseUploadId,
   queryOf,
   SCHEMAS
-} from '../http/body.ts'
-import { ACCESS_SCHEMAS, askedToken } from '../http/body-access.ts'
-import { askedBucket, askedChange, CHANGED_BODY_BYTES_MAX, OBJECT_SCHEMAS } from '../http/body-object.ts'
+} from '../http/schemas.ts'
+import { ACCESS_SCHEMAS, parseTokenRequest } from '../http/schemas-access.ts'
 import {
-  askedOwner,
-  askedPromotion,
-  askedRecord,
-  askedRefUpdate,
-  askedToSet,
+  CHANGED_BODY_BYTES_MAX,
+  OBJECT_SCHEMAS,
+  parseBucketChange,
+  parseObjectChange
+} from '../http/schemas-buckets.ts'
+import { QUERIES } from '../http/schemas-query.ts'
+import {
   PROPOSE_BODY_BYTES_MAX,
+  parseOwner,
+  parsePromotion,
+  parseProposedRecord,
+  parseRefUpdate,
+  parseSetRef,
   REF_SCHEMAS,
   SET_BODY_BYTES_MAX
-} from '../http/body-refs.ts'
-import { originOf } from '../http/host.ts'
-import type { Work } from '../http/late.ts'
-import { QUERIES } from '../http/query.ts'
-import type { Holder } from '../http/rights.ts'
-import { pathToSignIn, type SignIns } from '../http/sign-ins.ts'
-import { keyRingOf } from '../s3/keys.ts'
+} from '../http/schemas-refs.ts'
+import { pathToSignIn, type SignIns } from '../http/sign-in-codes.ts'
+import type { Principal } from '../http/token-scopes.ts'
+import { keyRingOf } from '../s3/access-keys.ts'
 import { changeNamed, checkOpen } from '../web/names.ts'
 import type { ContentLinks } from './content.ts'
 import type { JsonRouteName } from './table.ts'
@@ -45,7 +50,7 @@ export interface Asking extends Work {
   params: Record<string, string>
   query: URLSearchParams
   /** Who holds the token, if the route needs one. */
-  holder?: Holder | undefined
+  holder?: Principal | undefined
   /** The body as JSON. It must be small unless a limit is given. @throws TOO_LARGE, BAD_REQUEST */
   json(bytesMax?: number): Promise<unknown>
 }
@@ -76,7 +81,7 @@ export function jsonAnswers(node: CairnNode, { signIns, links }: Doors): JsonAns
 const cidIn = ({ params }: Asking) => parseCid(params.cid ?? '')
 const heard = ({ signal, onProgress }: Asking): Work => ({ signal, onProgress })
 const nameIn = ({ params }: Asking, { id }: CairnNode) => {
-  return { owner: askedOwner(params.owner, id), name: params.name ?? '' }
+  return { owner: parseOwner(params.owner, id), name: params.name ?? '' }
 }
 
 function aboutNode(node: CairnNode) {
@@ -121,13 +126,13 @@ function aboutNode(node: CairnNode) {
 
 function aboutData(node: CairnNode) {
   return {
-    status: (asked) => node.status(askedLosses(asked.query)),
+    status: (asked) => node.status(parseLossesQuery(asked.query)),
     'status-of': (asked) =>
       node.statusOf(cidIn(asked), {
         ...heard(asked),
-        ...askedLosses(asked.query),
+        ...parseLossesQuery(asked.query),
         ...queryOf(SCHEMAS.replicas, asked.query),
-        ...askedPrefix(asked.query)
+        ...parsePrefixQuery(asked.query)
       }),
     // in a private network all members know the same pins: nobody need ask the next one
     pins: async () => ({ pins: await node.pins(), all: !node.network.open }),
@@ -147,7 +152,7 @@ function aboutNames(node: CairnNode) {
   return {
     refs: async (asked) => {
       const { owner, name } = queryOf(QUERIES.refs, asked.query)
-      const refs = await node.refs.list(owner === undefined ? undefined : askedOwner(owner, node.id))
+      const refs = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
       return { self: node.id, refs: name === undefined ? refs : refs.filter((ref) => ref.name === name) }
     },
     ref: async (asked) => {
@@ -157,13 +162,13 @@ function aboutNames(node: CairnNode) {
     },
     'set-ref': async (asked) => {
       const { owner, name } = nameIn(asked, node)
-      const { asked: update, brought } = await askedToSet(await asked.json(SET_BODY_BYTES_MAX))
+      const { asked: update, brought } = await parseSetRef(await asked.json(SET_BODY_BYTES_MAX))
       return node.refs.set(name, update, owner, { ...heard(asked), brought })
     },
     'draft-ref': async (asked) =>
-      node.refs.draft({ ...askedRefUpdate(await asked.json()), ...nameIn(asked, node) }),
+      node.refs.draft({ ...parseRefUpdate(await asked.json()), ...nameIn(asked, node) }),
     'propose-ref': async (asked) => {
-      const record = askedRecord(await asked.json(PROPOSE_BODY_BYTES_MAX))
+      const record = parseProposedRecord(await asked.json(PROPOSE_BODY_BYTES_MAX))
       return node.refs.propose(record, asked.params.name, heard(asked))
     },
     'add-bucket': async (asked) => {
@@ -172,20 +177,23 @@ function aboutNames(node: CairnNode) {
       return { created: await node.buckets.create(name, given({ encrypt })) }
     },
     'change-object': async (asked) => {
-      await changeNamed(node, asked.params.name ?? '', askedChange(await asked.json(), Date.now()))
+      await changeNamed(node, asked.params.name ?? '', parseObjectChange(await asked.json(), Date.now()))
       return {}
     },
     'replace-bucket': async (asked) => {
       const name = asked.params.name ?? ''
       checkOpen(name)
-      await node.buckets.replace(fromRefName(name), askedBucket(await asked.json(CHANGED_BODY_BYTES_MAX)))
+      await node.buckets.replace(
+        fromRefName(name),
+        parseBucketChange(await asked.json(CHANGED_BODY_BYTES_MAX))
+      )
       return {}
     },
     mirrors: async () => ({ mirrors: await node.mirrors.list() }),
     'add-mirror': async (asked) =>
       node.mirrors.add(nameIn(asked, node), check(REF_SCHEMAS.mirror, await asked.json())),
     'promote-mirror': async (asked) =>
-      node.mirrors.promote(nameIn(asked, node), askedPromotion(await asked.json(), node.id)),
+      node.mirrors.promote(nameIn(asked, node), parsePromotion(await asked.json(), node.id)),
     'remove-mirror': async (asked) => {
       await node.mirrors.remove(nameIn(asked, node))
       return {}
@@ -194,15 +202,15 @@ function aboutNames(node: CairnNode) {
 }
 
 function aboutUploads(node: CairnNode) {
-  const upload = ({ params }: Asking) => node.upload(askedUpload(params.id))
+  const upload = ({ params }: Asking) => node.upload(parseUploadId(params.id))
   return {
     keep: async (asked) => {
-      const cids = askedToKeep(await asked.json(KEEP_BODY_BYTES_MAX))
-      return upload(asked).keep(cids, { ...askedPut(asked.query), ...heard(asked) })
+      const cids = parseKeepRequest(await asked.json(KEEP_BODY_BYTES_MAX))
+      return upload(asked).keep(cids, { ...parsePutQuery(asked.query), ...heard(asked) })
     },
     finish: async (asked) => {
-      const { root, about } = askedToFinish(await asked.json())
-      return upload(asked).finish(root, { ...about, ...askedFinish(asked.query) })
+      const { root, about } = parseFinishRequest(await asked.json())
+      return upload(asked).finish(root, { ...about, ...parseFinishQuery(asked.query) })
     },
     end: async (asked) => {
       await upload(asked).end()
@@ -224,7 +232,7 @@ function aboutAccess(node: CairnNode) {
     },
     token: ({ holder }) => holder ?? {},
     tokens: () => ({ tokens: tokens.list() }),
-    'add-token': async (asked) => tokens.add(askedToken(await asked.json())),
+    'add-token': async (asked) => tokens.add(parseTokenRequest(await asked.json())),
     'remove-token': async ({ params: { id = '' } }) => {
       if (await tokens.remove(id)) return {}
       throw new CairnError('NOT_FOUND', `this node has no token ${id}`, { hint: 'cairn token ls lists them' })

@@ -11,10 +11,10 @@ import {
   verifySoon
 } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { COPIED, readBody, tooLarge } from '../http/answer.ts'
-import { askedPut, askedUpload } from '../http/body.ts'
-import type { Place } from '../http/places.ts'
-import type { Room, Rooms } from '../http/room.ts'
+import type { Place } from '../http/admission.ts'
+import { parsePutQuery, parseUploadId } from '../http/schemas.ts'
+import { COPIED, readBody, tooLarge } from '../http/streams.ts'
+import type { Room, Rooms } from '../http/upload-memory.ts'
 import type { BulkRequest } from './table.ts'
 
 /** The most that one upload's body may hold; the slack is for the CAR's header and CIDs. */
@@ -32,8 +32,8 @@ export async function receive(
   { req, params, query }: BulkRequest,
   { sending, place, signal }: { sending: Rooms; place: Place; signal: AbortSignal }
 ): Promise<Outcome> {
-  const upload = node.upload(askedUpload(params.id))
-  const options: PutOptions = { ...askedPut(query), signal }
+  const upload = node.upload(parseUploadId(params.id))
+  const options: PutOptions = { ...parsePutQuery(query), signal }
   const bytesMax = CAR_BYTES_MAX + CAR_SLACK_BYTES
   const declared = Number(req.headers['content-length'] ?? bytesMax)
   if (declared > bytesMax) throw tooLarge(bytesMax)

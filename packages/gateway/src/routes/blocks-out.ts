@@ -4,11 +4,16 @@ import { type Block, carLength, carOf } from '@cairn/blocks'
 import { NOT_WANTED } from '@cairn/core'
 import { blockBuffers, type CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { flushed, goneSignal, readJson, write } from '../http/answer.ts'
-import { askedAsTheyAre, askedBlocks, BLOCKS_BODY_BYTES_MAX, type Blocks } from '../http/body.ts'
+import type { Place } from '../http/admission.ts'
 import type { Budget } from '../http/budget.ts'
-import type { Place } from '../http/places.ts'
-import { COMING_BYTES } from '../http/room.ts'
+import {
+  BLOCKS_BODY_BYTES_MAX,
+  type Blocks,
+  isVerifiedByReader,
+  parseBlocksRequest
+} from '../http/schemas.ts'
+import { disconnectSignal, flushed, readJson, write } from '../http/streams.ts'
+import { COMING_BYTES } from '../http/upload-memory.ts'
 import type { BulkRequest } from './table.ts'
 import { CONTENT_TYPES } from './table.ts'
 
@@ -26,10 +31,10 @@ export async function answer(
   { req, res, query }: BulkRequest,
   { answering, place }: { answering: Budget; place: Place }
 ): Promise<void> {
-  const signal = goneSignal(res)
-  const asItIs = askedAsTheyAre(query)
+  const signal = disconnectSignal(res)
+  const asItIs = isVerifiedByReader(query)
   place.awaitClient()
-  const asked = askedBlocks(await readJson(req, BLOCKS_BODY_BYTES_MAX))
+  const asked = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
   place.goOn()
   signal.throwIfAborted() // from here on it is listened to
   const { blocks, stepBack } = ahead(node, asked, { answering, signal, asItIs })

@@ -4,11 +4,17 @@
  */
 
 import type { CairnNode } from '@cairn/node'
-import { sendError } from '../http/answer.ts'
+import { createPlaces, type Place } from '../http/admission.ts'
 import { createBudget } from '../http/budget.ts'
-import { type LateOptions, sendLate, sentWhole, takesLines, type Work } from '../http/late.ts'
-import { createPlaces, type Place } from '../http/places.ts'
-import { createRooms } from '../http/room.ts'
+import {
+  acceptsNdjson,
+  bodyReceived,
+  type HeartbeatOptions,
+  sendWithHeartbeat,
+  type Work
+} from '../http/heartbeat.ts'
+import { sendError } from '../http/streams.ts'
+import { createRooms } from '../http/upload-memory.ts'
 import { receive } from './blocks-in.ts'
 import { answer } from './blocks-out.ts'
 import type { BulkRequest } from './table.ts'
@@ -27,7 +33,7 @@ export interface Bulk {
   held(): { sending: number; answering: number }
 }
 
-export function createBulk(node: CairnNode, late: Pick<LateOptions, 'patience' | 'onBug'>): Bulk {
+export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patience' | 'onBug'>): Bulk {
   const nowMs = (): number => performance.now()
   const places = createPlaces(BULK_MAX, nowMs)
   const sending = createRooms(SENDING_BYTES, nowMs, places.dropIdle)
@@ -56,7 +62,7 @@ export function createBulk(node: CairnNode, late: Pick<LateOptions, 'patience' |
       bounded(request.params.id ?? '', request, (place) => {
         const { req, res } = request
         const work = ({ signal }: Work) => receive(node, request, { sending, place, signal })
-        return sendLate(res, work, { ...late, lines: takesLines(req), after: sentWhole(req) })
+        return sendWithHeartbeat(res, work, { ...late, lines: acceptsNdjson(req), after: bodyReceived(req) })
       }),
     blocks: (request) =>
       bounded(readerOf(request), request, (place) => answer(node, request, { answering, place })),

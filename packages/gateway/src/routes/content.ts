@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { goneSignal } from '../http/answer.ts'
+import { disconnectSignal } from '../http/streams.ts'
 import { parseAddress } from '../web/address.ts'
 import { wantedFormat } from '../web/formats.ts'
 import { Refusal } from '../web/refusal.ts'
@@ -44,7 +44,7 @@ export function createContentLinks(
       const isOurs = isSame(given, seal(cid, until))
       if (!isOurs || Number.parseInt(until, 36) < epochMs()) throw badLink()
       res.setHeader('content-security-policy', RULES)
-      const signal = goneSignal(res)
+      const signal = disconnectSignal(res)
       await inTurn(res, signal, () => sendAt(node, `/ipfs/${rest}`, { req, res, signal })).catch((error) => {
         throw error instanceof Refusal ? error.error : error
       })

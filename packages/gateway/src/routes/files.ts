@@ -1,8 +1,14 @@
 /** Whole files in: what a program in any language can send, without building blocks. */
 import { CairnError, given } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
-import { queryOf, SCHEMAS } from '../http/body.ts'
-import { type LateOptions, sendLate, sentWhole, takesLines, type Work } from '../http/late.ts'
+import {
+  acceptsNdjson,
+  bodyReceived,
+  type HeartbeatOptions,
+  sendWithHeartbeat,
+  type Work
+} from '../http/heartbeat.ts'
+import { queryOf, SCHEMAS } from '../http/schemas.ts'
 import { parseAddress } from '../web/address.ts'
 import type { BulkRequest } from './table.ts'
 
@@ -15,11 +21,11 @@ interface Kept {
 export function putFiles(
   node: CairnNode,
   request: BulkRequest,
-  late: Pick<LateOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
 ): Promise<void> {
   const { req, res } = request
-  const options = { ...late, lines: takesLines(req), after: sentWhole(req) }
-  return sendLate(res, (work) => keepFiles(node, request, work), options)
+  const options = { ...late, lines: acceptsNdjson(req), after: bodyReceived(req) }
+  return sendWithHeartbeat(res, (work) => keepFiles(node, request, work), options)
 }
 
 async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
@@ -54,7 +60,7 @@ function keptInPart(cause: unknown, before: number, all: number): unknown {
 export async function changeNamedFile(
   node: CairnNode,
   { req, res }: BulkRequest,
-  late: Pick<LateOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
 ): Promise<void> {
   const address = parseAddress(req.url ?? '')
   if (address === undefined) return

@@ -5,9 +5,9 @@
  */
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
+import { createTokenCheck } from '../http/bearer-token.ts'
 import { hostName, LOOPBACK } from '../http/host.ts'
-import { checkRight, type Holder } from '../http/rights.ts'
-import { createTokenCheck } from '../http/token.ts'
+import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { CONTENT_TYPES, type Match, type Route } from './table.ts'
 
 /** Types that a cross-site form or `fetch` can send without asking first (Fetch standard, 2.2.2). */
@@ -39,7 +39,7 @@ export interface Guard {
    * Token and content type, for a route. Tells who holds the token, where one is needed.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
-  right(asked: Asked, match: Match): Holder | undefined
+  right(asked: Asked, match: Match): Principal | undefined
   /** Whether a page of this origin, not our own, may read answers. */
   listed(origin: string | undefined): origin is string
 }

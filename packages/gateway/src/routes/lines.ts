@@ -3,10 +3,10 @@ import type { ServerResponse } from 'node:http'
 import { CairnError } from '@cairn/core'
 import { type CairnNode, toJson } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { goneSignal, sendJson, write } from '../http/answer.ts'
-import { askedTypes, queryOf } from '../http/body.ts'
-import { HEARTBEAT, LINES_AT_ONCE, LINES_TYPE, sendLate, type Work } from '../http/late.ts'
-import { QUERIES } from '../http/query.ts'
+import { HEARTBEAT, LINES_AT_ONCE, LINES_TYPE, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
+import { parseEventTypes, queryOf } from '../http/schemas.ts'
+import { QUERIES } from '../http/schemas-query.ts'
+import { disconnectSignal, sendJson, write } from '../http/streams.ts'
 
 /** Between heartbeats, that tell a quiet stream from a dead one, ms. Below usual proxies' 30-60 s. */
 const HEARTBEAT_MS = 15_000
@@ -44,20 +44,20 @@ export function createLines(
       }
       streams++
       try {
-        await streamEvents(node, res, askedTypes(query))
+        await streamEvents(node, res, parseEventTypes(query))
       } finally {
         streams--
       }
     },
     scrub(res, query) {
       const { network } = queryOf(QUERIES.scrub, query)
-      return sendLate(
+      return sendWithHeartbeat(
         res,
         (asked) => (network === undefined ? node.scrub(asked) : node.scrubNetwork(asked)),
         late
       )
     },
-    prove: (res, root) => sendLate(res, (asked) => node.proofOf(root, asked), late),
+    prove: (res, root) => sendWithHeartbeat(res, (asked) => node.proofOf(root, asked), late),
     async leave(res, query) {
       const { force } = queryOf(QUERIES.leave, query)
       // leaving goes on without the asker; who knows no heartbeats passes over a blank before a line
@@ -68,7 +68,7 @@ export function createLines(
         else res.once('close', onStop)
         return { left: true }
       }
-      await sendLate(res, leave, { ...late, sign: ' ' })
+      await sendWithHeartbeat(res, leave, { ...late, sign: ' ' })
     },
     stop(res) {
       sendJson(res, {})
@@ -87,7 +87,7 @@ async function streamEvents(
     res.end()
     return
   }
-  const gone = goneSignal(res)
+  const gone = disconnectSignal(res)
   const events = node.events(gone) // before the head: whoever has seen that misses nothing after it
   begin(res)
   const heartbeat = setInterval(() => res.write(HEARTBEAT), HEARTBEAT_MS)

@@ -1,6 +1,6 @@
 /** The HTTP API as OpenAPI 3.1, made of the table of routes and of the schemas that go with them. */
 import * as z from 'zod'
-import { LINES_TYPE } from '../http/late.ts'
+import { LINES_TYPE } from '../http/heartbeat.ts'
 import { ABOUT, type About } from './about.ts'
 import { CONTENT_TYPES, ROUTES, type Route } from './table.ts'
 

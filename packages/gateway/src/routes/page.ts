@@ -3,7 +3,7 @@
  * files that people keep are never sent as a part of it.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { sendPart } from '../http/page.ts'
+import { sendAsset } from '../http/web-ui-assets.ts'
 
 /** A browser that opens the address of a node wants the page; programs that ask there get JSON. */
 export function wantsPage({ headers }: IncomingMessage): boolean {
@@ -15,5 +15,5 @@ export function sendPage(
   asked: { req: IncomingMessage; res: ServerResponse },
   name = 'index.html'
 ): Promise<void> {
-  return sendPart(asked, { name, media: "'self'" })
+  return sendAsset(asked, { name, media: "'self'" })
 }

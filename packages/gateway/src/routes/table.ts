@@ -4,7 +4,7 @@
  * that isn't in it does not exist and one that is can't be left unguarded.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Need } from '../http/rights.ts'
+import type { Need } from '../http/token-scopes.ts'
 
 /** A request to a route that is answered on the raw streams. */
 export interface BulkRequest {

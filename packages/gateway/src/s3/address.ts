@@ -22,7 +22,7 @@ export function parseAddress(url: string): Address {
   if (!rawPath.startsWith('/'))
     throw new S3Error('InvalidURI', 'The URL has no path that begins with a slash.')
   const slash = rawPath.indexOf('/', 1)
-  const bucket = bucketNamed(decode(slash < 0 ? rawPath.slice(1) : rawPath.slice(1, slash)))
+  const bucket = unescapeBucketName(decode(slash < 0 ? rawPath.slice(1) : rawPath.slice(1, slash)))
   const key = slash < 0 ? '' : decode(rawPath.slice(slash + 1))
   if (Buffer.byteLength(key) > KEY_BYTES_MAX)
     throw new S3Error('KeyTooLongError', `A key has up to ${KEY_BYTES_MAX} bytes.`)
@@ -36,8 +36,8 @@ export function parseAddress(url: string): Address {
 }
 
 /** A name may have slashes, and no client lets a bucket have them: to clients they are `%2F`. */
-export const shownBucket = (name: string): string => name.replaceAll('/', '%2F')
-export const bucketNamed = (shown: string): string => shown.replaceAll('%2F', '/')
+export const escapeBucketName = (name: string): string => name.replaceAll('/', '%2F')
+export const unescapeBucketName = (shown: string): string => shown.replaceAll('%2F', '/')
 
 /** The first value of that name. */
 export function queryValue({ query }: Pick<Address, 'query'>, name: string): string | undefined {

@@ -1,14 +1,14 @@
 /** GetObjectAttributes: those facts of an object that are asked for, and its parts page by page. */
 import type { StoredObject } from '@cairn/node'
-import { type Asked, headerOf, objectAt, sendNothing, sendXml } from './asked.ts'
-import { sumElement } from './checksums.ts'
-import { judge } from './conditions.ts'
+import { checksumElement } from './checksums.ts'
+import { evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
-import { checksumHeaders } from './facts.ts'
 import { PAGE_MAX } from './listing.ts'
-import { partSumsOf } from './part-sums.ts'
+import { checksumHeaders } from './metadata.ts'
+import { partChecksumsOf } from './part-checksums.ts'
 import { partSizesOf } from './range.ts'
-import { element, type Written } from './xml.ts'
+import { headerOf, objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { element, type Xml } from './xml.ts'
 
 const NAMES_HEADER = 'x-amz-object-attributes'
 
@@ -19,7 +19,7 @@ interface Page {
 }
 
 /** What is in each attribute, in the order of S3's answer. An object may have no checksum, and no parts. */
-const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => (Written | string)[]>> = {
+const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => (Xml | string)[]>> = {
   ETag: ({ etag }) => [etag], // here alone S3 tells it without quotes
   Checksum: (object) => tellSums(checksumHeaders(object)),
   ObjectParts: tellParts,
@@ -27,18 +27,18 @@ const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => 
   ObjectSize: ({ size }) => [String(size)]
 }
 
-export async function getObjectAttributes(asked: Asked): Promise<void> {
+export async function getObjectAttributes(asked: S3Request): Promise<void> {
   const names = namesOf(asked)
   const page = {
     after: numberIn(asked, 'x-amz-part-number-marker') ?? 0,
     limit: Math.min(numberIn(asked, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
   }
   const object = await objectAt(asked.s3, asked.bucket, asked.key)
-  const verdict = judge(asked, object)
+  const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
   asked.res.setHeader('last-modified', new Date(object.modifiedMs).toUTCString())
-  if (verdict === 'unchanged') return sendNothing(asked, 304)
+  if (verdict === 'unchanged') return sendEmpty(asked, 304)
   const told = Object.entries(ATTRIBUTES).flatMap(([name, tell]) => {
     const contents = names.includes(name) ? tell(object, page) : []
     return contents.length === 0 ? [] : [element(name, ...contents)]
@@ -47,7 +47,7 @@ export async function getObjectAttributes(asked: Asked): Promise<void> {
 }
 
 /** @throws S3Error InvalidArgument for none, or one that is not known */
-function namesOf(asked: Asked): string[] {
+function namesOf(asked: S3Request): string[] {
   const text = headerOf(asked, NAMES_HEADER) ?? ''
   const names = text.split(',').map((name) => name.trim())
   if (names.every((name) => Object.hasOwn(ATTRIBUTES, name))) return names
@@ -59,24 +59,24 @@ function namesOf(asked: Asked): string[] {
 }
 
 /** @throws S3Error InvalidArgument */
-function numberIn(asked: Asked, header: string): number | undefined {
+function numberIn(asked: S3Request, header: string): number | undefined {
   const text = headerOf(asked, header)
   if (text === undefined || text === '') return undefined
   if (/^\d{1,10}$/.test(text)) return Number(text)
   throw new S3Error('InvalidArgument', `${header} is a whole number, not below 0.`, { ArgumentName: header })
 }
 
-function tellSums(headers: Readonly<Record<string, string>> = {}): Written[] {
-  return Object.entries(headers).map(([name, value]) => element(sumElement(name), value))
+function tellSums(headers: Readonly<Record<string, string>> = {}): Xml[] {
+  return Object.entries(headers).map(([name, value]) => element(checksumElement(name), value))
 }
 
 /** Parts are numbered from 1 without gaps, as a GET of one has them. */
-function tellParts(object: StoredObject, { after, limit }: Page): Written[] {
+function tellParts(object: StoredObject, { after, limit }: Page): Xml[] {
   const parts = partSizesOf(object)
   if (parts === undefined) return []
   const { count, sizes } = parts
   if (sizes === undefined) return [element('PartsCount', count)]
-  const sums = partSumsOf(object)
+  const sums = partChecksumsOf(object)
   const page = sizes.slice(after, after + limit)
   const last = after + page.length
   return [

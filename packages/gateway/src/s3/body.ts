@@ -5,11 +5,11 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { openSum, type RunningSum } from '@cairn/blocks/hashing'
-import { readBody, STALL_MS } from '../http/answer.ts'
-import { type Algorithm, base64Of, checkSum, type Expected, expectedChecksum } from './checksums.ts'
-import { readChunked } from './chunked.ts'
+import { readBody, STALL_MS } from '../http/streams.ts'
+import { readChunked } from './aws-chunked.ts'
+import { type Algorithm, base64Of, type Expected, expectedChecksum, verifyChecksum } from './checksums.ts'
 import { S3Error } from './errors.ts'
-import { type Chain, headerText, type Signed, UNSIGNED } from './signature.ts'
+import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
 
 /** The longest body of XML, bytes: a thousand keys of 1,024 bytes, each escaped. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
@@ -75,7 +75,7 @@ export function openBody(
   const plain = streaming === undefined ? raw : readChunked(raw, chunkedOptions(streaming, chain), trailers)
   const md5 = md5Of(req)
   const signed = payload.length === 64 ? payload : undefined
-  const sums = openSums([signed === undefined ? undefined : 'sha256', expected?.algorithm])
+  const sums = openChecksums([signed === undefined ? undefined : 'sha256', expected?.algorithm])
   let seen = 0
   let value: string | undefined
   async function* bytes(): AsyncGenerator<Uint8Array> {
@@ -113,7 +113,7 @@ export function openBody(
 }
 
 /** The sums of one body. Those of a long one are computed on other threads. */
-export function openSums(names: readonly (Algorithm | undefined)[]) {
+export function openChecksums(names: readonly (Algorithm | undefined)[]) {
   const sums = new Map<Algorithm, RunningSum>()
   for (const name of names) if (name !== undefined) sums.set(name, openSum(name))
   let bytes = 0
@@ -143,14 +143,14 @@ function compare(
   req: IncomingMessage
 ): void {
   if (value !== undefined) {
-    checkSum(algorithm, value, actual)
+    verifyChecksum(algorithm, value, actual)
     return
   }
   if (headerText(req.headers, 'x-amz-trailer') === undefined) return // computed for the server's own use
   const sent = trailers.get(`x-amz-checksum-${algorithm}`)
   if (sent === undefined)
     throw new S3Error('MalformedTrailerError', 'The checksum that x-amz-trailer announces did not come.')
-  checkSum(algorithm, sent, actual)
+  verifyChecksum(algorithm, sent, actual)
 }
 
 /** @throws S3Error MissingContentLength, InvalidArgument */

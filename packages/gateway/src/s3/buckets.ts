@@ -1,15 +1,15 @@
 /** Buckets as a whole: listed, made, found and removed. */
 import { given } from '@cairn/core'
-import { shownBucket } from './address.ts'
-import { type Asked, queryOf, sendNothing, sendXml } from './asked.ts'
+import { escapeBucketName } from './address.ts'
+import { isHidden, opens } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { S3Error } from './errors.ts'
-import { refuseUnknown } from './facts.ts'
 import { owner } from './listing.ts'
-import { isHidden, opens } from './rights.ts'
+import { refuseUnknown } from './metadata.ts'
+import { queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { element, readXml } from './xml.ts'
 
-export async function listBuckets(asked: Asked): Promise<void> {
+export async function listBuckets(asked: S3Request): Promise<void> {
   const { s3, signed } = asked
   const prefix = queryOf(asked, 'prefix') ?? ''
   const buckets = (await s3.buckets.list())
@@ -18,7 +18,7 @@ export async function listBuckets(asked: Asked): Promise<void> {
   const { page, next } = pageOf(buckets, asked)
   const told = page.map(({ name, createdMs }) => {
     const created = new Date(createdMs).toISOString()
-    return element('Bucket', element('Name', shownBucket(name)), element('CreationDate', created))
+    return element('Bucket', element('Name', escapeBucketName(name)), element('CreationDate', created))
   })
   sendXml(asked, 'ListAllMyBucketsResult', [
     owner(),
@@ -29,7 +29,7 @@ export async function listBuckets(asked: Asked): Promise<void> {
 
 function pageOf<T extends { name: string }>(
   buckets: readonly T[],
-  asked: Asked
+  asked: S3Request
 ): { page: readonly T[]; next: string | undefined } {
   const limit = Number(queryOf(asked, 'max-buckets') ?? 10_000)
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
@@ -42,7 +42,7 @@ function pageOf<T extends { name: string }>(
 }
 
 /** A new one is named as S3 wants it, so that every client can reach it. */
-export async function createBucket(asked: Asked): Promise<void> {
+export async function createBucket(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   refuseUnknown(req.headers)
   if (!/^(?!xn--)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?!.*(\.\.|\.-|-\.))[a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket))
@@ -57,26 +57,26 @@ export async function createBucket(asked: Asked): Promise<void> {
   // once more is no error, as in AWS's first region
   await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
   res.setHeader('location', `/${bucket}`)
-  sendNothing(asked, 200)
+  sendEmpty(asked, 200)
 }
 
-export async function headBucket(asked: Asked): Promise<void> {
+export async function headBucket(asked: S3Request): Promise<void> {
   await bucketExists(asked)
   asked.res.setHeader('x-amz-bucket-region', asked.s3.region)
-  sendNothing(asked, 200)
+  sendEmpty(asked, 200)
 }
 
 /** @throws CairnError NOT_FOUND */
-export async function bucketExists({ s3, bucket, signal }: Asked): Promise<void> {
+export async function bucketExists({ s3, bucket, signal }: S3Request): Promise<void> {
   await s3.buckets.page(bucket, { limit: 1, signal })
 }
 
-export async function deleteBucket(asked: Asked): Promise<void> {
+export async function deleteBucket(asked: S3Request): Promise<void> {
   await asked.s3.buckets.remove(asked.bucket)
-  sendNothing(asked, 204)
+  sendEmpty(asked, 204)
 }
 
-export async function getBucketLocation(asked: Asked): Promise<void> {
+export async function getBucketLocation(asked: S3Request): Promise<void> {
   await bucketExists(asked)
   sendXml(asked, 'LocationConstraint', [asked.s3.region])
 }

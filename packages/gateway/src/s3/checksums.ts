@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { CRCS, createSum, joinCrcs } from '@cairn/blocks/hashing'
 import { S3Error } from './errors.ts'
-import { headerText } from './signature.ts'
+import { headerText } from './signature-v4.ts'
 
 const KINDS = { ...CRCS, sha1: undefined, sha256: undefined } as const
 
@@ -20,7 +20,7 @@ export function checksumHeader(algorithm: Algorithm): string {
 }
 
 /** `x-amz-checksum-crc32` is `ChecksumCRC32` in XML. */
-export function sumElement(header: string): string {
+export function checksumElement(header: string): string {
   const name = header.slice(PREFIX.length)
   return name === 'type' ? 'ChecksumType' : `Checksum${name.toUpperCase()}`
 }
@@ -53,14 +53,14 @@ export function expectedChecksum(headers: IncomingHttpHeaders): Expected | undef
 }
 
 /** @throws S3Error BadDigest */
-export function checkSum(algorithm: Algorithm, expected: string, actual: string): void {
+export function verifyChecksum(algorithm: Algorithm, expected: string, actual: string): void {
   if (expected === actual) return
   const name = algorithm.toUpperCase()
   throw new S3Error('BadDigest', `The ${name} that you sent is not that of what arrived, ${actual}.`)
 }
 
 /** The checksum of an object made of parts. Undefined if a part has none. */
-export function joinSums(
+export function combineChecksums(
   algorithm: Algorithm,
   type: ChecksumType,
   parts: readonly { size: number; checksum: string | undefined }[]

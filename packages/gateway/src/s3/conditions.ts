@@ -5,13 +5,13 @@
 
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, ObjectFacts } from '@cairn/node'
-import { judgeRead, type Verdict } from '../http/conditions.ts'
-import { type Asked, headerOf } from './asked.ts'
+import { evaluateRead, type Verdict } from '../http/conditions.ts'
 import { S3Error } from './errors.ts'
+import { headerOf, type S3Request } from './request.ts'
 
 /** `prefix` is `x-amz-copy-source-` for the source of a copy. */
-export function judge(asked: Asked, facts: ObjectFacts, prefix = ''): Verdict {
-  return judgeRead((name) => headerOf(asked, prefix + name), facts)
+export function evaluateConditions(asked: S3Request, facts: ObjectFacts, prefix = ''): Verdict {
+  return evaluateRead((name) => headerOf(asked, prefix + name), facts)
 }
 
 /** One object changed. @throws S3Error NoSuchKey where one had to be there, PreconditionFailed */

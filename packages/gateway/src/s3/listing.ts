@@ -2,22 +2,22 @@
  * What is in a bucket, page by page: ListObjectsV2, ListObjects, and ListObjectVersions as if unversioned.
  */
 import type { Page, StoredObject } from '@cairn/node'
-import { encode, shownBucket } from './address.ts'
-import { type Asked, numberOf, queryOf, sendXml } from './asked.ts'
+import { encode, escapeBucketName } from './address.ts'
+import { OWNER } from './authorization.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
-import { OWNER } from './rights.ts'
-import { element, maybe, type Written } from './xml.ts'
+import { numberOf, queryOf, type S3Request, sendXml } from './request.ts'
+import { element, maybe, type Xml } from './xml.ts'
 
 /** The most entries of one page. S3's own limit. */
 export const PAGE_MAX = 1_000
 
-export function owner(name = 'Owner'): Written {
+export function owner(name = 'Owner'): Xml {
   return element(name, element('ID', OWNER), element('DisplayName', OWNER))
 }
 
 /** How keys are written in this answer. @throws S3Error InvalidArgument */
-export function keyWriter(asked: Asked): { write: (key: string) => string; told: Written | undefined } {
+export function keyWriter(asked: S3Request): { write: (key: string) => string; told: Xml | undefined } {
   const type = queryOf(asked, 'encoding-type')
   if (type === undefined || type === '') return { write: (key) => key, told: undefined }
   if (type !== 'url') throw new S3Error('InvalidArgument', 'The one encoding-type is url.')
@@ -30,13 +30,13 @@ interface Listed {
   /** Where the next page begins. Undefined if there is none. */
   next: string | undefined
   /** The parts of the question that the answer repeats. */
-  repeated: (Written | undefined)[]
+  repeated: (Xml | undefined)[]
   write: (key: string) => string
 }
 
 /** `writePrefix`: how the prefix of the question is repeated. */
 async function listed(
-  asked: Asked,
+  asked: S3Request,
   after: string | undefined,
   writePrefix = keyWriter(asked).write
 ): Promise<Listed> {
@@ -60,7 +60,7 @@ async function listed(
     next: page.more && last !== undefined ? markerOf(last) : undefined,
     write,
     repeated: [
-      element('Name', shownBucket(bucket)),
+      element('Name', escapeBucketName(bucket)),
       element('Prefix', writePrefix(prefix ?? '')),
       delimiter ? element('Delimiter', write(delimiter)) : undefined,
       element('MaxKeys', limit),
@@ -74,7 +74,7 @@ function markerOf(entry: Page['entries'][number]): string {
   return 'key' in entry ? entry.key : entry.prefix
 }
 
-export async function listObjectsV2(asked: Asked): Promise<void> {
+export async function listObjectsV2(asked: S3Request): Promise<void> {
   const token = queryOf(asked, 'continuation-token')
   const startAfter = queryOf(asked, 'start-after')
   const list = await listed(asked, token ? readToken(token) : startAfter)
@@ -90,7 +90,7 @@ export async function listObjectsV2(asked: Asked): Promise<void> {
   ])
 }
 
-export async function listObjects(asked: Asked): Promise<void> {
+export async function listObjects(asked: S3Request): Promise<void> {
   const marker = queryOf(asked, 'marker')
   // botocore decodes all of this answer's keys but this one
   const list = await listed(asked, marker, (prefix) => prefix)
@@ -103,14 +103,14 @@ export async function listObjects(asked: Asked): Promise<void> {
   ])
 }
 
-function entriesOf({ page, write }: Listed, told: Written | undefined): Written[] {
+function entriesOf({ page, write }: Listed, told: Xml | undefined): Xml[] {
   return page.entries.map((entry) => {
     if (!('key' in entry)) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
     return element('Contents', element('Key', write(entry.key)), ...factsTold(entry), told)
   })
 }
 
-function factsTold({ etag, modifiedMs, size, headers }: StoredObject): Written[] {
+function factsTold({ etag, modifiedMs, size, headers }: StoredObject): Xml[] {
   const algorithm = ALGORITHMS.find((each) => headers?.[checksumHeader(each)] !== undefined)
   return [
     element('LastModified', new Date(modifiedMs).toISOString()),
@@ -121,7 +121,7 @@ function factsTold({ etag, modifiedMs, size, headers }: StoredObject): Written[]
   ]
 }
 
-export async function listObjectVersions(asked: Asked): Promise<void> {
+export async function listObjectVersions(asked: S3Request): Promise<void> {
   const marker = queryOf(asked, 'key-marker')
   const { page, next, repeated, write } = await listed(asked, marker)
   sendXml(asked, 'ListVersionsResult', [

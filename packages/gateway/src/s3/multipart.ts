@@ -3,38 +3,46 @@ import { createHash } from 'node:crypto'
 import { CairnError, given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
-import { shownBucket } from './address.ts'
-import { type Asked, carriedOf, headerOf, keeping, queryOf, sendNothing, sendXml } from './asked.ts'
-import { openBody, openSums, readWhole } from './body.ts'
+import { escapeBucketName } from './address.ts'
+import { openBody, openChecksums, readWhole } from './body.ts'
 import {
   ALGORITHMS,
   type Algorithm,
   base64Of,
   type ChecksumType,
-  checkSum,
+  checksumElement,
   checksumHeader,
   checksumType,
-  joinSums,
+  combineChecksums,
   parseAlgorithm,
-  sumElement
+  verifyChecksum
 } from './checksums.ts'
 import { failedCondition } from './conditions.ts'
 import { S3Error } from './errors.ts'
-import { checksumHeaders, factsOf } from './facts.ts'
-import { copySource, objectOf, partNumber, storeBody, sumHeaders } from './objects.ts'
-import { writePartSums } from './part-sums.ts'
-import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
+import { checksumHeaders, metadataOf } from './metadata.ts'
 import {
   createUploadId,
   endUpload,
   findUpload,
-  LOOK_MS,
-  LOOKS_MAX,
   partKey,
   partsOf,
+  SWEEP_MS,
+  SWEEPS_MAX,
   type UploadedPart,
   uploadKey
-} from './uploads.ts'
+} from './multipart-state.ts'
+import { bodyChecksumHeaders, copySource, objectOf, partNumber, storeBody } from './objects.ts'
+import { writePartChecksums } from './part-checksums.ts'
+import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
+import {
+  headerOf,
+  inlinePayloadOf,
+  queryOf,
+  type S3Request,
+  sendEmpty,
+  sendXml,
+  withStoredFile
+} from './request.ts'
 import { childText, element, readXml, type XmlElement } from './xml.ts'
 
 /** The shortest and the longest part, bytes, except for the last. S3's own limits. */
@@ -46,21 +54,21 @@ const TYPE = 'x-amz-checksum-type'
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-export async function createMultipartUpload(asked: Asked): Promise<void> {
+export async function createMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signal } = asked
-  const facts = factsOf(req.headers)
+  const facts = metadataOf(req.headers)
   const asks = headerOf(asked, ALGORITHM)
   const sums = asks === undefined ? {} : sumsAsked(asks, headerOf(asked, TYPE))
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
-  await keeping(s3, s3.files.put(nothing(), { signal }), async (file) => {
+  await withStoredFile(s3, s3.files.put(nothing(), { signal }), async (file) => {
     const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sums } }, nowMs)
     await s3.buckets.change(bucket, [{ key: uploadKey(key, id), object }])
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
-  res.setHeader('x-amz-abort-date', new Date(nowMs + LOOKS_MAX * LOOK_MS).toUTCString())
+  res.setHeader('x-amz-abort-date', new Date(nowMs + SWEEPS_MAX * SWEEP_MS).toUTCString())
   sendXml(asked, 'InitiateMultipartUploadResult', [
-    element('Bucket', shownBucket(bucket)),
+    element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('UploadId', id)
   ])
@@ -78,26 +86,26 @@ function algorithmOf({ headers }: StoredObject): { algorithm: Algorithm; type: C
   return { algorithm, type: checksumType(algorithm, headers?.[TYPE]) }
 }
 
-function uploadOf(asked: Asked): { key: string; id: string } {
+function uploadOf(asked: S3Request): { key: string; id: string } {
   return { key: asked.key, id: queryOf(asked, 'uploadId') ?? '' }
 }
 
-export async function uploadPart(asked: Asked): Promise<void> {
+export async function uploadPart(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   const number = partNumber(queryOf(asked, 'partNumber'))
   const { id } = uploadOf(asked)
   const upload = await findUpload(s3.buckets, bucket, uploadOf(asked))
   const body = openBody(req, res, signed, { algorithm: algorithmOf(upload)?.algorithm })
-  await keeping(s3, storeBody(asked, body), async (file) => {
-    const object = objectOf(file, { headers: sumHeaders(body) }, s3.now())
-    await s3.buckets.change(bucket, [{ key: partKey(id, number), object, ...carriedOf(file) }])
+  await withStoredFile(s3, storeBody(asked, body), async (file) => {
+    const object = objectOf(file, { headers: bodyChecksumHeaders(body) }, s3.now())
+    await s3.buckets.change(bucket, [{ key: partKey(id, number), object, ...inlinePayloadOf(file) }])
     for (const [name, value] of Object.entries(object.headers ?? {})) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
-  sendNothing(asked, 200)
+  sendEmpty(asked, 200)
 }
 
-export async function uploadPartCopy(asked: Asked): Promise<void> {
+export async function uploadPartCopy(asked: S3Request): Promise<void> {
   const { s3, bucket, signal } = asked
   const number = partNumber(queryOf(asked, 'partNumber'))
   const { id } = uploadOf(asked)
@@ -107,10 +115,10 @@ export async function uploadPartCopy(asked: Asked): Promise<void> {
   // it is read through: a part's ETag is the MD5 of its bytes
   const bytes =
     source.size === 0 ? nothing() : s3.files.get(source.cid, range ? { range, signal } : { signal })
-  const sums = openSums([algorithm])
+  const sums = openChecksums([algorithm])
   const storing = s3.files.put(bytes, { signal, beside: sums.add })
   storing.catch(sums.giveUp)
-  const part = await keeping(s3, storing, async (file) => {
+  const part = await withStoredFile(s3, storing, async (file) => {
     const { of } = await sums.end()
     const headers = algorithm && { [checksumHeader(algorithm)]: base64Of(of(algorithm)) }
     const object = objectOf(file, given({ headers }), s3.now())
@@ -120,7 +128,7 @@ export async function uploadPartCopy(asked: Asked): Promise<void> {
   sendXml(asked, 'CopyPartResult', [
     element('ETag', `"${part.etag}"`),
     element('LastModified', new Date(part.modifiedMs).toISOString()),
-    ...Object.entries(part.headers ?? {}).map(([name, value]) => element(sumElement(name), value))
+    ...Object.entries(part.headers ?? {}).map(([name, value]) => element(checksumElement(name), value))
   ])
 }
 
@@ -140,11 +148,11 @@ function copyRange(text: string | undefined, size: number): ReturnType<typeof pa
   return range
 }
 
-export async function abortMultipartUpload(asked: Asked): Promise<void> {
+export async function abortMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket } = asked
   await findUpload(s3.buckets, bucket, uploadOf(asked))
   await endUpload(s3.buckets, bucket, uploadOf(asked))
-  sendNothing(asked, 204)
+  sendEmpty(asked, 204)
 }
 
 interface NamedPart {
@@ -153,7 +161,7 @@ interface NamedPart {
   checksum: { algorithm: Algorithm; value: string } | undefined
 }
 
-export async function completeMultipartUpload(asked: Asked): Promise<void> {
+export async function completeMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
   const named = readParts(readXml(await readWhole(openBody(req, res, signed, { ofParts: true }))))
   const etag = etagOf(named)
@@ -164,10 +172,12 @@ export async function completeMultipartUpload(asked: Asked): Promise<void> {
   })
   // asked again, since the answer was lost: the object is what this would make
   const done = upload.key === key ? upload : await complete(asked, { upload, named, etag })
-  const sums = Object.entries(checksumHeaders(done)).map(([name, value]) => element(sumElement(name), value))
+  const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
+    element(checksumElement(name), value)
+  )
   sendXml(asked, 'CompleteMultipartUploadResult', [
     element('Location', `http://${req.headers.host ?? ''}/${encodeURI(`${bucket}/${key}`)}`),
-    element('Bucket', shownBucket(bucket)),
+    element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('ETag', `"${etag}"`),
     ...sums
@@ -175,7 +185,7 @@ export async function completeMultipartUpload(asked: Asked): Promise<void> {
 }
 
 /** The object, if it was made of these parts. */
-async function completed({ s3, bucket, key }: Asked, etag: string): Promise<StoredObject | undefined> {
+async function completed({ s3, bucket, key }: S3Request, etag: string): Promise<StoredObject | undefined> {
   const object = await s3.buckets.get(bucket, key)
   return object?.etag === etag ? object : undefined
 }
@@ -186,7 +196,7 @@ interface Completing {
   etag: string
 }
 
-async function complete(asked: Asked, { upload, named, etag }: Completing): Promise<StoredObject> {
+async function complete(asked: S3Request, { upload, named, etag }: Completing): Promise<StoredObject> {
   const { s3, bucket, key, signal } = asked
   const { id } = uploadOf(asked)
   const kept = new Map<number, UploadedPart>()
@@ -196,7 +206,7 @@ async function complete(asked: Asked, { upload, named, etag }: Completing): Prom
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, ...headers } = upload.headers ?? {}
   const facts = { type: upload.type, metadata: upload.metadata, headers: { ...headers, ...sums, ...sizes } }
-  return keeping(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
+  return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
     const object = { ...withoutGaps(facts), key, cid, size, etag, modifiedMs: s3.now() }
     const condition = conditionOf(asked.req.headers)
     try {
@@ -229,9 +239,9 @@ function readParts(root: XmlElement): NamedPart[] {
     throw new S3Error('MalformedXML', `The body is a CompleteMultipartUpload of 1 to ${PARTS_MAX} parts.`)
   const named = parts.map((part) => {
     const algorithm = ALGORITHMS.find(
-      (each) => childText(part, sumElement(checksumHeader(each))) !== undefined
+      (each) => childText(part, checksumElement(checksumHeader(each))) !== undefined
     )
-    const value = algorithm && childText(part, sumElement(checksumHeader(algorithm)))
+    const value = algorithm && childText(part, checksumElement(checksumHeader(algorithm)))
     return {
       number: partNumber(childText(part, 'PartNumber')?.trim()),
       etag: plainEtag(childText(part, 'ETag') ?? ''),
@@ -262,7 +272,7 @@ function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedP
         }
       )
     const sum = checksum && part.headers?.[checksumHeader(checksum.algorithm)]
-    if (checksum !== undefined && sum !== undefined) checkSum(checksum.algorithm, checksum.value, sum)
+    if (checksum !== undefined && sum !== undefined) verifyChecksum(checksum.algorithm, checksum.value, sum)
     return part
   })
 }
@@ -276,7 +286,7 @@ function etagOf(parts: readonly NamedPart[]): string {
 
 /** @throws S3Error BadDigest where the client knows of another */
 function wholeSum(
-  asked: Asked,
+  asked: S3Request,
   upload: StoredObject,
   parts: readonly UploadedPart[]
 ): Record<string, string> {
@@ -285,11 +295,11 @@ function wholeSum(
   const { algorithm, type } = asks
   const name = checksumHeader(algorithm)
   const sums = parts.map(({ size, headers }) => ({ size, checksum: headers?.[name] }))
-  const sum = joinSums(algorithm, type, sums)
+  const sum = combineChecksums(algorithm, type, sums)
   if (sum === undefined) return {}
   const expected = headerOf(asked, name)
   // MinIO's Go client leaves out the number of parts behind it
   const said = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
-  if (expected !== undefined) checkSum(algorithm, expected, said)
-  return { [name]: sum, [TYPE]: type, ...writePartSums(sums.map(({ checksum }) => checksum ?? '')) }
+  if (expected !== undefined) verifyChecksum(algorithm, expected, said)
+  return { [name]: sum, [TYPE]: type, ...writePartChecksums(sums.map(({ checksum }) => checksum ?? '')) }
 }

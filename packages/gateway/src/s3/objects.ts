@@ -1,45 +1,58 @@
 /** Objects one by one: put, got, copied and removed. */
 import type { StoredFile, StoredObject } from '@cairn/node'
-import { conditionOf, isOfVersion } from '../http/conditions.ts'
-import { headerBytes } from '../http/kept.ts'
-import { sendBytes } from '../http/send.ts'
-import { bucketNamed, decode } from './address.ts'
-import { type Asked, carriedOf, headerOf, keeping, objectAt, queryOf, sendNothing, sendXml } from './asked.ts'
+import { conditionOf, matchesIfRange } from '../http/conditions.ts'
+import { sendBytes } from '../http/download.ts'
+import { headerBytes } from '../http/stored-headers.ts'
+import { decode, unescapeBucketName } from './address.ts'
+import { mayOpen } from './authorization.ts'
 import { type Body, openBody } from './body.ts'
 import { type Algorithm, checksumHeader } from './checksums.ts'
-import { changeOne, judge } from './conditions.ts'
+import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
-import { checksumHeaders, type Facts, factsOf, headersOf } from './facts.ts'
-import { partChecksumHeaders } from './part-sums.ts'
+import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
+import { partChecksumHeaders } from './part-checksums.ts'
 import { parseRange, partOf } from './range.ts'
-import { mayOpen } from './rights.ts'
+import {
+  headerOf,
+  inlinePayloadOf,
+  objectAt,
+  queryOf,
+  type S3Request,
+  sendEmpty,
+  sendXml,
+  withStoredFile
+} from './request.ts'
 import { element } from './xml.ts'
 
 /** If a body is longer than this, bytes, the bucket is looked for before the body is read. A guess. */
 const LOOK_FIRST_BYTES = 1024 * 1024
 
-export async function putObject(asked: Asked): Promise<void> {
+export async function putObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
-  const facts = factsOf(req.headers)
+  const facts = metadataOf(req.headers)
   const body = openBody(req, res, signed)
   if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || req.headers.expect !== undefined)
     await s3.buckets.get(bucket, key)
-  await keeping(s3, storeBody(asked, body), async (file) => {
-    const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sumHeaders(body) } }, s3.now())
+  await withStoredFile(s3, storeBody(asked, body), async (file) => {
+    const object = objectOf(
+      file,
+      { ...facts, headers: { ...facts.headers, ...bodyChecksumHeaders(body) } },
+      s3.now()
+    )
     await changeOne(s3.buckets, bucket, {
       key,
       object,
-      ...carriedOf(file),
+      ...inlinePayloadOf(file),
       ...conditionOf(asked.req.headers)
     })
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
-  sendNothing(asked, 200)
+  sendEmpty(asked, 200)
 }
 
 /** The body as a file. @throws S3Error BadDigest where it is not what the client hashed */
-export async function storeBody({ s3, signal }: Asked, body: Body): Promise<StoredFile> {
+export async function storeBody({ s3, signal }: S3Request, body: Body): Promise<StoredFile> {
   const storing = s3.files.put(body.bytes, { signal, carried: true, beside: body.add })
   const file = await storing.catch((error) => {
     body.giveUp()
@@ -55,12 +68,12 @@ export async function storeBody({ s3, signal }: Asked, body: Body): Promise<Stor
 }
 
 /** The checksum that came with the body, as it is kept. */
-export function sumHeaders(body: Body): Record<string, string> {
+export function bodyChecksumHeaders(body: Body): Record<string, string> {
   const checksum = body.checksum()
   return checksum === undefined ? {} : { [checksumHeader(checksum.algorithm as Algorithm)]: checksum.value }
 }
 
-export function objectOf(file: StoredFile, facts: Facts, nowMs: number): Omit<StoredObject, 'key'> {
+export function objectOf(file: StoredFile, facts: ObjectMetadata, nowMs: number): Omit<StoredObject, 'key'> {
   const { cid, size, md5 } = file
   return { ...facts, cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: nowMs }
 }
@@ -76,10 +89,10 @@ const OVERRIDES = [
 ]
 
 /** Answers GET and HEAD. */
-export async function getObject(asked: Asked): Promise<void> {
+export async function getObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res } = asked
   const object = await objectAt(s3, bucket, key)
-  const verdict = judge(asked, object)
+  const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
   if (verdict === 'unchanged') {
@@ -119,10 +132,10 @@ interface AskedBytes {
   number?: number
 }
 
-function askedBytes(asked: Asked, object: StoredObject): AskedBytes {
+function askedBytes(asked: S3Request, object: StoredObject): AskedBytes {
   const text = queryOf(asked, 'partNumber')
   if (text === undefined) {
-    const isSame = isOfVersion(headerOf(asked, 'if-range'), object)
+    const isSame = matchesIfRange(headerOf(asked, 'if-range'), object)
     const range = isSame ? parseRange(headerOf(asked, 'range'), object.size) : undefined
     return { range, status: range === undefined ? 200 : 206 }
   }
@@ -141,7 +154,7 @@ export function partNumber(text: string | undefined): number {
   })
 }
 
-export async function copyObject(asked: Asked): Promise<void> {
+export async function copyObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, signal } = asked
   const source = await copySource(asked)
   const replace = directive(asked)
@@ -151,13 +164,13 @@ export async function copyObject(asked: Asked): Promise<void> {
       'To copy an object to itself changes nothing, unless x-amz-metadata-directive is REPLACE.'
     )
   const { cid, size, etag, type, headers = {}, metadata = {} } = source.object
-  const own = factsOf(req.headers)
+  const own = metadataOf(req.headers)
   const sums = checksumHeaders(source.object)
   const facts = replace
     ? { ...own, headers: { ...own.headers, ...sums } }
     : { ...(type === undefined ? {} : { type }), headers, metadata }
   const modifiedMs = s3.now()
-  await keeping(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
+  await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
     const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
     await changeOne(s3.buckets, bucket, { key, object, ...conditionOf(asked.req.headers) })
   })
@@ -167,14 +180,14 @@ export async function copyObject(asked: Asked): Promise<void> {
   ])
 }
 
-function directive(asked: Asked): boolean {
+function directive(asked: S3Request): boolean {
   const text = headerOf(asked, 'x-amz-metadata-directive') ?? 'COPY'
   if (text === 'COPY' || text === 'REPLACE') return text === 'REPLACE'
   throw new S3Error('InvalidArgument', 'x-amz-metadata-directive is COPY or REPLACE.')
 }
 
 /** @throws S3Error when it is not there, may not be read, or is not what the request's conditions say */
-export async function copySource(asked: Asked): Promise<{ bucket: string; object: StoredObject }> {
+export async function copySource(asked: S3Request): Promise<{ bucket: string; object: StoredObject }> {
   const text = headerOf(asked, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')
   const [, shown, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
@@ -182,9 +195,9 @@ export async function copySource(asked: Asked): Promise<{ bucket: string; object
     throw new S3Error('InvalidArgument', 'x-amz-copy-source is /BUCKET/KEY, escaped as in a URL.')
   if (version !== undefined && version !== 'null')
     throw new S3Error('NoSuchVersion', 'Objects have one version here, null.')
-  const bucket = bucketNamed(shown)
+  const bucket = unescapeBucketName(shown)
   mayOpen(asked.signed.access, bucket)
   const object = await objectAt(asked.s3, bucket, key)
-  if (judge(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
+  if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
   throw new S3Error('PreconditionFailed', 'The source is not what a condition of the request asks for.')
 }

@@ -2,9 +2,10 @@
  * Which operation a request asks for. The first row that fits is taken; what fits none is not there, and told
  * so.
  */
-import { type Asked, headerOf, queryOf } from './asked.ts'
+
 import { getObjectAttributes } from './attributes.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
+import { deleteObject, deleteObjects } from './delete.ts'
 import { S3Error } from './errors.ts'
 import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'
 import {
@@ -14,8 +15,9 @@ import {
   uploadPart,
   uploadPartCopy
 } from './multipart.ts'
+import { listMultipartUploads, listParts } from './multipart-listing.ts'
 import { copyObject, getObject, putObject } from './objects.ts'
-import { deleteObject, deleteObjects } from './removing.ts'
+import { headerOf, queryOf, type S3Request } from './request.ts'
 import {
   getBucketSetting,
   getObjectAcl,
@@ -24,7 +26,6 @@ import {
   putAcl,
   SUBRESOURCES
 } from './settings.ts'
-import { listMultipartUploads, listParts } from './upload-lists.ts'
 
 export interface Operation {
   method: string
@@ -37,7 +38,7 @@ export interface Operation {
   writes?: true
   /** Whether it moves bytes of objects. Only so many such operations go on at once. */
   bulk?: true
-  run: (asked: Asked) => Promise<void>
+  run: (asked: S3Request) => Promise<void>
 }
 
 const COPY = 'x-amz-copy-source'
@@ -80,7 +81,7 @@ const OPERATIONS: readonly Operation[] = [
 ]
 
 /** @throws S3Error NotImplemented, NoSuchVersion, MethodNotAllowed */
-export function operationOf(asked: Asked): Operation {
+export function operationOf(asked: S3Request): Operation {
   const method = asked.req.method ?? ''
   const on = asked.bucket === '' ? 'service' : asked.key === '' ? 'bucket' : 'object'
   const subresource = asked.query.find(([name]) => SUBRESOURCES.has(name))?.[0]

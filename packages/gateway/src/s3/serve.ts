@@ -5,17 +5,17 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Files, StoredFile } from '@cairn/node'
-import { goneSignal } from '../http/answer.ts'
 import { type Budget, createBudget } from '../http/budget.ts'
-import { listen, serverOf } from '../http/listen.ts'
+import { createHttpServer, listen } from '../http/listen.ts'
+import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import type { Asked, S3 } from './asked.ts'
+import { checkOwner, mayOpen } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
-import { authenticateOldUrl, isOldUrl } from './old-urls.ts'
+import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { operationOf } from './operations.ts'
-import { checkOwner, mayOpen } from './rights.ts'
-import { authenticate, type Keys } from './signature.ts'
-import { LOOK_MS, lookForAbandoned } from './uploads.ts'
+import type { S3Backend, S3Request } from './request.ts'
+import { isOldUrl, verifyV2 } from './signature-v2.ts'
+import { type Keys, verifyV4 } from './signature-v4.ts'
 import { element, errorDocument } from './xml.ts'
 
 /** How many objects come or go at once. The next wait for their turn. */
@@ -62,7 +62,7 @@ export interface ServingS3 {
 }
 
 interface Parts {
-  s3: S3
+  s3: S3Backend
   keys: Keys
   transfers: Budget
 }
@@ -78,7 +78,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     keys,
     transfers: createBudget(TRANSFERS_MAX)
   }
-  const server = serverOf({
+  const server = createHttpServer({
     async answer(req, res) {
       await releases.room()
       res.setHeader(REQUEST_ID, nextRequestId())
@@ -92,8 +92,8 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   server.on('checkExpectation', (req, res) => server.emit('request', req, res)) // S3 heeds no other
   server.setTimeout(SILENT_MS)
   const { url, close } = await listen(server, { host, port })
-  const look = lookForAbandoned(buckets)
-  const looking = setInterval(() => void look().catch(onBug), LOOK_MS)
+  const look = createUploadSweep(buckets)
+  const looking = setInterval(() => void look().catch(onBug), SWEEP_MS)
   looking.unref()
   return {
     url,
@@ -120,9 +120,9 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const { method = 'GET', headers } = req
   if (method === 'OPTIONS') throw noCors(headers.origin)
   const request = { ...address, method, headers }
-  const signed = await (isOldUrl(request) ? authenticateOldUrl : authenticate)(request, keys, s3.now())
+  const signed = await (isOldUrl(request) ? verifyV2 : verifyV4)(request, keys, s3.now())
   takeHeadersOfUrl(req, address)
-  const asked: Asked = { ...address, s3, req, res, signed, signal: goneSignal(res) }
+  const asked: S3Request = { ...address, s3, req, res, signed, signal: disconnectSignal(res) }
   const operation = operationOf(asked)
   if (asked.bucket !== '') mayOpen(signed.access, asked.bucket)
   checkOwner(headers)

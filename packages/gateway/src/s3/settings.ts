@@ -2,15 +2,16 @@
  * What clients ask about a bucket or an object though there is none of it here: policies, tags, versions, …
  * Each question gets the true answer; whoever wants to change one of them is told that it is not there.
  */
-import { type Asked, objectAt, sendNothing, sendXml } from './asked.ts'
+
 import { openBody, readWhole } from './body.ts'
 import { bucketExists } from './buckets.ts'
 import { type S3Code, S3Error } from './errors.ts'
-import { refuseUnknown } from './facts.ts'
 import { owner } from './listing.ts'
-import { childText, element, readXml, type Written, type XmlElement } from './xml.ts'
+import { refuseUnknown } from './metadata.ts'
+import { objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
 
-type Setting = { root: string; contents: Written[] } | { code: S3Code }
+type Setting = { root: string; contents: Xml[] } | { code: S3Code }
 
 const SETTINGS: Readonly<Record<string, Setting>> = {
   acl: { root: 'AccessControlPolicy', contents: [owner(), element('AccessControlList', grant())] },
@@ -56,7 +57,7 @@ export function isSetting(name: string): boolean {
   return Object.hasOwn(SETTINGS, name)
 }
 
-function grant(): Written {
+function grant(): Xml {
   const grantee = owner('Grantee').xml.replace(
     '<Grantee>',
     '<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser">'
@@ -64,7 +65,7 @@ function grant(): Written {
   return element('Grant', { xml: grantee }, element('Permission', 'FULL_CONTROL'))
 }
 
-export async function getBucketSetting(asked: Asked, name: string): Promise<void> {
+export async function getBucketSetting(asked: S3Request, name: string): Promise<void> {
   await bucketExists(asked)
   const setting = SETTINGS[name] as Setting
   if ('code' in setting)
@@ -72,19 +73,19 @@ export async function getBucketSetting(asked: Asked, name: string): Promise<void
   sendXml(asked, setting.root, setting.contents)
 }
 
-export async function getObjectAcl(asked: Asked): Promise<void> {
+export async function getObjectAcl(asked: S3Request): Promise<void> {
   await objectAt(asked.s3, asked.bucket, asked.key)
-  const { root, contents } = SETTINGS.acl as { root: string; contents: Written[] }
+  const { root, contents } = SETTINGS.acl as { root: string; contents: Xml[] }
   sendXml(asked, root, contents)
 }
 
-export async function getObjectTagging(asked: Asked): Promise<void> {
+export async function getObjectTagging(asked: S3Request): Promise<void> {
   await objectAt(asked.s3, asked.bucket, asked.key)
   sendXml(asked, 'Tagging', [element('TagSet')])
 }
 
 /** Whoever wants it private has it so. */
-export async function putAcl(asked: Asked): Promise<void> {
+export async function putAcl(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
   refuseUnknown(req.headers)
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
@@ -94,7 +95,7 @@ export async function putAcl(asked: Asked): Promise<void> {
       'Everything is private to the keys of the network; other grants are not there.'
     )
   await (key === '' ? bucketExists(asked) : objectAt(s3, bucket, key))
-  sendNothing(asked, 200)
+  sendEmpty(asked, 200)
 }
 
 /** Whether there is one grant, and that the owner's own. */

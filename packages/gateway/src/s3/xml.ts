@@ -12,13 +12,13 @@ const ELEMENTS_MAX = 100_000
 const DEPTH_MAX = 16
 
 /** Written XML, which is not escaped again. */
-export interface Written {
+export interface Xml {
   readonly xml: string
 }
-export type Content = Written | string | number | boolean
+export type Content = Xml | string | number | boolean
 
 /** An element; those of its contents that are undefined are left out. */
-export function element(name: string, ...contents: readonly (Content | undefined)[]): Written {
+export function element(name: string, ...contents: readonly (Content | undefined)[]): Xml {
   const inside = contents.map((each) => {
     if (each === undefined) return ''
     return typeof each === 'object' ? each.xml : escapeXml(String(each))
@@ -27,7 +27,7 @@ export function element(name: string, ...contents: readonly (Content | undefined
 }
 
 /** An element, or nothing where there is nothing to tell. */
-export function maybe(name: string, content: Content | undefined): Written | undefined {
+export function maybe(name: string, content: Content | undefined): Xml | undefined {
   return content === undefined ? undefined : element(name, content)
 }
 

@@ -1,9 +1,9 @@
 /** Bytes of a known length as an answer: all of them, a range, or word that the reader has them already. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { Range } from '@cairn/node'
-import { isOfVersion, judgeRead } from '../http/conditions.ts'
+import { evaluateRead, matchesIfRange } from '../http/conditions.ts'
+import { sendBytes } from '../http/download.ts'
 import { rangeOf } from '../http/range.ts'
-import { sendBytes } from '../http/send.ts'
 import type { Asked } from './asked.ts'
 import { Refusal } from './refusal.ts'
 
@@ -39,7 +39,7 @@ export async function sendContent(asked: Asked, content: Content): Promise<void>
 
 /** @throws Refusal when a condition of the request does not hold */
 export function isUnchanged({ req }: Asked, version: { etag: string; modifiedMs?: number }): boolean {
-  const verdict = judgeRead((name) => textOf(req.headers[name]), version)
+  const verdict = evaluateRead((name) => textOf(req.headers[name]), version)
   if (verdict === 'failed') throw new Refusal(412, `it is another version now: ${version.etag}`)
   return verdict === 'unchanged'
 }
@@ -53,7 +53,7 @@ export function sendUnchanged({ res }: Asked, headers: OutgoingHttpHeaders): voi
 /** The first of the ranges that are asked for. None if the reader's part is of another version. */
 function askedRange({ req }: Asked, content: Content): Range | undefined {
   const { size } = content
-  const isSame = isOfVersion(textOf(req.headers['if-range']), content)
+  const isSame = matchesIfRange(textOf(req.headers['if-range']), content)
   const range = isSame ? rangeOf(req.headers.range?.split(',', 1)[0], size) : undefined
   if (range !== 'none') return range
   throw new Refusal(416, `there are ${size} bytes`, { 'content-range': `bytes */${size}` })

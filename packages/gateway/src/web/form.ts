@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { CairnError, isError } from '@cairn/core'
 import { Busboy, type BusboyInstance } from '@fastify/busboy'
-import { COPIED, readBody } from '../http/answer.ts'
+import { COPIED, readBody } from '../http/streams.ts'
 
 /** The most files of one form. */
 const FILES_MAX = 1_000

@@ -2,7 +2,7 @@
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import type { Change } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { isHidden } from '../s3/rights.ts'
+import { isHidden } from '../s3/authorization.ts'
 import type { Site } from './asked.ts'
 import { Refusal } from './refusal.ts'
 

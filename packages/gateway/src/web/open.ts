@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
-import { sendPart } from '../http/page.ts'
+import { sendAsset } from '../http/web-ui-assets.ts'
 import { Refusal } from './refusal.ts'
 
 const PARTS = ['open.js', 'main.css', 'icon.svg']
@@ -18,5 +18,5 @@ export function openPage(asked: { req: IncomingMessage; res: ServerResponse }): 
     throw new Refusal(405, 'a link is only read', { allow: 'GET, HEAD' })
   const isPart = PARTS.includes(name)
   if (!isPart) parseCid(name)
-  return sendPart(asked, { name: isPart ? name : 'open.html', media: "'self' blob:" })
+  return sendAsset(asked, { name: isPart ? name : 'open.html', media: "'self' blob:" })
 }

@@ -2,9 +2,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { COPIED, readBody, sendJson } from '../http/answer.ts'
 import { conditionOf } from '../http/conditions.ts'
-import { type LateOptions, sendLate, sentWhole, takesLines, type Work } from '../http/late.ts'
+import {
+  acceptsNdjson,
+  bodyReceived,
+  type HeartbeatOptions,
+  sendWithHeartbeat,
+  type Work
+} from '../http/heartbeat.ts'
+import { COPIED, readBody, sendJson } from '../http/streams.ts'
 import type { Address } from './address.ts'
 import type { Site } from './asked.ts'
 import { changeNamed } from './names.ts'
@@ -16,26 +22,26 @@ export interface Change {
   req: IncomingMessage
   res: ServerResponse
   nowMs: number
-  late: Pick<LateOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
 }
 
 export async function changeFile(site: Writable, address: Address, change: Change): Promise<void> {
   const { req, res, late } = change
   const place = placeOf(address)
-  const options = { ...late, lines: takesLines(req), throws: true }
+  const options = { ...late, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
       await changeNamed(site, place.name, { key: place.key, ...conditionOf(req.headers) })
       return {}
     }
-    return sendLate(res, remove, { ...options, send: sendNothing })
+    return sendWithHeartbeat(res, remove, { ...options, send: sendNothing })
   }
   const send = (_: ServerResponse, kept: Kept): void => {
     res.setHeader('etag', `"${kept.etag}"`)
     sendJson(res, kept)
   }
   const put = ({ signal }: Work): Promise<Kept> => putFile(site, place, change, signal)
-  return sendLate(res, put, { ...options, after: sentWhole(req), send })
+  return sendWithHeartbeat(res, put, { ...options, after: bodyReceived(req), send })
 }
 
 function sendNothing(res: ServerResponse): void {

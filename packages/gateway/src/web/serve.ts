@@ -6,12 +6,12 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { errorHeaders, goneSignal, toCairnError } from '../http/answer.ts'
+import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
+import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK, originOf } from '../http/host.ts'
-import { PATIENCE, type Patience } from '../http/late.ts'
-import { answerBroken, inBrackets, listen, serverOf } from '../http/listen.ts'
-import { checkRight, type Holder } from '../http/rights.ts'
-import { type Bearer, createTokenCheck } from '../http/token.ts'
+import { answerMalformedRequests, createHttpServer, inBrackets, listen } from '../http/listen.ts'
+import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
+import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
 import type { Asked, Site } from './asked.ts'
 import { find } from './find.ts'
@@ -39,7 +39,7 @@ export interface ServeFilesOptions {
   /** Told of what should never happen. Standard error by default. */
   onBug?: (error: unknown) => void
   /** How soon a change that takes long is answered before it is over. */
-  patience?: Patience
+  patience?: HeartbeatTiming
 }
 
 export interface ServingFiles {
@@ -51,7 +51,7 @@ interface Parts {
   site: Site
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
-  checkToken: (asked: Bearer) => Holder
+  checkToken: (asked: Bearer) => Principal
   inTurn: Turns
   late: Change['late']
 }
@@ -66,15 +66,15 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
     inTurn: createTurns(() => performance.now()),
-    late: { patience: options.patience ?? PATIENCE, onBug }
+    late: { patience: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
-  const server = serverOf({
+  const server = createHttpServer({
     answer: (req, res) => dispatch(parts, req, res),
     refuse: (cause, req, res) =>
       sendRefusal(res, cause instanceof Refusal ? cause : refusalOf(cause, onBug), isProgram(req)),
     keepAliveMs: KEEP_ALIVE_MS
   })
-  answerBroken(server)
+  answerMalformedRequests(server)
   return listen(server, { host, port, flag: '--files' })
 }
 
@@ -113,7 +113,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   if (address === undefined) throw new Refusal(404, 'files are at /ipfs/CID/path and at /name/NAME/path')
   allowReading(parts, address, { req, res })
   const { method = 'GET' } = req
-  const signal = goneSignal(res)
+  const signal = disconnectSignal(res)
   if (method === 'OPTIONS') {
     res.writeHead(204)
     res.end()

@@ -3,8 +3,8 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { headerBytes, KEPT } from '../http/kept.ts'
-import { sendBytes } from '../http/send.ts'
+import { sendBytes } from '../http/download.ts'
+import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import type { Asked } from './asked.ts'
 import { askedCar, carBytes, carTag, carType } from './car.ts'
 import { type Content, isUnchanged, sendContent, sendUnchanged } from './content.ts'
@@ -197,7 +197,7 @@ async function tellFile(asked: Asked, file: File, version: CID): Promise<void> {
 }
 
 function keptHeaders({ facts }: File, isNamed: boolean): OutgoingHttpHeaders {
-  const kept = KEPT.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
+  const kept = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
   return Object.fromEntries(
     kept.flatMap((name) => {
       const value = facts?.headers?.[name]

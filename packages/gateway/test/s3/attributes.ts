@@ -14,7 +14,7 @@ import {
 import type { StoredObject } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { partSumsOf, writePartSums } from '../../src/s3/part-sums.ts'
+import { partChecksumsOf, writePartChecksums } from '../../src/s3/part-checksums.ts'
 import { PARTS_HEADER } from '../../src/s3/range.ts'
 import { codeOf, type TestS3, withBucket } from '../support/s3.ts'
 
@@ -115,7 +115,8 @@ attributes(
 attributes('the checksums of parts are kept all or none', () => {
   const kept = (count: number): number => {
     const sums = Array.from({ length: count }, (_, i) => sha256(`${i}`))
-    return partSumsOf({ headers: { 'x-amz-checksum-sha256': 'any', ...writePartSums(sums) } }).length
+    return partChecksumsOf({ headers: { 'x-amz-checksum-sha256': 'any', ...writePartChecksums(sums) } })
+      .length
   }
   assert.equal([kept(1), kept(91), kept(92), kept(10_000)], [1, 91, 0, 0])
 })

@@ -2,7 +2,7 @@ import { createSum } from '@cairn/blocks/hashing'
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ALGORITHMS, type Algorithm, joinSums } from '../../src/s3/checksums.ts'
+import { ALGORITHMS, type Algorithm, combineChecksums } from '../../src/s3/checksums.ts'
 
 function sumOf(algorithm: Algorithm, ...parts: readonly Uint8Array[]): Buffer {
   const sum = createSum(algorithm)
@@ -34,13 +34,13 @@ checksums('in parts, or joined from those of the parts, they are those of the wh
         size: part.length,
         checksum: sumOf(algorithm, part).toString('base64')
       }))
-      assert.is(joinSums(algorithm, 'FULL_OBJECT', sums), whole)
+      assert.is(combineChecksums(algorithm, 'FULL_OBJECT', sums), whole)
     })
   )
 })
 
 checksums('of a part without one there is none of the whole', () => {
-  assert.is(joinSums('crc32', 'COMPOSITE', [{ size: 1, checksum: undefined }]), undefined)
+  assert.is(combineChecksums('crc32', 'COMPOSITE', [{ size: 1, checksum: undefined }]), undefined)
 })
 
 checksums.run()

@@ -18,8 +18,8 @@ import { type CairnNode, createNode, type StoredObject } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createUploadSweep } from '../../src/s3/multipart-state.ts'
 import { type ServingS3, serveS3 } from '../../src/s3/serve.ts'
-import { lookForAbandoned } from '../../src/s3/uploads.ts'
 import { codeOf } from '../support/s3.ts'
 
 const MIB = 1024 * 1024
@@ -82,7 +82,7 @@ test('an encrypted bucket is one as any other to who has its key, and to nobody 
     }
     // those given up are looked for meanwhile, also by who can't read the bucket
     for (const { buckets } of [one.node, two.node]) {
-      const look = lookForAbandoned(buckets)
+      const look = createUploadSweep(buckets)
       for (let looks = 0; looks < 3; looks++) assert.is(await look(), 0)
     }
     const [begun] = (await one.node.buckets.page(Bucket, { prefix: '\0upload', limit: 1 })).entries

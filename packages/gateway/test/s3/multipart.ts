@@ -19,7 +19,7 @@ import type { StoredObject } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { base64Of } from '../../src/s3/checksums.ts'
-import { createUploadId, LOOKS_MAX, lookForAbandoned, partKey } from '../../src/s3/uploads.ts'
+import { createUploadId, createUploadSweep, partKey, SWEEPS_MAX } from '../../src/s3/multipart-state.ts'
 import { codeOf, KEY, type TestS3, withBucket } from '../support/s3.ts'
 
 const Bucket = 'photos'
@@ -205,10 +205,10 @@ multipart(
     await s3.client.send(new UploadPartCommand({ ...upload, PartNumber: 1, Body: 'part' }))
     const [part] = (await left()) as StoredObject[]
     await s3.buckets.change(Bucket, [{ key: partKey(createUploadId(0), 1), object: part as StoredObject }])
-    let one = lookForAbandoned(s3.buckets)
-    const other = lookForAbandoned(s3.buckets)
-    for (let looks = 0; looks < LOOKS_MAX; looks++) {
-      if (looks === 100) one = lookForAbandoned(s3.buckets) // its node was started again
+    let one = createUploadSweep(s3.buckets)
+    const other = createUploadSweep(s3.buckets)
+    for (let looks = 0; looks < SWEEPS_MAX; looks++) {
+      if (looks === 100) one = createUploadSweep(s3.buckets) // its node was started again
       assert.is((await one()) + (await other()), 0)
       assert.is((await left()).length, 2) // a part of no upload went at once
     }

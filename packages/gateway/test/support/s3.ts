@@ -2,7 +2,7 @@
 import { CreateBucketCommand, S3Client, S3ServiceException } from '@aws-sdk/client-s3'
 import type { Buckets } from '@cairn/node'
 import { type ServeS3Options, type ServingS3, serveS3 } from '../../src/s3/serve.ts'
-import type { Access } from '../../src/s3/signature.ts'
+import type { Access } from '../../src/s3/signature-v4.ts'
 import { createMemoryBuckets, createMemoryFiles, type MemoryFiles } from './memory.ts'
 
 export const KEY = 'CKTEST'

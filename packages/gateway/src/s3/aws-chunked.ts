@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { S3Error } from './errors.ts'
-import { type Chain, sameText } from './signature.ts'
+import { type Chain, constantTimeEqual } from './signature-v4.ts'
 
 /** Of a line between the pieces, bytes: a length, a signature, or a checksum. */
 const LINE_BYTES_MAX = 1_024
@@ -84,7 +84,7 @@ function parseHead(line: string): { size: number; signature: string | undefined 
 }
 
 function checkSignature(expected: string | undefined, actual: string | undefined): void {
-  if (expected !== undefined && actual !== undefined && sameText(expected, actual)) return
+  if (expected !== undefined && actual !== undefined && constantTimeEqual(expected, actual)) return
   throw new S3Error('SignatureDoesNotMatch', 'A piece of the body is not signed as the request was.')
 }
 

@@ -1,7 +1,7 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createPlaces, IDLE_MS, LINE_MAX, type Place, retryAfterMs } from '../../src/http/places.ts'
+import { createPlaces, IDLE_MS, LINE_MAX, type Place, retryAfterMs } from '../../src/http/admission.ts'
 
 const places = suite('places')
 

@@ -2,7 +2,7 @@
 import { CairnError, LIFETIME_MAX_MS, toRefName } from '@cairn/core'
 import type { Right } from '@cairn/node'
 import * as z from 'zod'
-import { check } from './body.ts'
+import { check } from './schemas.ts'
 
 const RIGHTS_MAX = 100
 
@@ -16,7 +16,7 @@ const ORIGIN = z.strictObject({ origin: z.string().max(1_024) })
 const SIGN_IN = z.strictObject({ code: z.string().max(64) })
 
 /** @throws CairnError BAD_REQUEST, BAD_NAME */
-export function askedToken(body: unknown): { may: Right[]; lifetimeMs?: number } {
+export function parseTokenRequest(body: unknown): { may: Right[]; lifetimeMs?: number } {
   const { may, ...rest } = check(TOKEN, body)
   return { ...rest, may: may.map(rightIn) }
 }

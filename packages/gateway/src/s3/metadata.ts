@@ -1,10 +1,10 @@
 /** What is kept of an object beside its bytes, and how it goes through HTTP's headers. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectFacts, StoredObject } from '@cairn/node'
-import { headerBytes, isPlain, KEPT } from '../http/kept.ts'
+import { headerBytes, isPlain, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
-import { headerText } from './signature.ts'
+import { headerText } from './signature-v4.ts'
 
 const META = 'x-amz-meta-'
 /** The header that is kept if the metadata came in Latin-1. Whoever sent it so reads it so. */
@@ -14,13 +14,13 @@ const METADATA_BYTES_MAX = 2_048
 /** The type that S3 tells if nobody gave one. */
 const UNKNOWN_TYPE = 'binary/octet-stream'
 
-export type Facts = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
+export type ObjectMetadata = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
 
 /** @throws S3Error for what would be promised by these headers and is not there */
-export function factsOf(headers: IncomingHttpHeaders): Facts {
+export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
   refuseUnknown(headers)
   const kept: Record<string, string> = {}
-  for (const name of KEPT) {
+  for (const name of STORED_HEADERS) {
     const value = textOf(headers, name)
     const said = name === 'content-encoding' ? withoutChunks(value) : value
     if (said) kept[name] = said
@@ -114,7 +114,7 @@ export function headersOf(object: StoredObject, withChecksum: boolean): Record<s
     'content-type': headerBytes(object.type ?? UNKNOWN_TYPE),
     'accept-ranges': 'bytes'
   }
-  for (const name of KEPT) {
+  for (const name of STORED_HEADERS) {
     const value = object.headers?.[name]
     if (value !== undefined) headers[name] = headerBytes(value)
   }

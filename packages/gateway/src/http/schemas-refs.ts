@@ -13,7 +13,7 @@ import {
 } from '@cairn/core'
 import { type BroughtBlocks, blocksIn, type PromoteAsked, type RefAsked } from '@cairn/node'
 import * as z from 'zod'
-import { check, SMALL_BODY_BYTES_MAX } from './body.ts'
+import { check, SMALL_BODY_BYTES_MAX } from './schemas.ts'
 
 /** The most bytes of a body with a record as hex, and what is around it. */
 export const PROPOSE_BODY_BYTES_MAX = 2 * REF_BYTES_MAX + 1_024
@@ -55,12 +55,12 @@ const PIN = z.strictObject({
 })
 const PROPOSED = z.strictObject({ record: HEX.max(2 * REF_BYTES_MAX) })
 
-export function askedRefUpdate(body: unknown): RefAsked {
+export function parseRefUpdate(body: unknown): RefAsked {
   return toAsked(check(ASKED, body))
 }
 
 /** The same, with what the name is to point to, if that comes along. @throws BAD_REQUEST, BAD_CAR */
-export async function askedToSet(
+export async function parseSetRef(
   body: unknown
 ): Promise<{ asked: RefAsked; brought?: BroughtBlocks | undefined }> {
   const { car, ack, ...asked } = check(SET, body)
@@ -76,7 +76,7 @@ function toAsked({ root, ifRoot, ...asked }: z.infer<typeof ASKED>): RefAsked {
   }
 }
 
-export function askedRecord(body: unknown): Uint8Array {
+export function parseProposedRecord(body: unknown): Uint8Array {
   return fromHex(check(PROPOSED, body).record)
 }
 
@@ -90,13 +90,13 @@ const PROMOTION = z.strictObject({
   owner: z.string().exactOptional()
 })
 
-export function askedPromotion(body: unknown, self: PeerId): PromoteAsked {
+export function parsePromotion(body: unknown, self: PeerId): PromoteAsked {
   const { owner, ...named } = check(PROMOTION, body)
-  return owner === undefined ? named : { ...named, owner: askedOwner(owner, self) }
+  return owner === undefined ? named : { ...named, owner: parseOwner(owner, self) }
 }
 
 /** The owner in a query. `self` is the node's own key. @throws BAD_REQUEST */
-export function askedOwner(text: string | undefined, self: PeerId): PeerId {
+export function parseOwner(text: string | undefined, self: PeerId): PeerId {
   if (text === 'self') return self
   if (text !== undefined && isLikePeerId(text)) return text
   throw new CairnError('BAD_REQUEST', 'not the id of an Ed25519 key', {

@@ -3,9 +3,9 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAddress } from '../../src/s3/address.ts'
-import { readChunked } from '../../src/s3/chunked.ts'
+import { readChunked } from '../../src/s3/aws-chunked.ts'
 import { S3Error } from '../../src/s3/errors.ts'
-import { authenticate, type Chain } from '../../src/s3/signature.ts'
+import { type Chain, verifyV4 } from '../../src/s3/signature-v4.ts'
 
 async function* pieces(bytes: Uint8Array, cuts: readonly number[]): AsyncGenerator<Uint8Array> {
   let at = 0
@@ -56,7 +56,7 @@ async function example(): Promise<{ chain: Chain; body: Buffer }> {
   const secret = 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'
   const keys = { find: async () => ({ secret, readOnly: false }) }
   const address = parseAddress('/examplebucket/chunkObject.txt')
-  const { chain } = await authenticate({ ...address, method: 'PUT', headers }, keys, Date.UTC(2013, 4, 24))
+  const { chain } = await verifyV4({ ...address, method: 'PUT', headers }, keys, Date.UTC(2013, 4, 24))
   const piece = (size: number, signature: string): string =>
     `${size.toString(16)};chunk-signature=${signature}\r\n${'a'.repeat(size)}\r\n`
   const body = Buffer.from(

@@ -2,7 +2,7 @@
 import { parseCid } from '@cairn/blocks'
 import type { Change, ChangedBucket } from '@cairn/node'
 import * as z from 'zod'
-import { check } from './body.ts'
+import { check } from './schemas.ts'
 
 /** U+0000 begins the keys of those who build on buckets. */
 const KEY = z
@@ -27,7 +27,7 @@ const CHANGE = z.strictObject({
 })
 
 /** @throws CairnError BAD_REQUEST, BAD_CID */
-export function askedChange(body: unknown, nowMs: number): Change {
+export function parseObjectChange(body: unknown, nowMs: number): Change {
   const { object, ...change } = check(CHANGE, body)
   if (object === undefined) return change
   return { ...change, object: { ...object, cid: parseCid(object.cid), modifiedMs: nowMs } }
@@ -51,7 +51,7 @@ const CHANGED = z.strictObject({
 })
 
 /** @throws CairnError BAD_REQUEST, BAD_CID */
-export function askedBucket(body: unknown): ChangedBucket {
+export function parseBucketChange(body: unknown): ChangedBucket {
   const { id, before, root, nodes, files } = check(CHANGED, body)
   return {
     id,

@@ -60,7 +60,7 @@ interface Claim {
 }
 
 /** @throws S3Error that says what is wrong with the signature */
-export async function authenticate(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
+export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   const claim = claimOf(request)
   checkTime(request, claim, nowMs)
   checkHeaders(request, claim)
@@ -70,7 +70,7 @@ export async function authenticate(request: Signable, keys: Keys, nowMs: number)
   const sign = (text: string): string => createHmac('sha256', key).update(text).digest('hex')
   const isSigned = (encoding: 'latin1' | 'utf8'): boolean => {
     const digest = hash('sha256', Buffer.from(canonical, encoding))
-    return sameText(sign([ALGORITHM, claim.date, claim.scope, digest].join('\n')), claim.signature)
+    return constantTimeEqual(sign([ALGORITHM, claim.date, claim.scope, digest].join('\n')), claim.signature)
   }
   // some clients sign a header's letters as UTF-8 and send them as Latin-1
   if (!isSigned('latin1') && !isSigned('utf8'))
@@ -98,7 +98,7 @@ export async function accessOf(keys: Keys, accessKeyId: string): Promise<Access>
 }
 
 /** Compares without telling by its time how much is right. */
-export function sameText(one: string, other: string): boolean {
+export function constantTimeEqual(one: string, other: string): boolean {
   const [a, b] = [Buffer.from(one), Buffer.from(other)]
   return a.length === b.length && timingSafeEqual(a, b)
 }

@@ -2,7 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'
-import type { Holder } from './rights.ts'
+import type { Principal } from './token-scopes.ts'
 
 /**
  * How many wrong tokens one address may send before it has to wait, and how many it regains. A guess: far
@@ -26,7 +26,7 @@ export interface Bearer {
 export function createTokenCheck(
   { token, access }: Pick<CairnNode, 'token' | 'access'>,
   nowMs: () => number
-): (asked: Bearer) => Holder {
+): (asked: Bearer) => Principal {
   const own = sha256(token)
   const failures = countFailures(nowMs)
   return ({ authorization, address }) => {

@@ -6,10 +6,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, StoredFile, StoredObject } from '@cairn/node'
 import { type Address, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
-import { headerText, type Signed } from './signature.ts'
+import { headerText, type Signed } from './signature-v4.ts'
 import { documentOf } from './xml.ts'
 
-export interface S3 {
+export interface S3Backend {
   files: Files
   buckets: Buckets
   region: string
@@ -20,8 +20,8 @@ export interface S3 {
   release(file: StoredFile): void
 }
 
-export interface Asked extends Address {
-  s3: S3
+export interface S3Request extends Address {
+  s3: S3Backend
   req: IncomingMessage
   res: ServerResponse
   signed: Signed
@@ -29,16 +29,16 @@ export interface Asked extends Address {
   signal: AbortSignal
 }
 
-export function queryOf(asked: Asked, name: string): string | undefined {
+export function queryOf(asked: S3Request, name: string): string | undefined {
   return queryValue(asked, name)
 }
 
-export function headerOf({ req }: Asked, name: string): string | undefined {
+export function headerOf({ req }: S3Request, name: string): string | undefined {
   return headerText(req.headers, name)
 }
 
 export function sendXml(
-  { res }: Asked,
+  { res }: S3Request,
   name: string,
   contents: Parameters<typeof documentOf>[1][],
   status = 200
@@ -48,13 +48,18 @@ export function sendXml(
   res.end(body)
 }
 
-export function sendNothing({ res }: Asked, status: number): void {
+export function sendEmpty({ res }: S3Request, status: number): void {
   res.writeHead(status, status === 204 || status === 304 ? {} : { 'content-length': 0 })
   res.end()
 }
 
 /** A whole number of the query. @throws S3Error InvalidArgument */
-export function numberOf(asked: Asked, name: string, usual: number, most = Number.MAX_SAFE_INTEGER): number {
+export function numberOf(
+  asked: S3Request,
+  name: string,
+  usual: number,
+  most = Number.MAX_SAFE_INTEGER
+): number {
   const text = queryOf(asked, name)
   if (text === undefined || text === '') return usual
   if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), most)
@@ -62,13 +67,13 @@ export function numberOf(asked: Asked, name: string, usual: number, most = Numbe
 }
 
 /** What a change that keeps the file must carry, because it is stored nowhere else. */
-export function carriedOf({ bytes }: StoredFile): Pick<Change, 'bytes'> {
+export function inlinePayloadOf({ bytes }: StoredFile): Pick<Change, 'bytes'> {
   return bytes === undefined ? {} : { bytes }
 }
 
 /** Works with a file that is kept until the work is done. */
-export async function keeping<T>(
-  { release }: S3,
+export async function withStoredFile<T>(
+  { release }: S3Backend,
   stored: Promise<StoredFile>,
   work: (file: StoredFile) => Promise<T>
 ): Promise<T> {
@@ -81,7 +86,7 @@ export async function keeping<T>(
 }
 
 /** @throws S3Error NoSuchKey */
-export async function objectAt({ buckets }: S3, bucket: string, key: string): Promise<StoredObject> {
+export async function objectAt({ buckets }: S3Backend, bucket: string, key: string): Promise<StoredObject> {
   const object = await buckets.get(bucket, key)
   if (object !== undefined) return object
   throw new S3Error('NoSuchKey', 'There is no object of this key.', { Key: key })

@@ -2,11 +2,11 @@
 import type { StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
 import { KEY_BYTES_MAX } from './address.ts'
-import { type Asked, headerOf, type S3, sendNothing, sendXml } from './asked.ts'
 import { openBody, readWhole } from './body.ts'
 import { changeOne } from './conditions.ts'
 import { S3Error } from './errors.ts'
-import { childText, element, readXml, type Written, type XmlElement } from './xml.ts'
+import { headerOf, type S3Backend, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
 
 /** The most keys of one DeleteObjects. S3's own limit. */
 const DELETED_MAX = 1_000
@@ -19,7 +19,7 @@ interface Doomed {
   modified: string | undefined
 }
 
-export async function deleteObject(asked: Asked): Promise<void> {
+export async function deleteObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key } = asked
   const etag = headerOf(asked, 'if-match')
   await remove(s3, bucket, {
@@ -28,11 +28,11 @@ export async function deleteObject(asked: Asked): Promise<void> {
     size: headerOf(asked, 'x-amz-if-match-size'),
     modified: headerOf(asked, 'x-amz-if-match-last-modified-time')
   })
-  sendNothing(asked, 204)
+  sendEmpty(asked, 204)
 }
 
 /** @throws S3Error PreconditionFailed */
-async function remove({ buckets }: S3, bucket: string, doomed: Doomed): Promise<void> {
+async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): Promise<void> {
   const { key, etag } = doomed
   if (!isConditional(doomed)) return buckets.change(bucket, [{ key }])
   const object = await buckets.get(bucket, key)
@@ -61,12 +61,12 @@ function isMeant(object: StoredObject, { etag, size, modified }: Doomed): boolea
 }
 
 /** Those without a condition go together; a condition that fails is told of its own key alone. */
-export async function deleteObjects(asked: Asked): Promise<void> {
+export async function deleteObjects(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   const { doomed, quiet } = readDoomed(readXml(await readWhole(openBody(req, res, signed))))
   const plain = doomed.filter((each) => !isConditional(each)).map(({ key }) => ({ key }))
   if (plain.length > 0) await s3.buckets.change(bucket, plain)
-  const told: Written[] = []
+  const told: Xml[] = []
   for (const one of doomed) {
     const failure = isConditional(one) ? await tryRemove(asked, one) : undefined
     if (failure !== undefined) told.push(failure)
@@ -75,7 +75,7 @@ export async function deleteObjects(asked: Asked): Promise<void> {
   sendXml(asked, 'DeleteResult', told)
 }
 
-async function tryRemove({ s3, bucket }: Asked, doomed: Doomed): Promise<Written | undefined> {
+async function tryRemove({ s3, bucket }: S3Request, doomed: Doomed): Promise<Xml | undefined> {
   try {
     await remove(s3, bucket, doomed)
     return undefined

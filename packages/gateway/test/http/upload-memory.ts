@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COMING_BYTES, createRooms } from '../../src/http/room.ts'
+import { COMING_BYTES, createRooms } from '../../src/http/upload-memory.ts'
 
 const MIB = 1024 * 1024
 const SLOW_MS = 10_000

@@ -7,7 +7,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { CairnError } from '@cairn/core'
 import { toJson } from '@cairn/node'
-import { errorHeaders, goneSignal, sendError, sendJson, toCairnError } from './answer.ts'
+import { disconnectSignal, errorHeaders, sendError, sendJson, toCairnError } from './streams.ts'
 
 export const LINES_TYPE = 'application/x-ndjson'
 export const HEARTBEAT = '{"type":"heartbeat"}\n'
@@ -17,7 +17,7 @@ export const HEARTBEAT = '{"type":"heartbeat"}\n'
  */
 const PROGRESS_MS = 200
 
-export interface Patience {
+export interface HeartbeatTiming {
   /** How long until an answer in lines begins, ms. */
   linesMs: number
   /**
@@ -29,9 +29,9 @@ export interface Patience {
   signMs: number
 }
 
-export const PATIENCE: Patience = { linesMs: 1_000, blanksMs: 50_000, signMs: 1_000 }
+export const HEARTBEAT_TIMING: HeartbeatTiming = { linesMs: 1_000, blanksMs: 50_000, signMs: 1_000 }
 /** For routes that only answer in lines. Their first line is not waited for. */
-export const LINES_AT_ONCE: Patience = { ...PATIENCE, linesMs: 0 }
+export const LINES_AT_ONCE: HeartbeatTiming = { ...HEARTBEAT_TIMING, linesMs: 0 }
 
 export interface Work {
   /** Aborted once the asker has gone. */
@@ -39,8 +39,8 @@ export interface Work {
   onProgress: (progress: object) => void
 }
 
-export interface LateOptions<T = object> {
-  patience: Patience
+export interface HeartbeatOptions<T = object> {
+  patience: HeartbeatTiming
   /** Whether the asker understands lines. */
   lines: boolean
   onBug: (error: unknown) => void
@@ -55,17 +55,17 @@ export interface LateOptions<T = object> {
 }
 
 /** Whether the asker understands an answer in lines. */
-export function takesLines({ headers }: IncomingMessage): boolean {
+export function acceptsNdjson({ headers }: IncomingMessage): boolean {
   return headers.accept?.includes(LINES_TYPE) === true
 }
 
 /** Resolves once the whole of what is asked has come. */
-export function sentWhole(req: IncomingMessage): Promise<void> {
+export function bodyReceived(req: IncomingMessage): Promise<void> {
   return new Promise((resolve) => req.once('end', resolve))
 }
 
 /** Answers with what the work gives, or with the error that it ends with. */
-export async function sendLate<T extends object>(
+export async function sendWithHeartbeat<T extends object>(
   res: ServerResponse,
   work: (asked: Work) => Promise<T> | T,
   {
@@ -76,9 +76,9 @@ export async function sendLate<T extends object>(
     sign = lines ? HEARTBEAT : '\n',
     send = sendJson,
     throws = false
-  }: LateOptions<T>
+  }: HeartbeatOptions<T>
 ): Promise<void> {
-  const signal = goneSignal(res)
+  const signal = disconnectSignal(res)
   let isOver = false
   let timer: NodeJS.Timeout | undefined
   let signs: NodeJS.Timeout | undefined

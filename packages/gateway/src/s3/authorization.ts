@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { toRefName } from '@cairn/core'
 import { S3Error } from './errors.ts'
-import { type Access, headerText } from './signature.ts'
+import { type Access, headerText } from './signature-v4.ts'
 
 /** Everything belongs to the network. */
 export const OWNER = 'cairn'

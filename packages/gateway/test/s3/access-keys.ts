@@ -3,7 +3,7 @@ import { CairnError, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, Files } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createKeyRing, type KeyRing } from '../../src/s3/keys.ts'
+import { createKeyRing, type KeyRing } from '../../src/s3/access-keys.ts'
 import { createMemoryBuckets, createMemoryFiles } from '../support/memory.ts'
 
 function createNetwork() {

@@ -43,7 +43,7 @@ const PUT = z.strictObject({
   receipts: z.enum(['0', '1']).exactOptional()
 })
 
-export function askedToKeep(body: unknown): CID[] {
+export function parseKeepRequest(body: unknown): CID[] {
   return check(KEEP, body).cids.map(parseCid)
 }
 
@@ -55,7 +55,7 @@ const BLOCKS_QUERY = z.object({
 })
 
 /** Whether the reader verifies the blocks, so that the node need not. @throws BAD_REQUEST */
-export function askedAsTheyAre(query: URLSearchParams): boolean {
+export function isVerifiedByReader(query: URLSearchParams): boolean {
   return check(BLOCKS_QUERY, Object.fromEntries(query)).verify === 'reader'
 }
 
@@ -64,7 +64,7 @@ export interface Blocks {
   ref: { owner: PeerId; name: string } | undefined
 }
 
-export function askedBlocks(body: unknown): Blocks {
+export function parseBlocksRequest(body: unknown): Blocks {
   const { cids, ref } = check(BLOCKS, body)
   const [owner, name] = ref?.split('/') ?? []
   const named = owner !== undefined && name !== undefined && isRefName(name)
@@ -76,7 +76,7 @@ export interface Finish {
   about: { name?: string; digests?: CID; bytes: number; blocks: number }
 }
 
-export function askedToFinish(body: unknown): Finish {
+export function parseFinishRequest(body: unknown): Finish {
   const { root, digests, ...about } = check(FINISH, body)
   const checked = digests === undefined ? {} : { digests: parseCid(digests) }
   return { root: parseCid(root), about: { ...about, ...checked } }
@@ -85,9 +85,10 @@ export function askedToFinish(body: unknown): Finish {
 /** How many copies the pin of an upload wants. Unless told, as many as the network. */
 const FINISH_QUERY = PUT.pick({ replicas: true })
 
-export const askedFinish = (query: URLSearchParams): { replicas?: number } => queryOf(FINISH_QUERY, query)
+export const parseFinishQuery = (query: URLSearchParams): { replicas?: number } =>
+  queryOf(FINISH_QUERY, query)
 
-export function askedPut(query: URLSearchParams): PutOptions {
+export function parsePutQuery(query: URLSearchParams): PutOptions {
   const { receipts, ...asked } = queryOf(PUT, query)
   return receipts === '1' ? { ...asked, receipts: true } : asked
 }
@@ -106,7 +107,7 @@ const LOSS_CHARS_MAX = 5 + 64
 const LOSSES = z.array(z.string().max(LOSS_CHARS_MAX)).max(LOSSES_MAX)
 
 /** `?without=node:a&without=zone:x`. @throws BAD_REQUEST */
-export function askedLosses(query: URLSearchParams): { without?: string[] } {
+export function parseLossesQuery(query: URLSearchParams): { without?: string[] } {
   return query.has('without') ? { without: check(LOSSES, query.getAll('without')) } : {}
 }
 
@@ -114,12 +115,12 @@ export function askedLosses(query: URLSearchParams): { without?: string[] } {
 const PREFIX = z.string().max(2_048)
 
 /** `?prefix=2024/`, of a bucket. @throws BAD_REQUEST */
-export function askedPrefix(query: URLSearchParams): { prefix?: string } {
+export function parsePrefixQuery(query: URLSearchParams): { prefix?: string } {
   return query.has('prefix') ? { prefix: check(PREFIX, query.get('prefix')) } : {}
 }
 
 /** @throws BAD_REQUEST */
-export function askedUpload(id: string | undefined): string {
+export function parseUploadId(id: string | undefined): string {
   if (id !== undefined && /^[0-9a-f]{32}$/.test(id)) return id
   throw new CairnError('BAD_REQUEST', 'not the id of an upload', {
     hint: 'choose 32 hexadecimal digits at random'
@@ -138,7 +139,7 @@ const EVENT_TYPES: Readonly<Record<NodeEvent['type'], true>> = {
 }
 
 /** `?types=member,repair`. Without it all types. @throws BAD_REQUEST */
-export function askedTypes(query: URLSearchParams): ReadonlySet<string> | undefined {
+export function parseEventTypes(query: URLSearchParams): ReadonlySet<string> | undefined {
   const given = query.get('types')
   if (given === null) return undefined
   const types = given

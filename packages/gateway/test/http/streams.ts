@@ -3,7 +3,7 @@ import { Agent, createServer, type IncomingMessage, request, type ServerResponse
 import type { AddressInfo } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COPIED, readBody, toCairnError, watchSender } from '../../src/http/answer.ts'
+import { COPIED, readBody, toCairnError, watchSender } from '../../src/http/streams.ts'
 
 const LIMIT_MS = 20
 const answer = suite('answer')

@@ -1,7 +1,7 @@
 /** The checksums of an object's parts, which stay with it once the parts are gone. */
 import type { StoredObject } from '@cairn/node'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
-import { checksumHeaders } from './facts.ts'
+import { checksumHeaders } from './metadata.ts'
 
 /** The header that keeps them: in base64, with commas between. */
 const SUMS_HEADER = 'x-amz-mp-sums'
@@ -12,13 +12,13 @@ const SUMS_HEADER = 'x-amz-mp-sums'
 const SUMS_TEXT_MAX = 4_096
 
 /** What to keep among the object's headers. */
-export function writePartSums(sums: readonly string[]): Record<string, string> {
+export function writePartChecksums(sums: readonly string[]): Record<string, string> {
   const text = sums.join(',')
   return text.length <= SUMS_TEXT_MAX ? { [SUMS_HEADER]: text } : {}
 }
 
 /** Of each part its checksum as a header, in order. None where they were not kept. */
-export function partSumsOf({ headers = {} }: Pick<StoredObject, 'headers'>): Record<string, string>[] {
+export function partChecksumsOf({ headers = {} }: Pick<StoredObject, 'headers'>): Record<string, string>[] {
   const name = ALGORITHMS.map(checksumHeader).find((each) => headers[each] !== undefined)
   const text = headers[SUMS_HEADER]
   if (name === undefined || text === undefined) return []
@@ -30,6 +30,6 @@ export function partChecksumHeaders(
   object: Pick<StoredObject, 'headers'>,
   number: number
 ): Record<string, string> {
-  const sum = partSumsOf(object)[number - 1]
+  const sum = partChecksumsOf(object)[number - 1]
   return sum === undefined ? {} : { ...checksumHeaders(object), ...sum }
 }

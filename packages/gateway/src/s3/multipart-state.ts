@@ -8,12 +8,12 @@ import type { Buckets, Change, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
 
 /** How often each node looks for uploads that were given up, ms. */
-export const LOOK_MS = 3_600_000
+export const SWEEP_MS = 3_600_000
 /**
  * An upload that was not finished ends once it was seen for so many times as long: the seven days that AWS
  * suggests for its own.
  */
-export const LOOKS_MAX = (7 * 24 * 3_600_000) / LOOK_MS
+export const SWEEPS_MAX = (7 * 24 * 3_600_000) / SWEEP_MS
 /**
  * `\0upload\0KEY\0ID`, so that uploads are listed by key, and `\0part\0ID\0NUMBER`, so that parts are in
  * order.
@@ -117,7 +117,7 @@ export async function endUpload(buckets: Buckets, bucket: string, { key, id }: P
  * others: a look that finds it as the one before has left it notes that so much more time has passed, as the
  * number behind its ETag. So nodes count together, and go on where they were before a restart.
  */
-export function lookForAbandoned(buckets: Buckets): () => Promise<number> {
+export function createUploadSweep(buckets: Buckets): () => Promise<number> {
   let before: ReadonlyMap<string, string> = new Map()
   return async () => {
     const seen = new Map<string, string>()
@@ -149,7 +149,7 @@ async function lookAt(
     const { key: at, ...object } = entry
     const [md5 = '', looks = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
-    if (isSame && Number(looks) + 1 >= LOOKS_MAX) {
+    if (isSame && Number(looks) + 1 >= SWEEPS_MAX) {
       await endUpload(buckets, bucket, { key, id })
       ended++
       continue

@@ -1,7 +1,7 @@
 /** Headers that an object is stored with, and how they are written again. */
 
 /** Headers that are given back as they came. */
-export const KEPT = [
+export const STORED_HEADERS = [
   'cache-control',
   'content-disposition',
   'content-encoding',

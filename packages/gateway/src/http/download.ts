@@ -1,7 +1,7 @@
 /** Bytes as the body of an answer, as fast as the reader takes them. */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { blockBuffers } from '@cairn/node'
-import { write } from './answer.ts'
+import { write } from './streams.ts'
 
 export interface Head {
   status: number

@@ -7,13 +7,13 @@ import { encode, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import {
   accessOf,
+  constantTimeEqual,
   EXPIRES_S_MAX,
   type Keys,
   type Signable,
   type Signed,
-  sameText,
   UNSIGNED
-} from './signature.ts'
+} from './signature-v4.ts'
 
 /** The query's own parameters that are signed. Those that stand for headers are signed as headers. */
 const SIGNED = new Set([
@@ -33,7 +33,7 @@ export function isOldUrl(request: Signable): boolean {
 }
 
 /** @throws S3Error that says what is wrong with the URL */
-export async function authenticateOldUrl(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
+export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   const field = (name: string): string => {
     const value = queryValue(request, name)
     if (value) return value
@@ -48,7 +48,7 @@ export async function authenticateOldUrl(request: Signable, keys: Keys, nowMs: n
   const access = await accessOf(keys, accessKeyId)
   const signed = stringToSign(request, expires)
   const signature = createHmac('sha1', access.secret).update(signed).digest('base64')
-  if (!sameText(signature, field('Signature')))
+  if (!constantTimeEqual(signature, field('Signature')))
     throw new S3Error('SignatureDoesNotMatch', 'The signature is not that of this request.', {
       AWSAccessKeyId: accessKeyId,
       StringToSign: signed

@@ -19,7 +19,7 @@ export interface Part {
 }
 
 /** @throws CairnError NOT_FOUND */
-export async function sendPart(
+export async function sendAsset(
   { req, res }: { req: IncomingMessage; res: ServerResponse },
   { name, media }: Part
 ): Promise<void> {

@@ -3,7 +3,7 @@ import { CairnError } from '@cairn/core'
 import type { AccessToken, Right } from '@cairn/node'
 
 /** Who holds a token, and what it may. Only the node's own token may do `all`. */
-export type Holder = Partial<Omit<AccessToken, 'may'>> & { may: readonly (Right | 'all')[] }
+export type Principal = Partial<Omit<AccessToken, 'may'>> & { may: readonly (Right | 'all')[] }
 
 /**
  * What opens a route: any token, one that may read, one that may put, or one for the name that it changes.
@@ -15,7 +15,7 @@ export type Need = 'any' | 'read' | 'put' | 'name'
  * @param name that is changed; where none is, a token of any name will do
  * @throws CairnError FORBIDDEN
  */
-export function checkRight({ may }: Holder, needs: readonly Need[], name?: string): void {
+export function checkRight({ may }: Principal, needs: readonly Need[], name?: string): void {
   const opens = (right: Right | 'all'): boolean => {
     if (right === 'all') return true
     return needs.some((need) => {

@@ -1,15 +1,22 @@
 /** ListMultipartUploads and ListParts: what is under way in a bucket, and what of one upload has arrived. */
-import { shownBucket } from './address.ts'
-import { type Asked, numberOf, queryOf, sendXml } from './asked.ts'
+import { escapeBucketName } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { keyWriter, owner, PAGE_MAX } from './listing.ts'
-import { findUpload, partsOf, type Upload, type UploadedPart, uploadKey, uploadsOf } from './uploads.ts'
-import { element, type Written } from './xml.ts'
+import {
+  findUpload,
+  partsOf,
+  type Upload,
+  type UploadedPart,
+  uploadKey,
+  uploadsOf
+} from './multipart-state.ts'
+import { numberOf, queryOf, type S3Request, sendXml } from './request.ts'
+import { element, type Xml } from './xml.ts'
 
 type Entry = { upload: Upload } | { prefix: string }
 
-export async function listMultipartUploads(asked: Asked): Promise<void> {
+export async function listMultipartUploads(asked: S3Request): Promise<void> {
   const { bucket } = asked
   await bucketExists(asked)
   const limit = numberOf(asked, 'max-uploads', PAGE_MAX, PAGE_MAX)
@@ -19,7 +26,7 @@ export async function listMultipartUploads(asked: Asked): Promise<void> {
   const next = last === undefined || !more ? undefined : last
   const delimiter = queryOf(asked, 'delimiter')
   sendXml(asked, 'ListMultipartUploadsResult', [
-    element('Bucket', shownBucket(bucket)),
+    element('Bucket', escapeBucketName(bucket)),
     element('KeyMarker', write(queryOf(asked, 'key-marker') ?? '')),
     element('UploadIdMarker', queryOf(asked, 'upload-id-marker') ?? ''),
     ...(next === undefined
@@ -37,7 +44,7 @@ export async function listMultipartUploads(asked: Asked): Promise<void> {
   ])
 }
 
-function tell(entry: Entry, write: (key: string) => string): Written {
+function tell(entry: Entry, write: (key: string) => string): Xml {
   if ('prefix' in entry) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
   const { key, id, begunMs } = entry.upload
   return element(
@@ -52,7 +59,7 @@ function tell(entry: Entry, write: (key: string) => string): Written {
 }
 
 /** Uploads have ids behind their keys, where a delimiter must not be looked for: they are grouped here. */
-async function entriesOf(asked: Asked, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
+async function entriesOf(asked: S3Request, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
   const { s3, bucket } = asked
   const prefix = queryOf(asked, 'prefix') ?? ''
   const delimiter = queryOf(asked, 'delimiter')
@@ -73,7 +80,7 @@ async function entriesOf(asked: Asked, limit: number): Promise<{ entries: Entry[
   return { entries, more: false }
 }
 
-export async function listParts(asked: Asked): Promise<void> {
+export async function listParts(asked: S3Request): Promise<void> {
   const { s3, bucket, key } = asked
   const id = queryOf(asked, 'uploadId') ?? ''
   const { headers } = await findUpload(s3.buckets, bucket, { key, id })
@@ -88,7 +95,7 @@ export async function listParts(asked: Asked): Promise<void> {
   }
   const algorithm = headers?.['x-amz-checksum-algorithm']
   sendXml(asked, 'ListPartsResult', [
-    element('Bucket', shownBucket(bucket)),
+    element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('UploadId', id),
     owner('Initiator'),
@@ -103,7 +110,7 @@ export async function listParts(asked: Asked): Promise<void> {
   ])
 }
 
-function tellPart({ number, etag, size, modifiedMs, headers }: UploadedPart): Written {
+function tellPart({ number, etag, size, modifiedMs, headers }: UploadedPart): Xml {
   const sums = ALGORITHMS.flatMap((each) => {
     const value = headers?.[checksumHeader(each)]
     return value === undefined ? [] : [element(`Checksum${each.toUpperCase()}`, value)]

@@ -6,7 +6,7 @@ import { diskError } from '@cairn/blocks/fs'
 import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError, type ErrorCode } from '@cairn/core'
 import { toJson } from '@cairn/node'
-import { retryAfterMs } from './places.ts'
+import { retryAfterMs } from './admission.ts'
 
 /** A reader or a sender that moves no byte for this long is cut off, ms. A guess. */
 export const STALL_MS = 30_000
@@ -245,7 +245,7 @@ export function tooLarge(bytesMax: number): CairnError {
 }
 
 /** A signal that is aborted when the connection goes away before the answer is whole. */
-export function goneSignal(res: ServerResponse): AbortSignal {
+export function disconnectSignal(res: ServerResponse): AbortSignal {
   const gone = new AbortController()
   res.once('close', () => {
     if (!res.writableFinished) gone.abort(new CairnError('UNREACHABLE', 'who asked has gone'))

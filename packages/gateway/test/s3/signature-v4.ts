@@ -2,8 +2,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAddress } from '../../src/s3/address.ts'
 import { S3Error } from '../../src/s3/errors.ts'
-import { authenticateOldUrl } from '../../src/s3/old-urls.ts'
-import { authenticate, type Keys, type Signed } from '../../src/s3/signature.ts'
+import { verifyV2 } from '../../src/s3/signature-v2.ts'
+import { type Keys, type Signed, verifyV4 } from '../../src/s3/signature-v4.ts'
 
 // the examples of AWS's own pages on Signature Version 4 for S3
 const KEY = 'AKIAIOSFODNN7EXAMPLE'
@@ -37,7 +37,7 @@ function ask({ method = 'GET', url, headers = {}, signature, sha256 = EMPTY }: E
   }
   const signed = Object.keys(all).sort().join(';')
   all.authorization = authorizationOf(signed, signature)
-  return authenticate({ ...parseAddress(url), method, headers: all }, keys, nowMs)
+  return verifyV4({ ...parseAddress(url), method, headers: all }, keys, nowMs)
 }
 
 async function codeOf(answer: Promise<Signed>): Promise<string> {
@@ -62,7 +62,7 @@ signature('a URL of Signature Version 2 opens what it was signed for, until it e
   const url = (path: string, query = '') =>
     `${path}?AWSAccessKeyId=${KEY}&Expires=1175139620${query}&Signature=NpgCjnDzrM%2BWFzoENXmpNDUsSn8%3D`
   const open = (at: string, { method = 'GET', headers = {}, leftS = 60 } = {}) =>
-    authenticateOldUrl({ ...parseAddress(at), method, headers }, keys, (1_175_139_620 - leftS) * 1_000)
+    verifyV2({ ...parseAddress(at), method, headers }, keys, (1_175_139_620 - leftS) * 1_000)
   const right = url('/johnsmith/photos/puppy.jpg')
   assert.is((await open(right)).access.secret, SECRET)
   const wrong: [Promise<Signed>, string][] = [
@@ -112,7 +112,7 @@ signature('a clock that is off by more than 15 minutes is told apart from a wron
 
 signature('without a signature, with an old one or an unknown key nobody is let in', async () => {
   const plain = (headers: Record<string, string>, url = '/test.txt'): Promise<string> =>
-    codeOf(authenticate({ ...parseAddress(url), method: 'GET', headers }, keys, NOW))
+    codeOf(verifyV4({ ...parseAddress(url), method: 'GET', headers }, keys, NOW))
   assert.is(await plain({ host: 'a' }), 'AccessDenied')
   assert.is(await plain({ host: 'a', authorization: `AWS ${KEY}:abc` }), 'InvalidRequest')
   const of = (credential: string): Promise<string> =>
@@ -135,7 +135,7 @@ signature('a header that S3 acts on and nobody signed is refused', async () => {
     'x-amz-meta-added': 'later',
     authorization: authorizationOf('host;range;x-amz-content-sha256;x-amz-date', GET.signature)
   }
-  const asked = authenticate({ ...parseAddress(GET.url), method: 'GET', headers }, keys, NOW)
+  const asked = verifyV4({ ...parseAddress(GET.url), method: 'GET', headers }, keys, NOW)
   assert.is(await codeOf(asked), 'AccessDenied')
 })
 
@@ -147,7 +147,7 @@ signature('a presigned URL is good for its time and no longer', async () => {
       `&X-Amz-Date=20130524T000000Z&X-Amz-Expires=${expires}&X-Amz-SignedHeaders=host` +
       '&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404'
     const headers = { host: 'examplebucket.s3.amazonaws.com' }
-    return codeOf(authenticate({ ...parseAddress(url), method: 'GET', headers }, keys, nowMs))
+    return codeOf(verifyV4({ ...parseAddress(url), method: 'GET', headers }, keys, nowMs))
   }
   assert.is(await open(86_400, NOW), 'none')
   assert.is(await open(86_400, NOW + 86_400_000), 'none')

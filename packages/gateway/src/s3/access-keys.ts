@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { CairnError, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, CairnNode, Files, GetOptions } from '@cairn/node'
-import type { Access, Keys } from './signature.ts'
+import type { Access, Keys } from './signature-v4.ts'
 
 /** Each key is sealed by itself. */
 const SEALED = { encrypt: false }

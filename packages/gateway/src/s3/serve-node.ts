@@ -1,6 +1,6 @@
 /** S3 on a node: its files and buckets, with keys of access that every node of the network has. */
 import type { CairnNode } from '@cairn/node'
-import { keyRingOf } from './keys.ts'
+import { keyRingOf } from './access-keys.ts'
 import { type ServeS3Options, type ServingS3, serveS3 } from './serve.ts'
 
 export type S3OfNodeOptions = Omit<ServeS3Options, 'files' | 'buckets' | 'keys'>
