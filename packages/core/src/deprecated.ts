@@ -4,3 +4,8 @@ export {
   /** @deprecated Use `repairPausedFor`. */
   repairPausedFor as brakedFor
 } from './core.ts'
+
+export type {
+  /** @deprecated Use `AtRiskKey`. */
+  AtRiskKey as DoomedKey
+} from './safety/at-risk.ts'

@@ -14,7 +14,7 @@ import { step as membershipStep } from './membership/members.ts'
 import { ownMember } from './membership/state.ts'
 import { onRefsTold, passOnTold } from './mirrors/told.ts'
 import { onRefMessage } from './refs/refs.ts'
-import type { DoomedMessage } from './safety/doomed.ts'
+import type { AtRiskMessage } from './safety/at-risk.ts'
 import { onScrubMessage } from './safety/scrub.ts'
 import { onSurveyMessage, type SurveyAction, type SurveyMessage } from './safety/survey.ts'
 import { onSeatMessage } from './seats/told.ts'
@@ -115,7 +115,7 @@ function mayAsk(core: Core, from: PeerId, { type }: Message, nowMs: number): boo
 function surveyed(
   core: Core,
   from: PeerId,
-  message: SurveyMessage | DoomedMessage,
+  message: SurveyMessage | AtRiskMessage,
   nowMs: number
 ): SurveyAction[] {
   const isStaying = ownMember(core.membership).state === 'alive'

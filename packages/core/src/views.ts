@@ -9,7 +9,7 @@ import { isWorthMirroring } from './mirrors/told.ts'
 import { livingMembers } from './placement/holders.ts'
 import type { RefScene } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
-import { doomedPlaces, type Tally, tally } from './safety/safety.ts'
+import { atRiskPlaces, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyScene } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
 import { ownLeaseMs } from './seats/rounds.ts'
@@ -75,7 +75,7 @@ export function surveyScene(core: Core, nowMs: number): SurveyScene {
     others: livingMembers(core.holders).filter((id) => id !== core.self),
     nowMs,
     tallyOf: (without) => ownTally(core, nowMs, without),
-    doomedOf: (without) => doomedPlaces(core, new Set(without))
+    doomedOf: (without) => atRiskPlaces(core, new Set(without))
   }
 }
 

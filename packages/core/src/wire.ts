@@ -13,7 +13,7 @@ import { RELEASE_MESSAGES } from './gc/release.ts'
 import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
 import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/told.ts'
 import { REF_MESSAGES, type RefMessage } from './refs/messages.ts'
-import { DOOMED_MESSAGES, type DoomedMessage } from './safety/doomed.ts'
+import { AT_RISK_MESSAGES, type AtRiskMessage } from './safety/at-risk.ts'
 import { SCRUB_MESSAGES, type ScrubMessage } from './safety/scrub.ts'
 import { SURVEY_MESSAGES, type SurveyMessage } from './safety/survey.ts'
 import { SEAT_MESSAGES, type SeatMessage } from './seats/messages.ts'
@@ -41,7 +41,7 @@ const COPY_MESSAGES = {
 export type CopyMessage = Tagged<typeof COPY_MESSAGES>
 
 export type Message =
-  | (Gossip | CompareMessage | SurveyMessage | DoomedMessage | CopyMessage)
+  | (Gossip | CompareMessage | SurveyMessage | AtRiskMessage | CopyMessage)
   | (FreeingMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
   | SeatMessage
 
@@ -49,7 +49,7 @@ const FREEING_MESSAGES = { ...RELEASE_MESSAGES, ...CLAIMING_MESSAGES, ...COLLECT
 
 const MESSAGES = {
   ...{ ...COMPARE_MESSAGES, ...SURVEY_MESSAGES, ...COPY_MESSAGES, ...FREEING_MESSAGES, ...REF_MESSAGES },
-  ...{ ...AUDIT_MESSAGES, ...SCRUB_MESSAGES, ...MIRROR_MESSAGES, ...HEAT_MESSAGES, ...DOOMED_MESSAGES },
+  ...{ ...AUDIT_MESSAGES, ...SCRUB_MESSAGES, ...MIRROR_MESSAGES, ...HEAT_MESSAGES, ...AT_RISK_MESSAGES },
   ...SEAT_MESSAGES
 }
 const messageCodec = union(
@@ -79,6 +79,6 @@ export const isRef = among<RefMessage>(REF_MESSAGES)
 export const isScrub = among<ScrubMessage>(SCRUB_MESSAGES)
 export const isAudit = among<AuditMessage>(AUDIT_MESSAGES)
 export const isMirror = among<MirrorMessage>(MIRROR_MESSAGES)
-export const isDoomed = among<DoomedMessage>(DOOMED_MESSAGES)
+export const isDoomed = among<AtRiskMessage>(AT_RISK_MESSAGES)
 export const isHeat = among<HeatMessage>(HEAT_MESSAGES)
 export const isSeat = among<SeatMessage>(SEAT_MESSAGES)

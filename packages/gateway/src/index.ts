@@ -1,7 +1,7 @@
 /** HTTP on a node: its API, S3, and files by URL. */
 
-export { API_VERSION } from './routes/api.ts'
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
+export { API_VERSION } from './routes/json-routes.ts'
 export { ROUTES, type Route } from './routes/table.ts'
 export {
   type AccessKey,
@@ -14,5 +14,5 @@ export { S3_PORT, S3_REGION, type ServeS3Options, type ServingS3, serveS3 } from
 export { type S3OfNodeOptions, serveS3OfNode } from './s3/serve-node.ts'
 export type { Access, Keys } from './s3/signature-v4.ts'
 export { type ServeOptions, type Serving, serveNode } from './serve.ts'
-export type { Site } from './web/asked.ts'
+export type { Site } from './web/request.ts'
 export { FILES_PORT, type ServeFilesOptions, type ServingFiles, serveFiles } from './web/serve.ts'

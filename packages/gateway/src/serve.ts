@@ -14,15 +14,15 @@ import { SMALL_BODY_BYTES_MAX } from './http/schemas.ts'
 import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
 import type { Principal } from './http/token-scopes.ts'
-import { type JsonAnswers, jsonAnswers } from './routes/api.ts'
 import { type Bulk, createBulk } from './routes/bulk.ts'
-import { type ContentLinks, createContentLinks } from './routes/content.ts'
 import { changeNamedFile, putFiles } from './routes/files.ts'
-import { type Asked, createGuard, type Guard } from './routes/guard.ts'
-import { createLines, type Lines } from './routes/lines.ts'
+import { createGuard, type Guard, type GuardedRequest } from './routes/guard.ts'
+import { type JsonAnswers, jsonAnswers } from './routes/json-routes.ts'
 import { createMetrics, METRICS_TYPE, type Metrics } from './routes/metrics.ts'
-import { sendPage, wantsPage } from './routes/page.ts'
+import { createNdjsonRoutes, type NdjsonRoutes } from './routes/ndjson-routes.ts'
+import { type ContentLinks, createContentLinks } from './routes/signed-links.ts'
 import { type JsonRoute, matchRoute, type StreamRoute } from './routes/table.ts'
+import { sendPage, wantsPage } from './routes/web-ui.ts'
 
 /**
  * How long a whole request may take, ms: 64 MiB at 1 Mbit/s. A stalled body is cut off long before
@@ -69,7 +69,7 @@ interface Parts {
   node: CairnNode
   guard: Guard
   bulk: Bulk
-  lines: Lines
+  lines: NdjsonRoutes
   metrics: Metrics
   json: JsonAnswers
   links: ContentLinks
@@ -94,7 +94,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     node,
     guard: createGuard(guardOptions, nowMs),
     bulk: createBulk(node, { patience, onBug }),
-    lines: createLines(node, { onStop, onBug }),
+    lines: createNdjsonRoutes(node, { onStop, onBug }),
     metrics: createMetrics(node),
     json: jsonAnswers(node, doors),
     links: doors.links,
@@ -207,7 +207,7 @@ async function tellMetrics(res: ServerResponse, metrics: Metrics): Promise<void>
 async function tellDocs(res: ServerResponse, version: string): Promise<void> {
   const [{ describeApi }, { PAGE_POLICY, pageOf }] = await Promise.all([
     import('./routes/openapi.ts'),
-    import('./routes/docs.ts')
+    import('./routes/openapi-html.ts')
   ])
   const body = Buffer.from(pageOf(describeApi(version)))
   res.setHeader('content-security-policy', PAGE_POLICY)
@@ -215,7 +215,7 @@ async function tellDocs(res: ServerResponse, version: string): Promise<void> {
   res.end(body)
 }
 
-function whatIsAsked(req: IncomingMessage): Asked {
+function whatIsAsked(req: IncomingMessage): GuardedRequest {
   const { host, origin, authorization } = req.headers
   const address = req.socket.remoteAddress ?? ''
   return { host, origin, authorization, contentType: req.headers['content-type'], address }

@@ -25,12 +25,12 @@ import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
-import { depart } from './health/departure.ts'
+import { depart } from './health/decommission.ts'
 import { collectGarbage } from './health/gc.ts'
-import { lossesOf } from './health/losses.ts'
-import { outlookOf } from './health/outlook.ts'
-import { proofOf } from './health/proofs.ts'
-import { safetyOf, safetyOfDag } from './health/safety.ts'
+import { selectNodes } from './health/node-selectors.ts'
+import { outlookOf } from './health/reachability.ts'
+import { createSafetyReporter, safetyOfDag } from './health/status.ts'
+import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claimer.ts'
 import { formatInvite } from './home/network.ts'
 import { sealerOf } from './home/seal.ts'
@@ -196,8 +196,8 @@ type Health = Face<'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' 
 
 function healthFace(shell: Shell, pins: Pins, disk: Life['disk']): Health {
   const { core, store } = shell
-  const safety = safetyOf(shell)
-  const lost = (texts: readonly string[] | undefined) => texts && lossesOf(texts, members(core.membership))
+  const safety = createSafetyReporter(shell)
+  const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {
     async status({ without, foretell } = {}) {
       await shell.told() // otherwise a put from a moment ago would not be counted

@@ -3,9 +3,9 @@ import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DiskStore, openStore } from '@cairn/store'
 import type { Ending } from './base/ending.ts'
 import { reserveRoom } from './base/room.ts'
-import { type Besides, openDamage } from './health/damage.ts'
+import { type Besides, openDamageLog } from './health/damage-log.ts'
 import { scrubOf } from './health/scrub.ts'
-import { keptByOthers } from './health/spared.ts'
+import { keptByOthers } from './health/surplus-replicas.ts'
 import type { Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
 import { proverOf } from './home/proofs.ts'
@@ -63,7 +63,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)
   }
-  const damage = await openDamage(home.path, { store, log, besides })
+  const damage = await openDamageLog(home.path, { store, log, besides })
   ending.add(() => damage.close())
   if (store.copied) await adoptCopy(store, notes)
   if (known !== undefined && store.created && store.usage().blocks === 0) notes.push(NEW_STORE)

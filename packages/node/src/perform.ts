@@ -7,7 +7,7 @@ import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
 import { collect, forgetClaims, knowClaims, listTombstoned, takeClaims } from './blocks/gc.ts'
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
-import { aloneText } from './health/reasons.ts'
+import { aloneText } from './health/status-text.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Answered, Shell } from './shell/shell.ts'
 

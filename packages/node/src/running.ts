@@ -8,8 +8,8 @@ import { roundTrips } from './base/round-trips.ts'
 import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
-import { createClocks } from './health/clocks.ts'
-import { createOutside } from './health/outlook.ts'
+import { createClockSkewMonitor } from './health/clock-skew.ts'
+import { createOutside } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
 import type { Claimer } from './home/claimer.ts'
 import { cryptoOf } from './home/identity.ts'
@@ -95,7 +95,7 @@ export function runningShell({
     ...{ ...parts, id: home.identity.id, crypto: cryptoOf(home.identity), uploads, reads },
     send: telling({ send: transport.send, log, nowMs: monotonicMs }),
     roundTrips: roundTrips(),
-    clocks: createClocks({ nameOf: (peer) => there().nameOf(peer), log }),
+    clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
     ...{ refs, mirrors, asked, settled, scrubs: createNetworkScrubs(there, scrub) },
     trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
     dispatch: loop.dispatch,

@@ -1,19 +1,19 @@
 /** The page: the verdict first, then files, machines, and what happened. */
 import { render } from 'preact'
-import { place } from './state/browse.ts'
+import { route } from './state/browse.ts'
 import { open } from './state/session.ts'
-import { mayPut, node, refusal, trouble } from './state/state.ts'
+import { connectionError, mayPut, node, signInError } from './state/state.ts'
 import { clock } from './text/times.ts'
-import { AddOnly } from './views/adding.tsx'
+import { ActivityLog } from './views/activity.tsx'
 import { Browse } from './views/browse.tsx'
-import { Machines } from './views/machines.tsx'
 import { Names } from './views/names.tsx'
+import { Nodes } from './views/nodes.tsx'
 import { Gate, SignIn } from './views/sign-in.tsx'
-import { Story } from './views/story.tsx'
+import { AddOnly } from './views/upload.tsx'
 import { Verdict } from './views/verdict.tsx'
 
 function Page() {
-  const isShut = trouble.value?.needsToken === true
+  const isShut = connectionError.value?.needsToken === true
   return (
     <>
       <header class="top">
@@ -30,8 +30,8 @@ function Page() {
 }
 
 function Everything() {
-  const lost = trouble.value
-  const at = place.value
+  const lost = connectionError.value
+  const at = route.value
   return (
     <>
       {lost !== undefined && (
@@ -40,18 +40,18 @@ function Everything() {
           every few seconds.
         </p>
       )}
-      {refusal.value !== '' && (
+      {signInError.value !== '' && (
         <p class="trouble" role="alert">
-          {refusal.value}
+          {signInError.value}
         </p>
       )}
       <Verdict />
       <div class="columns">
         <div>
           {at === undefined ? <Names /> : <Browse at={at} />}
-          <Story />
+          <ActivityLog />
         </div>
-        <Machines />
+        <Nodes />
       </div>
     </>
   )

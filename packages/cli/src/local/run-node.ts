@@ -17,7 +17,7 @@ import { isHereOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import type { FilesAddress } from '../session/parse.ts'
 import { needSecret, secretsOf } from '../session/secret.ts'
-import type { Receivers } from './deliver.ts'
+import type { Receivers } from './alert-delivery.ts'
 import { noteMount, refuseUnmounted } from './mounted.ts'
 import { type RunningS3, reportS3, runS3 } from './run-s3.ts'
 
@@ -122,7 +122,8 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       const over = new AbortController()
       const { home, notify: receivers } = plan
       const watching = receivers && { home, receivers, out, signal: over.signal }
-      const watched = watching && import('./watch.ts').then(({ watchNode }) => watchNode(node, watching))
+      const watched =
+        watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
       try {
         const why = await untilEnd({ asked: ended.promise, own, plan, signal })
         out.note(`stopping: ${why}`)

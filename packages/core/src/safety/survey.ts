@@ -13,8 +13,8 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { askStore, createQuestions, type Questions, type Tokens } from '../base/questions.ts'
 import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
-import { type DoomedMessage, type DoomedPage, PLACES_MAX, pageOf } from './doomed.ts'
-import { addTallies, type Tally, tallyCodec } from './safety.ts'
+import { type AtRiskMessage, type AtRiskPage, PLACES_MAX, pageOf } from './at-risk.ts'
+import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
 /** How long members have to answer, ms. Above the p99 of a control round trip behind a stalled event loop. */
 export const SURVEY_TIMEOUT_MS = 1_000
@@ -47,7 +47,7 @@ export const SURVEY_MESSAGES = {
 
 export type SurveyMessage = Tagged<typeof SURVEY_MESSAGES>
 
-type Message = SurveyMessage | DoomedMessage
+type Message = SurveyMessage | AtRiskMessage
 type MessageOf<K extends Message['type']> = Extract<Message, { type: K }>
 type Answer = MessageOf<'tally' | 'inquired' | 'tell-doomed'>
 
@@ -64,7 +64,7 @@ export type SurveyAction =
   | { type: 'list-slots'; token: number; slots: { slot: number; after: undefined }[]; limit: number }
   | { type: 'surveyed'; request: number; tally: Tally; silent: PeerId[] }
   | { type: 'inquired'; request: number; holders: Map<BlockKey, PeerId[]>; silent: PeerId[] }
-  | ({ type: 'doomed'; request: number } & DoomedPage)
+  | ({ type: 'doomed'; request: number } & AtRiskPage)
 
 /** A caller's question that members are answering. */
 interface Question {

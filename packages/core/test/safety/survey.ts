@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { BlockKey, PeerId } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { onStoreAnswer } from '../../src/base/questions.ts'
-import type { Tally } from '../../src/safety/safety.ts'
+import type { Tally } from '../../src/safety/replica-count.ts'
 import {
   createSurveys,
   onSurveyMessage,

@@ -15,8 +15,8 @@ import {
 } from '../http/heartbeat.ts'
 import { sendError } from '../http/streams.ts'
 import { createRooms } from '../http/upload-memory.ts'
-import { receive } from './blocks-in.ts'
-import { answer } from './blocks-out.ts'
+import { answer } from './block-download.ts'
+import { receive } from './block-upload.ts'
 import type { BulkRequest } from './table.ts'
 
 /** The most bulk requests at once. Others are told BUSY (`places.ts`). A client has three in flight. */

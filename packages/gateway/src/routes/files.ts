@@ -31,7 +31,7 @@ export function putFiles(
 async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
   const { signal } = work
   const { name: usual, ...options } = queryOf(SCHEMAS.putFiles, query)
-  const { filesIn } = await import('../web/form.ts') // a start need not wait for it
+  const { filesIn } = await import('../web/multipart-form.ts') // a start need not wait for it
   const kept: Kept[] = []
   try {
     for await (const { name = usual, bytes } of filesIn(req))

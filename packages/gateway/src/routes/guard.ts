@@ -24,7 +24,7 @@ export interface GuardOptions {
 }
 
 /** What of a request the guard looks at. Header values as node:http gives them. */
-export interface Asked {
+export interface GuardedRequest {
   host: string | undefined
   origin: string | undefined
   authorization: string | undefined
@@ -34,12 +34,12 @@ export interface Asked {
 
 export interface Guard {
   /** Host and Origin, for every request, known route or not. @throws FORBIDDEN */
-  place(asked: Asked): void
+  place(asked: GuardedRequest): void
   /**
    * Token and content type, for a route. Tells who holds the token, where one is needed.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
-  right(asked: Asked, match: Match): Principal | undefined
+  right(asked: GuardedRequest, match: Match): Principal | undefined
   /** Whether a page of this origin, not our own, may read answers. */
   listed(origin: string | undefined): origin is string
 }

@@ -1,7 +1,7 @@
 /** The HTTP API as OpenAPI 3.1, made of the table of routes and of the schemas that go with them. */
 import * as z from 'zod'
 import { LINES_TYPE } from '../http/heartbeat.ts'
-import { ABOUT, type About } from './about.ts'
+import { ROUTE_DOCS, type RouteDoc } from './route-docs.ts'
 import { CONTENT_TYPES, ROUTES, type Route } from './table.ts'
 
 /** What every error is, as JSON. */
@@ -58,7 +58,7 @@ export function describeApi(version: string): Description {
 }
 
 function operationOf(route: Route, { schemas, failure }: { schemas: Named; failure: Content }): Operation {
-  const { about, answer, query } = ABOUT[route.name]
+  const { about, answer, query } = ROUTE_DOCS[route.name]
   const content = contentOf(answer, schemas)
   return {
     operationId: route.name,
@@ -110,14 +110,14 @@ function queryParameters(query: z.ZodObject | undefined, schemas: Named): Operat
 }
 
 function bodyOf({ name, body }: Route, schemas: Named): Content {
-  const { body: schema } = ABOUT[name]
+  const { body: schema } = ROUTE_DOCS[name]
   if (body === 'json')
     return { [CONTENT_TYPES.json]: schema === undefined ? {} : { schema: schemaOf(schema, schemas) } }
   if (body === 'car') return { [CONTENT_TYPES.car]: {} }
   return { 'application/octet-stream': {}, ...(name === 'put-files' ? { 'multipart/form-data': {} } : {}) }
 }
 
-function contentOf(answer: About['answer'], schemas: Named): Content | undefined {
+function contentOf(answer: RouteDoc['answer'], schemas: Named): Content | undefined {
   if (answer === 'nothing') return undefined
   if ('type' in answer) return { [answer.type]: {} }
   if ('lines' in answer) return { [LINES_TYPE]: { schema: schemaOf(answer.lines, schemas) } }

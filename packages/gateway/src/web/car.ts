@@ -11,14 +11,14 @@ import {
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { cidIn, documentOf } from './documents.ts'
-import type { Found } from './find.ts'
-import type { Wanted } from './formats.ts'
-import { Refusal } from './refusal.ts'
+import type { RequestedFormat } from './formats.ts'
+import { HttpError } from './http-error.ts'
+import type { Found } from './resolve-path.ts'
 
 /** `block`: what the path leads to alone. `entity`: the whole file, or what lists the directory. */
 type Scope = 'block' | 'entity' | 'all'
 
-export interface CarAsked {
+export interface CarRequest {
   scope: Scope
   /** The bytes of a file that are asked for. A negative number counts from its end. */
   bytes: { from: number; to: number | undefined } | undefined
@@ -27,36 +27,36 @@ export interface CarAsked {
 }
 
 /** @throws Refusal */
-export function askedCar(query: URLSearchParams, { parameters }: Wanted): CarAsked {
+export function parseCarRequest(query: URLSearchParams, { parameters }: RequestedFormat): CarRequest {
   const scope = query.get('dag-scope')
   if (scope !== null && scope !== 'block' && scope !== 'entity' && scope !== 'all')
-    throw new Refusal(400, 'dag-scope is block, entity or all')
+    throw new HttpError(400, 'dag-scope is block, entity or all')
   const version = query.get('car-version') ?? parameters.get('version') ?? '1'
-  if (version !== '1') throw new Refusal(406, 'CARs are of version 1 here')
+  if (version !== '1') throw new HttpError(406, 'CARs are of version 1 here')
   const bytes = entityBytes(query.get('entity-bytes'))
   const repeats = (query.get('car-dups') ?? parameters.get('dups')) === 'y'
   return { scope: scope ?? (bytes === undefined ? 'all' : 'entity'), bytes, repeats }
 }
 
-function entityBytes(text: string | null): CarAsked['bytes'] {
+function entityBytes(text: string | null): CarRequest['bytes'] {
   if (text === null) return undefined
   const [, from, to] = /^(-?\d{1,15}):(\*|-?\d{1,15})$/.exec(text) ?? []
   if (from === undefined || to === undefined)
-    throw new Refusal(400, 'entity-bytes is FROM:TO, as 0:1023 or -1024:*')
+    throw new HttpError(400, 'entity-bytes is FROM:TO, as 0:1023 or -1024:*')
   return { from: Number(from), to: to === '*' ? undefined : Number(to) }
 }
 
-export function carType({ repeats }: CarAsked): string {
+export function carType({ repeats }: CarRequest): string {
   return `application/vnd.ipld.car; version=1; order=dfs; dups=${repeats ? 'y' : 'n'}`
 }
 
 /** The tag that tells the CARs of one CID apart. */
-export function carTag({ scope, bytes, repeats }: CarAsked, path: string): string {
+export function carTag({ scope, bytes, repeats }: CarRequest, path: string): string {
   const range = bytes === undefined ? '' : `.${bytes.from}:${bytes.to ?? '*'}`
   return `car.${scope}${range}${repeats ? '.dups' : ''}${path}`
 }
 
-export function carBytes(found: Found, asked: CarAsked, getBlock: GetBlock): AsyncIterable<Uint8Array> {
+export function carBytes(found: Found, asked: CarRequest, getBlock: GetBlock): AsyncIterable<Uint8Array> {
   return carOf([found.cid], blocksOf(found, asked, getBlock))
 }
 
@@ -73,7 +73,7 @@ interface Item {
   readonly isShard?: boolean
 }
 
-async function* blocksOf(found: Found, asked: CarAsked, getBlock: GetBlock): AsyncGenerator<Block, void> {
+async function* blocksOf(found: Found, asked: CarRequest, getBlock: GetBlock): AsyncGenerator<Block, void> {
   const seen = new Set<string>()
   for (const cid of found.way) {
     if (isInlined(cid) || (!asked.repeats && seen.has(cid.toString()))) continue
@@ -89,7 +89,7 @@ async function* blocksOf(found: Found, asked: CarAsked, getBlock: GetBlock): Asy
       if (!asked.repeats && seen.size < REMEMBERED_MAX) seen.add(item.cid.toString())
       const below = itemsBelow(item, bytes, asked.scope)
       if (below.length > 0 && item.depth === DEPTH_MAX)
-        throw new Refusal(422, `a DAG of more than ${DEPTH_MAX} levels`)
+        throw new HttpError(422, `a DAG of more than ${DEPTH_MAX} levels`)
       return below
     },
     skip: ({ cid }) => isInlined(cid) || (!asked.repeats && seen.has(cid.toString()))
@@ -98,7 +98,7 @@ async function* blocksOf(found: Found, asked: CarAsked, getBlock: GetBlock): Asy
 }
 
 /** The last byte is included. */
-function rangeIn(bytes: CarAsked['bytes'], size: number): Item['range'] {
+function rangeIn(bytes: CarRequest['bytes'], size: number): Item['range'] {
   if (bytes === undefined) return undefined
   const from = bytes.from < 0 ? size + bytes.from : bytes.from
   const to = bytes.to === undefined ? size - 1 : bytes.to < 0 ? size + bytes.to : bytes.to

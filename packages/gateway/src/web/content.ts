@@ -4,8 +4,8 @@ import type { Range } from '@cairn/node'
 import { evaluateRead, matchesIfRange } from '../http/conditions.ts'
 import { sendBytes } from '../http/download.ts'
 import { rangeOf } from '../http/range.ts'
-import type { Asked } from './asked.ts'
-import { Refusal } from './refusal.ts'
+import { HttpError } from './http-error.ts'
+import type { FileRequest } from './request.ts'
 
 export interface Content {
   size: number
@@ -16,7 +16,7 @@ export interface Content {
   read(range: Range | undefined): AsyncIterable<Uint8Array>
 }
 
-export async function sendContent(asked: Asked, content: Content): Promise<void> {
+export async function sendContent(asked: FileRequest, content: Content): Promise<void> {
   const { req, res, signal } = asked
   const { size, etag, modifiedMs } = content
   const headers: OutgoingHttpHeaders = {
@@ -38,25 +38,25 @@ export async function sendContent(asked: Asked, content: Content): Promise<void>
 }
 
 /** @throws Refusal when a condition of the request does not hold */
-export function isUnchanged({ req }: Asked, version: { etag: string; modifiedMs?: number }): boolean {
+export function isUnchanged({ req }: FileRequest, version: { etag: string; modifiedMs?: number }): boolean {
   const verdict = evaluateRead((name) => textOf(req.headers[name]), version)
-  if (verdict === 'failed') throw new Refusal(412, `it is another version now: ${version.etag}`)
+  if (verdict === 'failed') throw new HttpError(412, `it is another version now: ${version.etag}`)
   return verdict === 'unchanged'
 }
 
-export function sendUnchanged({ res }: Asked, headers: OutgoingHttpHeaders): void {
+export function sendUnchanged({ res }: FileRequest, headers: OutgoingHttpHeaders): void {
   const { 'content-length': _, ...rest } = headers
   res.writeHead(304, rest)
   res.end()
 }
 
 /** The first of the ranges that are asked for. None if the reader's part is of another version. */
-function askedRange({ req }: Asked, content: Content): Range | undefined {
+function askedRange({ req }: FileRequest, content: Content): Range | undefined {
   const { size } = content
   const isSame = matchesIfRange(textOf(req.headers['if-range']), content)
   const range = isSame ? rangeOf(req.headers.range?.split(',', 1)[0], size) : undefined
   if (range !== 'none') return range
-  throw new Refusal(416, `there are ${size} bytes`, { 'content-range': `bytes */${size}` })
+  throw new HttpError(416, `there are ${size} bytes`, { 'content-range': `bytes */${size}` })
 }
 
 function textOf(value: string | string[] | undefined): string | undefined {

@@ -4,7 +4,7 @@ import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
 import { CID } from 'multiformats/cid'
 import type { Format } from './formats.ts'
-import { Refusal } from './refusal.ts'
+import { HttpError } from './http-error.ts'
 
 type DocumentFormat = Exclude<Format, 'raw' | 'car' | 'tar' | 'zip' | 'html'>
 
@@ -22,7 +22,7 @@ export function documentOf({ code }: CID): DocumentFormat | undefined {
 }
 
 /** The format in which a document is told: its own, or plain JSON or CBOR if it is a kind of that. */
-export function isToldAs(format: DocumentFormat, wanted: Format): boolean {
+export function canServeAs(format: DocumentFormat, wanted: Format): boolean {
   return wanted === format || `dag-${wanted}` === format
 }
 
@@ -31,7 +31,7 @@ export function cidIn({ cid }: Pick<Link, 'cid'>): CID {
   try {
     return CID.decode(cid)
   } catch {
-    throw new Refusal(422, 'a directory with a link to something that is not a CID')
+    throw new HttpError(422, 'a directory with a link to something that is not a CID')
   }
 }
 
@@ -42,7 +42,7 @@ export function decodeDocument(cid: CID, bytes: Uint8Array): unknown {
   try {
     return decoder.decode(bytes)
   } catch {
-    throw new Refusal(422, `${cid} is no ${format}`)
+    throw new HttpError(422, `${cid} is no ${format}`)
   }
 }
 
@@ -58,11 +58,14 @@ export function followNames(
   let value = decodeDocument(cid, bytes)
   for (const [i, name] of names.entries()) {
     value = memberOf(value, name)
-    if (value === undefined) throw new Refusal(404, `${cid} holds no ${names.slice(0, i + 1).join('/')}`)
+    if (value === undefined) throw new HttpError(404, `${cid} holds no ${names.slice(0, i + 1).join('/')}`)
     const to = CID.asCID(value)
     if (to !== null) return { to, used: i + 1 }
   }
-  throw new Refusal(501, `${names.join('/')} is a part of the document ${cid}: only whole documents are told`)
+  throw new HttpError(
+    501,
+    `${names.join('/')} is a part of the document ${cid}: only whole documents are told`
+  )
 }
 
 function memberOf(value: unknown, name: string): unknown {

@@ -1,6 +1,6 @@
 /** In which format something is wanted: as a page shows it, or as blocks that the reader can check. */
 import type { IncomingHttpHeaders } from 'node:http'
-import { Refusal } from './refusal.ts'
+import { HttpError } from './http-error.ts'
 
 const TYPES = {
   raw: 'application/vnd.ipld.raw',
@@ -20,7 +20,7 @@ const FORMATS = new Map<string, Format>([
 /** How many kinds in one Accept header are looked at. */
 const KINDS_MAX = 32
 
-export interface Wanted {
+export interface RequestedFormat {
   /** Undefined: as it is. */
   format: Format | undefined
   /** For a CAR: `version`, `order`, `dups`. */
@@ -32,7 +32,7 @@ export function typeOf(format: keyof typeof TYPES): string {
 }
 
 /** `?format=` counts before the Accept header. @throws Refusal */
-export function wantedFormat(query: URLSearchParams, headers: IncomingHttpHeaders): Wanted {
+export function negotiateFormat(query: URLSearchParams, headers: IncomingHttpHeaders): RequestedFormat {
   const kinds = kindsIn(headers.accept ?? '')
   const asked = query.get('format')
   if (asked === null) {
@@ -40,7 +40,7 @@ export function wantedFormat(query: URLSearchParams, headers: IncomingHttpHeader
     return { format: FORMATS.get(first?.type ?? ''), parameters: first?.parameters ?? new Map() }
   }
   if (!Object.hasOwn(TYPES, asked))
-    throw new Refusal(400, `there is no format ${asked}: ${Object.keys(TYPES).join(', ')}`)
+    throw new HttpError(400, `there is no format ${asked}: ${Object.keys(TYPES).join(', ')}`)
   const format = asked as keyof typeof TYPES
   const same = kinds.find(({ type }) => type === TYPES[format])
   return { format, parameters: same?.parameters ?? new Map() }

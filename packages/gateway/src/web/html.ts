@@ -3,7 +3,7 @@ import { type Entry, type GetBlock, pageOf, readDirectory, readNode } from '@cai
 import * as dagJson from '@ipld/dag-json'
 import type { CID } from 'multiformats/cid'
 import { cidIn, decodeDocument } from './documents.ts'
-import type { Folder } from './find.ts'
+import type { Folder } from './resolve-path.ts'
 
 /** How many entries one page lists. A directory with more says so. */
 const LISTED_MAX = 10_000

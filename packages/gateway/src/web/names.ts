@@ -3,8 +3,8 @@ import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import type { Change } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { isHidden } from '../s3/authorization.ts'
-import type { Site } from './asked.ts'
-import { Refusal } from './refusal.ts'
+import { HttpError } from './http-error.ts'
+import type { Site } from './request.ts'
 
 /**
  * The root that a majority of the name's voters has. If they can't be asked, the one that this node knows, so
@@ -21,7 +21,7 @@ export async function rootOf(
         if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return refs.get(ref)
         throw error
       })
-  if (found?.root === undefined) throw new Refusal(404, `there is no name ${fromRefName(name)}`)
+  if (found?.root === undefined) throw new HttpError(404, `there is no name ${fromRefName(name)}`)
   return found.root
 }
 

@@ -12,9 +12,9 @@ import {
 } from '../http/heartbeat.ts'
 import { COPIED, readBody, sendJson } from '../http/streams.ts'
 import type { Address } from './address.ts'
-import type { Site } from './asked.ts'
+import { typeByName } from './content-type.ts'
 import { changeNamed } from './names.ts'
-import { typeByName } from './types.ts'
+import type { Site } from './request.ts'
 
 type Writable = Pick<Site, 'files' | 'buckets' | 'network'>
 

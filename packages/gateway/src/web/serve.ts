@@ -13,15 +13,15 @@ import { answerMalformedRequests, createHttpServer, inBrackets, listen } from '.
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
 import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
-import type { Asked, Site } from './asked.ts'
-import { find } from './find.ts'
-import { wantedFormat } from './formats.ts'
+import { createTurns, type Turns } from './admission.ts'
+import { negotiateFormat } from './formats.ts'
+import { HttpError } from './http-error.ts'
 import { rootOf } from './names.ts'
-import { openPage } from './open.ts'
 import { type Change, changeFile } from './put.ts'
-import { Refusal } from './refusal.ts'
-import { tell } from './tell.ts'
-import { createTurns, type Turns } from './turns.ts'
+import type { FileRequest, Site } from './request.ts'
+import { find } from './resolve-path.ts'
+import { respond } from './respond.ts'
+import { openPage } from './share-page.ts'
 
 export const FILES_PORT = 7_490
 /** For how long an idle connection is kept, ms. Longer than a player's pause between two ranges. */
@@ -71,7 +71,7 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
   const server = createHttpServer({
     answer: (req, res) => dispatch(parts, req, res),
     refuse: (cause, req, res) =>
-      sendRefusal(res, cause instanceof Refusal ? cause : refusalOf(cause, onBug), isProgram(req)),
+      sendRefusal(res, cause instanceof HttpError ? cause : refusalOf(cause, onBug), isProgram(req)),
     keepAliveMs: KEEP_ALIVE_MS
   })
   answerMalformedRequests(server)
@@ -110,7 +110,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const page = openPage({ req, res })
   if (page !== undefined) return page
   const address = parseAddress(req.url ?? '/')
-  if (address === undefined) throw new Refusal(404, 'files are at /ipfs/CID/path and at /name/NAME/path')
+  if (address === undefined) throw new HttpError(404, 'files are at /ipfs/CID/path and at /name/NAME/path')
   allowReading(parts, address, { req, res })
   const { method = 'GET' } = req
   const signal = disconnectSignal(res)
@@ -127,7 +127,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     await parts.inTurn(res, signal, () => changeFile(parts.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
-    throw new Refusal(405, `${method} is for nothing here`, { allow })
+    throw new HttpError(405, `${method} is for nothing here`, { allow })
   }
 }
 
@@ -135,7 +135,10 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
 function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): void {
   const name = hostName(headers.host)
   if (name !== undefined && (hosts.has(name) || isAddress(name))) return
-  throw new Refusal(403, 'this server does not answer to that host: use its address in numbers, or localhost')
+  throw new HttpError(
+    403,
+    'this server does not answer to that host: use its address in numbers, or localhost'
+  )
 }
 
 /** Who knows a CID may have what it names. Names can be guessed: only listed pages read and change them. */
@@ -160,30 +163,30 @@ async function read(
   address: Address,
   { req, res, signal }: { req: IncomingMessage; res: ServerResponse; signal: AbortSignal }
 ): Promise<void> {
-  const wanted = wantedFormat(address.query, req.headers)
+  const wanted = negotiateFormat(address.query, req.headers)
   const isLocal = /(^|[\s,])only-if-cached([\s,]|$)/i.test(req.headers['cache-control'] ?? '')
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     if (isInlined(cid)) return cid.multihash.digest
     if (isLocal && (await site.sizes([cid]))[0] === undefined)
-      throw new Refusal(412, `${cid} is not on the disk of this node`)
+      throw new HttpError(412, `${cid} is not on the disk of this node`)
     return site.get(cid, { signal })
   }
   const root = 'cid' in address.root ? address.root.cid : await rootOf(site, address.root)
-  const asked: Asked = { site, address, wanted, req, res, getBlock, signal }
+  const asked: FileRequest = { site, address, wanted, req, res, getBlock, signal }
   const found = await find(root, address.path, getBlock).catch((error: unknown) => {
     // asked for something that nobody has, a gateway says so by 404
-    if (CairnError.is(error, 'NO_PROVIDER')) throw new Refusal(404, error.message)
+    if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
     throw error
   })
   res.setHeader('x-ipfs-path', address.written)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
-  await tell(asked, found)
+  await respond(asked, found)
 }
 
-function refusalOf(cause: unknown, onBug: (error: unknown) => void): Refusal {
+function refusalOf(cause: unknown, onBug: (error: unknown) => void): HttpError {
   const error = toCairnError(cause, onBug)
   const hint = error.shellHint === undefined ? '' : `\n${error.shellHint}`
-  return new Refusal(error.status, `${error.message}${hint}`, errorHeaders(error), error)
+  return new HttpError(error.status, `${error.message}${hint}`, errorHeaders(error), error)
 }
 
 /** Who changes a file, or asks for JSON, is answered as by the node's API; all others by a sentence. */
@@ -194,7 +197,7 @@ function isProgram({ method, headers }: IncomingMessage): boolean {
 /** A sentence as the whole answer, or, when one has begun, a cut: a torn file must not look whole. */
 function sendRefusal(
   res: ServerResponse,
-  { status, message, headers, error }: Refusal,
+  { status, message, headers, error }: HttpError,
   asJson: boolean
 ): void {
   if (res.headersSent) {

@@ -3,7 +3,7 @@ import { applyChanges, emptyBucket, getObject, keyOf } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Buckets, RefView } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import type { Site } from '../../src/web/asked.ts'
+import type { Site } from '../../src/web/request.ts'
 import { type ServeFilesOptions, serveFiles } from '../../src/web/serve.ts'
 import { type Lone, loneNode } from './lone.ts'
 

@@ -2,8 +2,8 @@
 import { stat } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { signal } from '@preact/signals'
-import { hashOf, type Place, placeIn } from '../text/place.ts'
-import { shown } from '../text/shown.ts'
+import { printable } from '../text/printable.ts'
+import { hashOf, parseRoute, type Route } from '../text/route.ts'
 import { type Named, names } from './names.ts'
 
 type Cid = Named['root']
@@ -25,19 +25,19 @@ export interface Content {
   more: boolean
 }
 
-export const place = signal<Place | undefined>(placeIn(location.hash))
+export const route = signal<Route | undefined>(parseRoute(location.hash))
 
 /** How many entries of a folder are shown. A guess: more are no help to a person. */
 const ENTRIES_MAX = 2_000
 /** How many blocks are asked for at once, to learn what the entries are. */
 const STATS_AT_ONCE = 16
 
-export function go(to: Place | undefined): void {
+export function go(to: Route | undefined): void {
   location.hash = to === undefined ? '#/' : hashOf(to)
 }
 
 /** What the name points to now, or the CID itself. Undefined while the names are not read yet. */
-export function rootAt({ at, id, title }: Place): Cid | string | undefined {
+export function rootAt({ at, id, title }: Route): Cid | string | undefined {
   if (at === 'cid') return id
   return names.value?.find(({ ref }) => ref?.owner === id && ref.name === title)?.root
 }
@@ -87,7 +87,7 @@ export async function textAt(client: Client, where: string, bytesMax: number): P
 export async function targetAt(client: Client, where: string): Promise<string> {
   const cid = await client.locate(where)
   for await (const entry of client.walk(cid)) {
-    if (entry.type === 'symlink') return shown(new TextDecoder().decode(entry.target))
+    if (entry.type === 'symlink') return printable(new TextDecoder().decode(entry.target))
   }
   return ''
 }

@@ -2,8 +2,8 @@
 import { type Pin, putFacts, type Ref } from '@cairn/client'
 import { KEYS_BUCKET } from '@cairn/core'
 import { signal } from '@preact/signals'
-import { nameLines } from '../text/story.ts'
-import { client, hear, status } from './state.ts'
+import { nameLines } from '../text/activity.ts'
+import { client, logActivity, status } from './state.ts'
 
 export interface Named {
   /** `name:OWNER/NAME` or `pin:CID/LABEL`, which tells it from the others. */
@@ -42,7 +42,7 @@ export async function loadNames(): Promise<void> {
       take(await listNames())
     } while (again)
   } catch (error) {
-    hear({
+    logActivity({
       atMs: Date.now(),
       tone: 'warn',
       text: `The list of names could not be read: ${(error as Error).message}`
@@ -53,7 +53,8 @@ export async function loadNames(): Promise<void> {
 }
 
 function take(next: readonly Named[]): void {
-  if (names.value !== undefined) for (const line of nameLines(names.value, next, Date.now())) hear(line)
+  if (names.value !== undefined)
+    for (const line of nameLines(names.value, next, Date.now())) logActivity(line)
   names.value = next
 }
 

@@ -1,10 +1,10 @@
 /** Who looks at the page: with the token of the node, with one that may less, or with none. */
 import { CairnError, createClient } from '@cairn/client'
-import { placeIn } from '../text/place.ts'
-import { place } from './browse.ts'
-import { follow } from './follow.ts'
+import { parseRoute } from '../text/route.ts'
+import { route } from './browse.ts'
 import { loadNames } from './names.ts'
-import { client, type Rights, refusal, rights, trouble } from './state.ts'
+import { follow } from './polling.ts'
+import { client, connectionError, type Rights, rights, signInError } from './state.ts'
 
 /** Where the browser keeps the token for this page alone: its origin is the node's address and port. */
 const KEPT_AS = 'cairn-token'
@@ -28,12 +28,12 @@ export function open(): void {
 function onHash(): void {
   const [, code] = CODE.exec(location.hash) ?? []
   if (code === undefined) {
-    place.value = placeIn(location.hash)
+    route.value = parseRoute(location.hash)
     return
   }
   history.replaceState(undefined, '', '/') // first: the code is never in an address that is kept
   exchange(code).then(signIn, (error: Error) => {
-    refusal.value = error.message
+    signInError.value = error.message
     void enter(localStorage.getItem(KEPT_AS) ?? undefined)
   })
 }
@@ -52,7 +52,7 @@ async function exchange(code: string): Promise<string> {
 /** @throws CairnError UNAUTHORIZED for a token that is not of this node: then nothing changes */
 export async function signIn(token: string): Promise<void> {
   await rightsOf(token)
-  refusal.value = ''
+  signInError.value = ''
   localStorage.setItem(KEPT_AS, token)
   await enter(token)
 }
@@ -65,7 +65,7 @@ export function signOut(): void {
 async function enter(token: string | undefined): Promise<void> {
   const url = location.origin
   client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
-  trouble.value = undefined
+  connectionError.value = undefined
   begin()
   rights.value = token === undefined ? { may: [] } : await rightsOf(token).catch(() => ({ may: [] }))
 }

@@ -1,9 +1,9 @@
 /** All that the page knows, as signals: what reads one is drawn again when it changes. */
 import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
 import { computed, signal } from '@preact/signals'
-import { followed, type Point, rateOf } from '../text/course.ts'
-import { shown } from '../text/shown.ts'
-import { added, type Line, memberLines, turnOf, wholeLine } from '../text/story.ts'
+import { type Activity, added, memberLines, turnOf, wholeLine } from '../text/activity.ts'
+import { printable } from '../text/printable.ts'
+import { followed, type Point, rateOf } from '../text/repair-history.ts'
 
 /** What the token may do: all, `read`, `put`, `name:NAME`. Without a token nothing. */
 export interface Rights {
@@ -15,15 +15,17 @@ export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)
 export const status = signal<NodeStatus | undefined>(undefined)
 export const peers = signal<readonly PeerInfo[]>([])
-export const story = signal<readonly Line[]>([])
-export const course = signal<readonly Point[]>([])
+export const activity = signal<readonly Activity[]>([])
+export const repairHistory = signal<readonly Point[]>([])
 /** Why nothing new comes from the node, and since when. */
-export const trouble = signal<{ sinceMs: number; text: string; needsToken: boolean } | undefined>(undefined)
+export const connectionError = signal<{ sinceMs: number; text: string; needsToken: boolean } | undefined>(
+  undefined
+)
 
 /** Why a link that was to sign in did not. */
-export const refusal = signal('')
+export const signInError = signal('')
 
-export const rate = computed(() => rateOf(course.value))
+export const rate = computed(() => rateOf(repairHistory.value))
 export const isOwner = computed(() => rights.value.may.includes('all'))
 export const mayPut = computed(() => isOwner.value || rights.value.may.includes('put'))
 
@@ -39,19 +41,19 @@ let told: NodeStatus | undefined
 /** When a member died, until it was told that nothing is missing. */
 let diedMs: number | undefined
 
-export function hear(line: Line | undefined): void {
-  story.value = added(story.value, line && { ...line, text: shown(line.text) })
+export function logActivity(line: Activity | undefined): void {
+  activity.value = added(activity.value, line && { ...line, text: printable(line.text) })
 }
 
-export function meet(members: readonly PeerInfo[], atMs: number): void {
+export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
   const known = new Map(peers.value.map(({ id, state }) => [id, state]))
   if (members.some(({ id, state }) => state === 'dead' && isLiving(known.get(id)))) diedMs = atMs
-  if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) hear(line)
+  if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) logActivity(line)
   peers.value = members
 }
 
 /** Takes what a look at all members brought. */
-export function see(next: NodeStatus, atMs: number): void {
+export function updateStatus(next: NodeStatus, atMs: number): void {
   status.value = next
   const isSafe = next.verdict === 'healthy'
   if (!isSafe) short ??= { sinceMs: atMs }
@@ -59,13 +61,16 @@ export function see(next: NodeStatus, atMs: number): void {
   const isUnsure = next.verdict === 'under-replicated' && next.repairing.blocks === 0
   const isLasting = peers.value.some(isAway) || atMs - (short?.sinceMs ?? atMs) >= NEWS_MS
   if (isSafe || (isLasting && !isUnsure)) {
-    course.value = followed(course.value, { atMs, ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing) })
+    repairHistory.value = followed(repairHistory.value, {
+      atMs,
+      ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing)
+    })
     const turn = told && turnOf(told, next, { atMs, sinceMs: short?.sinceMs })
-    hear(turn)
+    logActivity(turn)
     told = next
     // A loss that was repaired between two looks is told, too, once that is sure.
     const isOver = isSafe && diedMs !== undefined && (turn !== undefined || atMs - diedMs >= NEWS_MS)
-    if (isOver && turn === undefined) hear(wholeLine(next, atMs))
+    if (isOver && turn === undefined) logActivity(wholeLine(next, atMs))
     if (isOver) diedMs = undefined
   }
   if (isSafe) short = undefined

@@ -3,7 +3,7 @@ import type { NodeStatus, Verdict } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 import { duration } from './times.ts'
 
-export interface Judged {
+export interface HealthSummary {
   /** How it looks: nothing to do, work under way, a person should look, data is gone. */
   tone: 'calm' | 'busy' | 'warn' | 'bad'
   title: string
@@ -21,7 +21,7 @@ type Told = Pick<
   'verdict' | 'reason' | 'wanted' | 'blocks' | 'bytes' | 'byCopies' | 'repairing' | 'etaSeconds' | 'alive'
 >
 
-export function judge(status: Told): Judged {
+export function summarize(status: Told): HealthSummary {
   const { wanted } = status
   const copies = leastCopies(status)
   const told = { copies, wanted, when: whenOf(status) }
@@ -36,14 +36,14 @@ function leastCopies({ byCopies, wanted, verdict }: Told): number {
   return verdict === 'healthy' ? wanted : wanted - 1
 }
 
-const TONES: Record<Verdict, Judged['tone']> = {
+const TONES: Record<Verdict, HealthSummary['tone']> = {
   healthy: 'calm',
   'under-replicated': 'busy',
   'at-risk': 'warn',
   lost: 'bad'
 }
 
-function toneOf(status: Told): Judged['tone'] {
+function toneOf(status: Told): HealthSummary['tone'] {
   // fewer copies than wanted, and nobody who could make them: that waits for a person
   const isStuck = status.verdict === 'under-replicated' && status.repairing.blocks > 0 && !isRepairing(status)
   return isStuck ? 'warn' : TONES[status.verdict]
@@ -79,7 +79,7 @@ function whyOf({ verdict, reason, blocks, bytes, byCopies }: Told): string {
   return sentence(reason) + back
 }
 
-function emptyText({ wanted, alive }: Told): Pick<Judged, 'tone' | 'title' | 'why'> {
+function emptyText({ wanted, alive }: Told): Pick<HealthSummary, 'tone' | 'title' | 'why'> {
   const why = `What you add is copied to ${counted(wanted, 'machine')}.`
   if (alive >= wanted) return { tone: 'calm', title: 'Ready for your first files', why }
   const missing = counted(wanted - alive, 'more machine')

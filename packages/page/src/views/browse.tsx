@@ -3,16 +3,16 @@ import { useEffect, useState } from 'preact/hooks'
 import { type Content, contentAt, go, rootAt } from '../state/browse.ts'
 import { linkTo, savedAs } from '../state/links.ts'
 import { client } from '../state/state.ts'
-import { isEncrypted } from '../text/kinds.ts'
-import { hashOf, type Place, titleOf } from '../text/place.ts'
-import { shown } from '../text/shown.ts'
-import { AddButtons, DropZone } from './adding.tsx'
+import { isEncrypted } from '../text/file-kinds.ts'
+import { printable } from '../text/printable.ts'
+import { hashOf, type Route, titleOf } from '../text/route.ts'
 import { Folder } from './folder.tsx'
 import { CopyLink } from './links.tsx'
+import { AddButtons, DropZone } from './upload.tsx'
 import { Remove, Versions } from './versions.tsx'
 import { Viewer } from './viewer.tsx'
 
-export function Browse({ at }: { at: Place }) {
+export function Browse({ at }: { at: Route }) {
   const root = rootAt(at)
   const here = hashOf(at)
   const [read, setRead] = useState<{ of: string; content?: Content; error?: string }>()
@@ -54,22 +54,22 @@ export function Browse({ at }: { at: Place }) {
   )
 }
 
-function Crumbs({ at }: { at: Place }) {
-  const steps = [at, ...at.path].map((_, i): Place => ({ ...at, path: at.path.slice(0, i) }))
+function Crumbs({ at }: { at: Route }) {
+  const steps = [at, ...at.path].map((_, i): Route => ({ ...at, path: at.path.slice(0, i) }))
   return (
     <nav class="crumbs" aria-label="Where this is">
       <a href="#/">Files</a>
       {steps.slice(0, -1).map((step) => (
         <a key={hashOf(step)} href={hashOf(step)}>
-          {shown(titleOf(step))}
+          {printable(titleOf(step))}
         </a>
       ))}
-      <h2 id="browse">{shown(titleOf(at))}</h2>
+      <h2 id="browse">{printable(titleOf(at))}</h2>
     </nav>
   )
 }
 
-function Actions({ at, content, encrypted }: { at: Place; content: Content; encrypted: boolean }) {
+function Actions({ at, content, encrypted }: { at: Route; content: Content; encrypted: boolean }) {
   const isFolder = content.type === 'directory'
   const save = async (): Promise<void> => {
     const link = await linkTo(content.root)

@@ -3,14 +3,14 @@ import { sized } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
 import type { Content, Entry } from '../state/browse.ts'
 import { linkTo, urlBelow } from '../state/links.ts'
-import { kindOf } from '../text/kinds.ts'
-import { below, hashOf, type Place } from '../text/place.ts'
-import { shown } from '../text/shown.ts'
+import { kindOf } from '../text/file-kinds.ts'
+import { printable } from '../text/printable.ts'
+import { below, hashOf, type Route } from '../text/route.ts'
 
 /** Larger pictures are drawn only when they are opened. */
 const TILE_BYTES_MAX = 12_000_000
 
-export function Folder({ at, content }: { at: Place; content: Content }) {
+export function Folder({ at, content }: { at: Route; content: Content }) {
   const { entries, more } = content
   const link = useLink(content.root)
   const isTile = (entry: Entry): boolean =>
@@ -24,7 +24,7 @@ export function Folder({ at, content }: { at: Place; content: Content }) {
         {rest.map((entry) => (
           <li key={entry.name}>
             <a href={hashOf(below(at, entry.name))}>
-              {shown(entry.name)}
+              {printable(entry.name)}
               {entry.type === 'directory' && '/'}
             </a>
             <span class="soft">{entry.type === 'file' && entry.size !== undefined && sized(entry.size)}</span>

@@ -2,9 +2,9 @@
 import { useState } from 'preact/hooks'
 import { rootAt } from '../state/browse.ts'
 import { linkTo, savedAs, urlBelow } from '../state/links.ts'
-import { type Place, titleOf } from '../text/place.ts'
+import { type Route, titleOf } from '../text/route.ts'
 
-export function CopyLink({ place, folder = false }: { place: Place; folder?: boolean }) {
+export function CopyLink({ place, folder = false }: { place: Route; folder?: boolean }) {
   const [said, setSaid] = useState('')
   const copy = async (): Promise<void> => {
     const root = rootAt(place)

@@ -2,11 +2,11 @@
 import { sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
 import { mayPut, status } from '../state/state.ts'
-import { ownFiles } from '../text/past.ts'
-import { hashOf, type Place } from '../text/place.ts'
-import { shown } from '../text/shown.ts'
+import { printable } from '../text/printable.ts'
+import { hashOf, type Route } from '../text/route.ts'
 import { ago } from '../text/times.ts'
-import { AddButtons, DropZone, Puts } from './adding.tsx'
+import { ownFiles } from '../text/versions.ts'
+import { AddButtons, DropZone, Puts } from './upload.tsx'
 
 export function Names() {
   const all = names.value && ownFiles(names.value)
@@ -54,7 +54,7 @@ function Row({ named }: { named: Named }) {
   return (
     <tr>
       <th scope="row">
-        <a href={hashOf(placeOf(named))}>{shown(name)}</a>
+        <a href={hashOf(placeOf(named))}>{printable(name)}</a>
       </th>
       <td class="number">{bytes === undefined ? '' : sized(bytes)}</td>
       <td>
@@ -65,7 +65,7 @@ function Row({ named }: { named: Named }) {
   )
 }
 
-function placeOf({ ref, root, name }: Named): Place {
+function placeOf({ ref, root, name }: Named): Route {
   if (ref === undefined) return { at: 'cid', id: `${root}`, title: name, path: [] }
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }

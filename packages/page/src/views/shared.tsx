@@ -2,7 +2,7 @@
 import { isError, sized } from '@cairn/core'
 import { useSignal } from '@preact/signals'
 import type { Opened, SharedFile } from '../state/shared.ts'
-import { type Kind, kindOf } from '../text/kinds.ts'
+import { type Kind, kindOf } from '../text/file-kinds.ts'
 
 /** A page or a script is never shown, only saved. */
 const SHOWN: readonly Kind[] = ['picture', 'film', 'sound']

@@ -1,7 +1,7 @@
 /** Who looks: signing in with a token, and out again. */
 import { useRef, useState } from 'preact/hooks'
 import { signIn, signOut } from '../state/session.ts'
-import { rights, trouble } from '../state/state.ts'
+import { connectionError, rights } from '../state/state.ts'
 
 export function SignIn() {
   const dialog = useRef<HTMLDialogElement>(null)
@@ -32,7 +32,7 @@ export function Gate() {
     <section class="panel gate">
       <h1>Sign in to see this node</h1>
       <TokenForm onDone={() => {}} />
-      <p class="soft small">{trouble.value?.text}</p>
+      <p class="soft small">{connectionError.value?.text}</p>
     </section>
   )
 }

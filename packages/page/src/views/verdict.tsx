@@ -1,8 +1,8 @@
 /** The head of the page: how safe everything is, why, when it will be, and how the repair goes. */
-import { course, rate, status, trouble } from '../state/state.ts'
-import { judge } from '../text/verdict.ts'
-import { Course } from './course.tsx'
-import { Stones } from './stones.tsx'
+import { connectionError, rate, repairHistory, status } from '../state/state.ts'
+import { summarize } from '../text/verdict.ts'
+import { RepairChart } from './repair-chart.tsx'
+import { Stones } from './replica-stones.tsx'
 
 export function Verdict() {
   const seen = status.value
@@ -13,8 +13,8 @@ export function Verdict() {
       </section>
     )
   }
-  const { tone, title, why, when, copies, wanted } = judge(seen)
-  const isStale = trouble.value !== undefined
+  const { tone, title, why, when, copies, wanted } = summarize(seen)
+  const isStale = connectionError.value !== undefined
   return (
     <section class={`verdict ${tone} ${isStale ? 'stale' : ''}`}>
       <Stones copies={copies} wanted={wanted} />
@@ -26,7 +26,7 @@ export function Verdict() {
             {why} {when}
           </p>
         </div>
-        <Course course={course.value} rate={rate.value} />
+        <RepairChart course={repairHistory.value} rate={rate.value} />
       </div>
     </section>
   )

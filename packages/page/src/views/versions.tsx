@@ -3,11 +3,11 @@ import { rootsKept } from '@cairn/client'
 import { useRef, useState } from 'preact/hooks'
 import { loadNames, type Named, names } from '../state/names.ts'
 import { client, isOwner, rights } from '../state/state.ts'
-import { nameOfPast } from '../text/past.ts'
-import { hashOf, type Place } from '../text/place.ts'
-import { shown } from '../text/shown.ts'
+import { printable } from '../text/printable.ts'
+import { hashOf, type Route } from '../text/route.ts'
+import { nameOfPast } from '../text/versions.ts'
 
-function namedAt({ at, id, title }: Place): Named | undefined {
+function namedAt({ at, id, title }: Route): Named | undefined {
   return names.value?.find(({ ref, root, name }) => {
     return at === 'name'
       ? ref?.owner === id && ref.name === title
@@ -41,7 +41,7 @@ function pastOf({ ref, name }: Named): Version[] {
   ]
 }
 
-export function Versions({ at }: { at: Place }) {
+export function Versions({ at }: { at: Route }) {
   const named = namedAt(at)
   if (named?.ref === undefined || at.path.length > 0) return null
   const past = pastOf(named)
@@ -60,7 +60,7 @@ export function Versions({ at }: { at: Place }) {
   )
 }
 
-export function Remove({ at, onDone }: { at: Place; onDone: () => void }) {
+export function Remove({ at, onDone }: { at: Route; onDone: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [error, setError] = useState('')
   const named = namedAt(at)
@@ -85,7 +85,7 @@ export function Remove({ at, onDone }: { at: Place; onDone: () => void }) {
         Remove…
       </button>
       <dialog ref={dialog} aria-labelledby="remove">
-        <h2 id="remove">Remove {shown(named.name)}?</h2>
+        <h2 id="remove">Remove {printable(named.name)}?</h2>
         <p>It goes from every machine. What other names keep as well stays.</p>
         {error !== '' && (
           <p class="bad" role="alert">

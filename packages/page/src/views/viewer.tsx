@@ -5,14 +5,14 @@ import { useEffect, useState } from 'preact/hooks'
 import { type Content, targetAt, textAt } from '../state/browse.ts'
 import { urlBelow } from '../state/links.ts'
 import { client } from '../state/state.ts'
-import { kindOf } from '../text/kinds.ts'
-import { type Place, titleOf } from '../text/place.ts'
+import { kindOf } from '../text/file-kinds.ts'
+import { type Route, titleOf } from '../text/route.ts'
 import { useLink } from './folder.tsx'
 
 /** How much of a text is shown, bytes. */
 const TEXT_BYTES_MAX = 100_000
 
-export function Viewer({ at, content }: { at: Place; content: Content }) {
+export function Viewer({ at, content }: { at: Route; content: Content }) {
   const where = [content.root, ...at.path].join('/')
   return content.type === 'symlink' ? (
     <Target where={where} />
@@ -21,7 +21,7 @@ export function Viewer({ at, content }: { at: Place; content: Content }) {
   )
 }
 
-function File({ at, content, where }: { at: Place; content: Content; where: string }) {
+function File({ at, content, where }: { at: Route; content: Content; where: string }) {
   const link = useLink(content.root)
   const name = titleOf(at)
   const kind = kindOf(name)

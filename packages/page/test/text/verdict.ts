@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { judge } from '../../src/text/verdict.ts'
+import { summarize } from '../../src/text/verdict.ts'
 
 const three = { wanted: 3, alive: 4, blocks: 10, bytes: 10e6, repairing: { blocks: 0, bytes: 0 } }
 const short = { ...three, repairing: { blocks: 4, bytes: 4e6 } }
@@ -32,7 +32,7 @@ verdict('says what is so, and no more', () => {
     ]
   ] as const
   for (const [status, said] of table) {
-    const { tone, title, copies, when } = judge(status as unknown as Parameters<typeof judge>[0])
+    const { tone, title, copies, when } = summarize(status as unknown as Parameters<typeof summarize>[0])
     assert.equal([tone, title, copies, when], said)
   }
 })
@@ -46,8 +46,8 @@ verdict('an empty network of too few machines is not called ready', () => {
     bytes: 0,
     byCopies: [0, 0, 0, 0]
   } as const
-  assert.is(judge({ ...empty, byCopies: [0, 0, 0, 0] }).title, 'Ready for your first files')
-  const alone = judge({ ...empty, byCopies: [0, 0, 0, 0], alive: 1 })
+  assert.is(summarize({ ...empty, byCopies: [0, 0, 0, 0] }).title, 'Ready for your first files')
+  const alone = summarize({ ...empty, byCopies: [0, 0, 0, 0], alive: 1 })
   assert.equal([alone.tone, alone.title], ['warn', 'Add 2 more machines'])
 })
 

@@ -126,14 +126,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'leaving without handing over',
     seed: 3,
-    file: 'core/src/safety/departure.ts',
+    file: 'core/src/safety/decommission.ts',
     find: 'if (holdersTold({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)',
     put: ''
   },
   {
     name: 'status counts those that lack the block',
     seed: 4,
-    file: 'core/src/safety/safety.ts',
+    file: 'core/src/safety/replica-count.ts',
     find: 'const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)',
     put: 'const isWhole = (_id: PeerId) => true'
   },

@@ -1,0 +1,97 @@
+/**
+ * Brings a notice to people: by POST to an address, to a command of theirs, or by mail through their own
+ * `sendmail`. Its text is data everywhere, never a part of a command line or a header.
+ */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { CairnError } from '@cairn/core'
+import type { Notice } from './alert-rules.ts'
+
+export interface Receivers {
+  url?: string
+  command?: string
+  mail?: string
+}
+
+export interface AddressedNotice extends Notice {
+  node: string
+  atMs: number
+}
+
+/** A receiver that takes longer has not got the notice, ms. */
+const LIMIT_MS = 30_000
+/** Where `sendmail` is on systems that leave it out of the PATH of users. */
+const SENDMAIL = ['/usr/sbin/sendmail', '/usr/lib/sendmail']
+
+/** One function for each receiver, so that each is told by itself. */
+export function deliveries(
+  { url, command, mail }: Receivers,
+  mailers = SENDMAIL
+): ((told: AddressedNotice) => Promise<void>)[] {
+  return [
+    ...(url === undefined ? [] : [(told: AddressedNotice) => post(url, told)]),
+    ...(command === undefined ? [] : [(told: AddressedNotice) => give(command, told)]),
+    ...(mail === undefined ? [] : [(told: AddressedNotice) => send(mail, told, mailers)])
+  ]
+}
+
+async function post(url: string, told: AddressedNotice): Promise<void> {
+  const response = await fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(told),
+    redirect: 'error',
+    signal: AbortSignal.timeout(LIMIT_MS)
+  })
+  await response.body?.cancel()
+  if (!response.ok) throw new CairnError('UNREACHABLE', `${new URL(url).host} answered ${response.status}`)
+}
+
+/**
+ * Runs a command in the user's shell, because it is their own line. It gets the text by stdin and in
+ * variables.
+ */
+async function give(command: string, { node, about, isOver, text }: AddressedNotice): Promise<void> {
+  const env = {
+    CAIRN_NOTICE: text,
+    CAIRN_NOTICE_ABOUT: about,
+    CAIRN_NOTICE_OVER: isOver ? '1' : '',
+    CAIRN_NODE_NAME: node
+  }
+  await run(command, [], `${text}\n`, { shell: true, env: { ...process.env, ...env } })
+}
+
+async function send(mail: string, told: AddressedNotice, mailers: readonly string[]): Promise<void> {
+  const program = mailers.find((path) => existsSync(path)) ?? 'sendmail'
+  await run(program, ['-i', '--', mail], mailText(mail, told))
+}
+
+/** RFC 5322, its subject and text encoded so that names of any language arrive (RFC 2047). */
+export function mailText(to: string, { node, text, atMs }: AddressedNotice): string {
+  const subject = Buffer.from(`Cairn on ${node}`).toString('base64')
+  const body = Buffer.from(`${text}\n\nMore: cairn status\n`).toString('base64')
+  return [
+    `To: ${to.replace(/[\r\n]/g, '')}`,
+    `Subject: =?utf-8?B?${subject}?=`,
+    `Date: ${new Date(atMs).toUTCString().replace('GMT', '+0000')}`,
+    'MIME-Version: 1.0',
+    'Content-Type: text/plain; charset=utf-8',
+    'Content-Transfer-Encoding: base64',
+    '',
+    ...(body.match(/.{1,76}/g) ?? []),
+    ''
+  ].join('\n')
+}
+
+async function run(program: string, args: string[], input: string, how: object = {}): Promise<void> {
+  const child = spawn(program, args, { ...how, stdio: ['pipe', 'ignore', 'pipe'], timeout: LIMIT_MS })
+  let said = ''
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    said = (said + text).slice(-500)
+  })
+  child.stdin?.on('error', () => {}) // a child may end without reading its input
+  child.stdin?.end(input)
+  const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
+  if (code !== 0) throw new CairnError('INTERNAL', `${program} ended with ${code ?? signal}: ${said.trim()}`)
+}

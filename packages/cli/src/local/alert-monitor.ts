@@ -1,0 +1,71 @@
+/** Looks at a running node again and again, and tells its owner what they must know. */
+import { readFile, statfs, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import type { CairnNode } from '@cairn/node'
+import type { Output } from '../output/output.ts'
+import { type AddressedNotice, deliveries, type Receivers } from './alert-delivery.ts'
+import { noticesDue, type Troubles } from './alert-rules.ts'
+
+const EVERY_MS = 60_000
+/**
+ * How many notices wait that a receiver did not take. Each is tried again at every look, and the oldest go
+ * first.
+ */
+const WAITING_MAX = 100
+const FILE = 'notices.json'
+
+export interface WatchOptions {
+  home: string
+  receivers: Receivers
+  out: Pick<Output, 'warn'>
+  signal: AbortSignal
+  everyMs?: number
+}
+
+interface Line {
+  deliver(told: AddressedNotice): Promise<void>
+  waiting: AddressedNotice[]
+}
+
+async function sendAll({ deliver, waiting }: Line): Promise<void> {
+  for (let told = waiting[0]; told !== undefined; told = waiting[0]) {
+    await deliver(told)
+    waiting.shift()
+  }
+}
+
+/** Until the signal. What can't be delivered is told on the node's own output, and tried again. */
+export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers'>, options: WatchOptions) {
+  const { home, receivers, out, signal, everyMs = EVERY_MS } = options
+  const path = join(home, FILE)
+  const lines: Line[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
+  const troubles = await readTroubles(path)
+  while (!signal.aborted) {
+    try {
+      const atMs = Date.now()
+      const { bavail, bsize } = await statfs(home)
+      const seen = { status: await node.status(), peers: node.peers(), freeBytes: bavail * bsize }
+      const due = noticesDue(troubles, seen, atMs)
+      for (const { waiting } of lines) {
+        waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))
+        waiting.splice(0, waiting.length - WAITING_MAX)
+      }
+      const ends = await Promise.allSettled(lines.map(sendAll))
+      const failed = ends.find((end) => end.status === 'rejected')
+      if (failed !== undefined) throw failed.reason
+      if (due.length > 0) await writeFile(path, JSON.stringify(troubles), { mode: 0o600 })
+    } catch (error) {
+      if (!signal.aborted) out.warn(`a notice waits to be delivered: ${(error as Error).message}`)
+    }
+    await wait(everyMs, undefined, { signal, ref: false }).catch(() => {})
+  }
+}
+
+async function readTroubles(path: string): Promise<Troubles> {
+  try {
+    return JSON.parse(await readFile(path, 'utf8')) as Troubles
+  } catch {
+    return {} // never written, or half of it: the worst is a notice told twice
+  }
+}

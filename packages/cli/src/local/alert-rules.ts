@@ -1,0 +1,100 @@
+/**
+ * What the owner of a node hears of without asking: data at risk or lost, a member away for a day, a disk
+ * that is nearly full, and the end of each. Each is told once. What was told is remembered across restarts.
+ */
+import type { NodeStatus, PeerInfo } from '@cairn/client'
+import { plural, size } from '../output/format.ts'
+
+/**
+ * How long data must be at risk before that is told, ms. One copy left is usual for seconds while a loss is
+ * repaired.
+ */
+const RISK_LASTS_MS = 10 * 60_000
+const AWAY_MS = 24 * 3_600_000
+/**
+ * How much of the capacity is used when the disk is nearly full. It is told again only after use was below
+ * the lower share.
+ */
+const FULL_SHARE = 0.9
+const ROOM_SHARE = 0.85
+
+export interface NodeSnapshot {
+  status: Pick<NodeStatus, 'verdict' | 'reason'> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
+  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
+  /** What the file system has left, bytes: others may have filled it before the node took its capacity. */
+  freeBytes?: number
+}
+
+export interface Notice {
+  /** `data`, `disk`, or `member ID`. */
+  about: string
+  isOver: boolean
+  text: string
+}
+
+/** Since when each trouble lasts, milliseconds since 1970, and whether its owner was told. */
+export type Troubles = Record<string, { sinceMs: number; told: boolean; who?: string | undefined }>
+
+interface Trouble {
+  about: string
+  lastsMs: number
+  text: string
+  who?: string
+}
+
+/** What is to be told now; changes `troubles` as if it was. */
+export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number): Notice[] {
+  const { status } = seen
+  const now = troublesIn(seen, troubles)
+  const due: Notice[] = []
+  for (const { about, lastsMs, text, who } of now) {
+    troubles[about] ??= { sinceMs: nowMs, told: false, who }
+    const known = troubles[about]
+    known.sinceMs = Math.min(known.sinceMs, nowMs) // the clock may have been ahead then
+    if (known.told || nowMs - known.sinceMs < lastsMs) continue
+    known.told = true
+    due.push({ about, isOver: false, text })
+  }
+  for (const [about, { told, who }] of Object.entries(troubles)) {
+    if (now.some((one) => one.about === about)) continue
+    delete troubles[about]
+    const isWorse = about === 'data' && status.verdict === 'lost'
+    if (told && !isWorse) due.push({ about, isOver: true, text: overText(about, who, seen) })
+  }
+  return due
+}
+
+function troublesIn(
+  { status, peers, freeBytes = Number.POSITIVE_INFINITY }: NodeSnapshot,
+  known: Troubles
+): Trouble[] {
+  const { verdict, reason, usage } = status
+  const found: Trouble[] = []
+  if (verdict === 'lost') found.push({ about: 'data lost', lastsMs: 0, text: `data is lost: ${reason}` })
+  if (verdict === 'at-risk') {
+    found.push({ about: 'data', lastsMs: RISK_LASTS_MS, text: `data is at risk: ${reason}` })
+  }
+  const { diskBytes, capacity, full, readOnly } = usage
+  const share = known.disk === undefined ? FULL_SHARE : ROOM_SHARE
+  if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk takes no writes any more' })
+  const room = Math.min(capacity, diskBytes + freeBytes)
+  if (full || diskBytes >= share * room) {
+    const text = `the disk is nearly full: ${size(diskBytes)} of ${size(room)}`
+    found.push({ about: 'disk', lastsMs: 0, text })
+  }
+  for (const { id, name, state, self } of peers) {
+    if (self || state !== 'dead') continue
+    const who = name ?? id
+    found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been away for a day`, who })
+  }
+  return found
+}
+
+function overText(about: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
+  if (about.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
+  if (about === 'disk fails') return 'the disk takes writes again'
+  if (about === 'disk') return `the disk has room again: ${size(status.usage.diskBytes)} are used`
+  const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')
+  const alive = plural(peers.filter(({ state }) => state === 'alive').length, 'member')
+  return `${who} ${isBack ? 'is back' : 'is no longer a member'}; ${alive} alive`
+}

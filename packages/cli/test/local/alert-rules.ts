@@ -1,0 +1,121 @@
+/** What the owner of a node is told, when, and that it arrives. */
+import { chmod, readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import type { PeerId } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { deliveries, mailText } from '../../src/local/alert-delivery.ts'
+import { watchNode } from '../../src/local/alert-monitor.ts'
+import { type NodeSnapshot, noticesDue, type Troubles } from '../../src/local/alert-rules.ts'
+import { until } from '../../src/local/processes.ts'
+import { inTempFolder } from '../support/run.ts'
+
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
+
+function seen(
+  changes: Partial<NodeSnapshot['status']> = {},
+  state: 'alive' | 'dead' = 'alive',
+  diskBytes = 10
+): NodeSnapshot {
+  const usage = { diskBytes, capacity: 100, full: false, readOnly: false }
+  const cellar = { id: 'cellar' as PeerId, name: 'cellar', state, self: false }
+  return { status: { verdict: 'healthy', reason: 'all is there', usage, ...changes }, peers: [cellar] }
+}
+
+const notices = suite('notices')
+
+notices('each trouble is told once, after it lasted, and once more when it is over', () => {
+  const troubles: Troubles = {}
+  const told = (what: NodeSnapshot, atMs: number) => noticesDue(troubles, what, atMs).map(({ text }) => text)
+  const risk = seen({ verdict: 'at-risk', reason: 'one copy is left' })
+  assert.equal(told(risk, 0), [], 'a repair may be under way')
+  assert.equal(told(seen(), 5 * MINUTE), [], 'and was')
+  assert.equal(told(risk, 6 * MINUTE), [])
+  assert.equal(told(risk, 16 * MINUTE), ['data is at risk: one copy is left'])
+  assert.equal(told(risk, 17 * MINUTE), [])
+  const lost = seen({ verdict: 'lost', reason: '2 blocks have no copy' })
+  assert.equal(told(lost, 18 * MINUTE), ['data is lost: 2 blocks have no copy'])
+  assert.equal(told(seen(), 19 * MINUTE), ['the data is healthy: all is there'])
+
+  assert.equal(told(seen({}, 'dead'), 0), [])
+  const kept = JSON.parse(JSON.stringify(troubles)) as Troubles // a restart of the node
+  assert.equal(noticesDue(kept, seen({}, 'dead'), 23 * HOUR), [])
+  assert.match(noticesDue(kept, seen({}, 'dead'), 24 * HOUR)[0]?.text ?? '', 'cellar has been away for a day')
+  assert.match(noticesDue(kept, seen(), 30 * HOUR)[0]?.text ?? '', 'cellar is back')
+
+  troubles['member cellar'] = { sinceMs: 0, told: false }
+  assert.equal(told(seen({}, 'alive', 90), 0), ['the disk is nearly full: 90 B of 100 B'])
+  assert.equal(told(seen({}, 'alive', 86), 1), [], 'still')
+  assert.equal(told(seen({}, 'alive', 84), 2), ['the disk has room again: 84 B are used'])
+  const filled = { ...seen({}, 'alive', 50), freeBytes: 4 }
+  assert.equal(told(filled, 3), ['the disk is nearly full: 50 B of 54 B'], 'others filled it')
+})
+
+notices('a trouble noted while the clock was ahead is told in time', () => {
+  const troubles: Troubles = {}
+  assert.equal(noticesDue(troubles, seen({}, 'dead'), 9_000 * HOUR), [])
+  assert.equal(noticesDue(troubles, seen({}, 'dead'), HOUR), [])
+  assert.is(noticesDue(troubles, seen({}, 'dead'), 25 * HOUR).length, 1)
+})
+
+const HOSTILE = 'old "pc"; $(touch x) `touch x`\r\nBcc: all@example.org'
+
+notices('a notice reaches an address, a command and a mailbox, and stays text on the way', async () => {
+  await inTempFolder(async (folder) => {
+    const posted: string[] = []
+    let refusals = 1
+    const server = createServer((req, res) => {
+      req.setEncoding('utf8').on('data', (text: string) => posted.push(text))
+      req.on('end', () => res.writeHead(refusals-- > 0 ? 503 : 200).end())
+    })
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`
+    const over = new AbortController()
+    const warned: string[] = []
+    const status = { verdict: 'lost', reason: HOSTILE, usage: seen().status.usage }
+    const node = { name: 'pc', status: async () => status, peers: () => [] }
+    try {
+      const receivers = {
+        url,
+        command: `cat > '${folder}/heard'; printf %s "$CAIRN_NOTICE" >> '${folder}/heard'`
+      }
+      const watching = watchNode(node as unknown as Parameters<typeof watchNode>[0], {
+        home: folder,
+        receivers,
+        out: { warn: (text) => warned.push(text) },
+        signal: over.signal,
+        everyMs: 5
+      })
+      await until(() => (posted.length > 1 ? true : undefined), { limitMs: 10_000 })
+      over.abort()
+      await watching
+    } finally {
+      over.abort()
+      server.close()
+    }
+    const text = `data is lost: ${HOSTILE}`
+    assert.is(JSON.parse(posted[1] ?? '').text, text, 'a receiver that refused gets it again')
+    assert.match(warned[0] ?? '', /a notice waits to be delivered: .* answered 503/)
+    assert.is(await readFile(join(folder, 'heard'), 'utf8'), `${text}\n${text}`)
+
+    const sendmail = join(folder, 'sendmail')
+    await writeFile(sendmail, `#!/bin/sh\necho "$@" > '${folder}/to'; cat > '${folder}/mail'\n`)
+    await chmod(sendmail, 0o755)
+    const [send] = deliveries({ mail: 'me@example.org' }, [sendmail])
+    await send?.({ about: 'data', isOver: false, text, node: HOSTILE, atMs: 0 })
+    assert.is(await readFile(join(folder, 'to'), 'utf8'), '-i -- me@example.org\n')
+    const mail = await readFile(join(folder, 'mail'), 'utf8')
+    const [head = '', body = ''] = mail.split('\n\n')
+    assert.not.match(head, /Bcc/)
+    assert.match(Buffer.from(body, 'base64').toString(), text)
+    assert.match(
+      mailText('a@b\nBcc: c@d', { about: '', isOver: false, text, node: 'x', atMs: 0 }),
+      /^To: a@bBcc/
+    )
+  })
+})
+
+notices.run()

@@ -1,0 +1,72 @@
+/**
+ * Whether a member may leave for good. N other members must hold each of its blocks, and must have said,
+ * after it began to leave, that they stay. A member that is leaving says so to nobody. So if several leave at
+ * once, the last to begin leaves N copies behind: those that it counts had not begun, and no member begins
+ * after it.
+ */
+
+import type { Reconciler } from '../anti-entropy/state.ts'
+import type { PeerId } from '../base/block.ts'
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders, isUncounted, mayTake } from '../placement/holders.ts'
+import type { Place } from '../placement/place.ts'
+import { add, addShort, type Count, isInSync, type ShortCount, takersIn } from './replica-count.ts'
+
+export interface Departure {
+  /** `go`: all is handed over. `wait`: not all yet. `stay`: some blocks would have less than N copies. */
+  verdict: 'go' | 'wait' | 'stay'
+  /** Blocks that too few other members have said they hold. */
+  left: Count
+  /** Blocks that would have less than N copies however long we wait, and how many they would have. */
+  short: ShortCount[]
+}
+
+export interface DepartureScene {
+  reconciler: Reconciler
+  holders: Holders
+  /** If several members leave at once, the first waits until the others give way. */
+  isFirst: boolean
+}
+
+/** @param silent members that did not say that they stay */
+export function departureOf(
+  { reconciler, holders, isFirst }: DepartureScene,
+  silent: ReadonlySet<PeerId>
+): Departure {
+  const takers = takersIn(holders).filter((id) => id !== reconciler.self)
+  const left: Count = { blocks: 0, bytes: 0 }
+  const short: ShortCount[] = []
+  for (const [place, value] of reconciler.mine) {
+    if (confirmedHolders({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)
+    if (takers.length >= value.replicas) continue
+    const copies = takers.length + fullHolders({ reconciler, holders }, place, value)
+    if (copies < value.replicas) addShort(short, copies, value)
+  }
+  const verdict = short.length > 0 && !isFirst ? 'stay' : left.blocks > 0 ? 'wait' : 'go'
+  return { verdict, left, short: short.sort((a, b) => a.copies - b.copies) }
+}
+
+type Scene = Omit<DepartureScene, 'isFirst'>
+
+/** How many other holders said that they have everything of a place, and can be counted. */
+function confirmedHolders(
+  { reconciler, holders }: Scene,
+  place: Place,
+  { slot, replicas }: SlotSummary,
+  silent: ReadonlySet<PeerId>
+): number {
+  const settled = reconciler.strays.get(place)?.settled
+  if (settled === undefined) return 0
+  const told = (id: PeerId) => settled.has(id) && !silent.has(id) && !isUncounted(holders, id)
+  return actingHolders(holders, slot, replicas).filter(told).length
+}
+
+/** How many full members keep what they have of a place. After we left, only they can say what that is. */
+function fullHolders({ reconciler, holders }: Scene, place: Place, { slot, replicas }: SlotSummary): number {
+  const isLeaving = !holders.standing.has(reconciler.self)
+  const keeps = (id: PeerId): boolean => {
+    if (id === reconciler.self || mayTake(holders, id) || isUncounted(holders, id)) return false
+    return isLeaving || isInSync(reconciler, id, place)
+  }
+  return actingHolders(holders, slot, replicas).filter(keeps).length
+}

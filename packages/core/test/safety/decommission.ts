@@ -1,0 +1,79 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { onView } from '../../src/anti-entropy/compare.ts'
+import { departureOf } from '../../src/safety/decommission.ts'
+import { compareFor, group, keep, type Node } from '../support/comparing.ts'
+import { become, keyIn, peer } from '../support/data.ts'
+
+const PLACE = 3 * 65_536 + 5
+
+/** Four members, of which the first holds a block and may have begun to leave. */
+function holding({ members = 4, isLeaving = true }: { members?: number; isLeaving?: boolean } = {}) {
+  const all = group(members)
+  const [one] = all as [Node]
+  keep(one, [{ key: keyIn(5) }])
+  if (isLeaving) {
+    become(one.holders, 0, { state: 'leaving' })
+    onView(one.state, one.holders)
+  }
+  const ask = (silent: number[] = [], isFirst = false) =>
+    departureOf({ reconciler: one.state, holders: one.holders, isFirst }, new Set(silent.map(peer)))
+  return { all, one, ask, settled: one.state.strays.get(PLACE)?.settled as Map<string, number> }
+}
+
+const departure = suite('departure')
+
+departure('a member goes once N others have all that it holds, and are known to stay', () => {
+  const { ask, settled } = holding()
+  assert.is(ask().verdict, 'wait')
+  settled.set(peer(1), 0).set(peer(2), 0)
+  assert.equal([ask().verdict, ask().left.blocks], ['wait', 1], 'two of three')
+  settled.set(peer(3), 0)
+  assert.equal([ask().verdict, ask().left.blocks], ['go', 0])
+  assert.is(ask([2]).verdict, 'wait', 'one does not say that it stays')
+})
+
+departure('where fewer than N others can hold it, it stays, and says how many copies would be left', () => {
+  for (const isLeaving of [false, true]) {
+    const { one, ask } = holding({ isLeaving })
+    assert.is(ask().verdict, 'wait')
+    become(one.holders, 3, { full: true })
+    if (!isLeaving) {
+      assert.equal([ask().verdict, ask().short], ['stay', [{ copies: 2, blocks: 1, bytes: 1_000 }]])
+    }
+    become(one.holders, 3, { state: 'dead' })
+    assert.equal([ask().verdict, ask().short], ['stay', [{ copies: 2, blocks: 1, bytes: 1_000 }]])
+  }
+})
+
+departure('a full member counts for what it has', () => {
+  const { all, one, ask } = holding({ members: 4, isLeaving: false })
+  for (const node of all) {
+    for (const n of [1, 2, 3]) become(node.holders, n, { full: true })
+    keep(node, [{ key: keyIn(5) }])
+  }
+  compareFor(all, 20_000)
+  assert.equal(ask().short, [], 'all three have it')
+  become(one.holders, 0, { state: 'leaving' })
+  onView(one.state, one.holders)
+  assert.is(ask().verdict, 'wait', 'they are to say so again')
+})
+
+departure('the last member stays while it holds anything, and may go when it holds nothing', () => {
+  for (const isLeaving of [false, true]) {
+    const { ask } = holding({ members: 1, isLeaving })
+    assert.equal([ask().verdict, ask().short[0]?.copies], ['stay', 0])
+  }
+  const [empty] = group(1) as [Node]
+  const scene = { reconciler: empty.state, holders: empty.holders, isFirst: false }
+  assert.is(departureOf(scene, new Set()).verdict, 'go')
+})
+
+departure('of two that leave at once the first waits until the other has given way', () => {
+  const { one, ask } = holding()
+  become(one.holders, 1, { state: 'leaving' })
+  assert.is(ask().verdict, 'stay')
+  assert.is(ask([], true).verdict, 'wait')
+})
+
+departure.run()

@@ -1,0 +1,254 @@
+/** The routes whose answer is one JSON value. The guard has run before any of them. */
+import { parseCid } from '@cairn/blocks'
+import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
+import type { CairnNode } from '@cairn/node'
+import type { Work } from '../http/heartbeat.ts'
+import { originOf } from '../http/host.ts'
+import {
+  check,
+  KEEP_BODY_BYTES_MAX,
+  parseFinishQuery,
+  parseFinishRequest,
+  parseKeepRequest,
+  parseLossesQuery,
+  parsePrefixQuery,
+  parsePutQuery,
+  parseUploadId,
+  queryOf,
+  SCHEMAS
+} from '../http/schemas.ts'
+import { ACCESS_SCHEMAS, parseTokenRequest } from '../http/schemas-access.ts'
+import {
+  CHANGED_BODY_BYTES_MAX,
+  OBJECT_SCHEMAS,
+  parseBucketChange,
+  parseObjectChange
+} from '../http/schemas-buckets.ts'
+import { QUERIES } from '../http/schemas-query.ts'
+import {
+  PROPOSE_BODY_BYTES_MAX,
+  parseOwner,
+  parsePromotion,
+  parseProposedRecord,
+  parseRefUpdate,
+  parseSetRef,
+  REF_SCHEMAS,
+  SET_BODY_BYTES_MAX
+} from '../http/schemas-refs.ts'
+import { pathToSignIn, type SignIns } from '../http/sign-in-codes.ts'
+import type { Principal } from '../http/token-scopes.ts'
+import { keyRingOf } from '../s3/access-keys.ts'
+import { changeNamed, checkOpen } from '../web/names.ts'
+import type { ContentLinks } from './signed-links.ts'
+import type { JsonRouteName } from './table.ts'
+
+/** The API's version; a client refuses another. */
+export const API_VERSION = 1
+
+export interface JsonRequest extends Work {
+  /** The parts of the path that stand where the route has a `:name`. */
+  params: Record<string, string>
+  query: URLSearchParams
+  /** Who holds the token, if the route needs one. */
+  holder?: Principal | undefined
+  /** The body as JSON. It must be small unless a limit is given. @throws TOO_LARGE, BAD_REQUEST */
+  json(bytesMax?: number): Promise<unknown>
+}
+export type JsonAnswers = Record<JsonRouteName, (asking: JsonRequest) => Promise<object> | object>
+
+/** What opens something without a token. */
+export interface Doors {
+  signIns: SignIns
+  links: ContentLinks
+}
+
+export function jsonAnswers(node: CairnNode, { signIns, links }: Doors): JsonAnswers {
+  return {
+    ...aboutNode(node),
+    ...aboutData(node),
+    ...aboutNames(node),
+    ...aboutUploads(node),
+    ...aboutAccess(node),
+    'add-sign-in': () => ({ path: pathToSignIn(signIns) }),
+    'sign-in': async (asked) => {
+      signIns.use(check(ACCESS_SCHEMAS.signIn, await asked.json()).code)
+      return { token: node.token }
+    },
+    'link-content': (asked) => links.add(cidIn(asked))
+  }
+}
+
+const cidIn = ({ params }: JsonRequest) => parseCid(params.cid ?? '')
+const heard = ({ signal, onProgress }: JsonRequest): Work => ({ signal, onProgress })
+const nameIn = ({ params }: JsonRequest, { id }: CairnNode) => {
+  return { owner: parseOwner(params.owner, id), name: params.name ?? '' }
+}
+
+function aboutNode(node: CairnNode) {
+  return {
+    hint: () => ({
+      cairn: node.version,
+      name: node.name,
+      api: '/v1/node',
+      docs: '/v1/docs',
+      hint: 'this is the HTTP API of a Cairn node; the command `cairn status` shows how it is'
+    }),
+    healthz: () => ({ ok: true }),
+    // loaded when it is asked for: a start need not wait for all those schemas
+    openapi: async () => (await import('./openapi.ts')).describeApi(node.version),
+    // asked for by every client before anything else: nobody else is asked for it
+    node: () => ({
+      id: node.id,
+      name: node.name,
+      version: node.version,
+      api: API_VERSION,
+      network: node.network,
+      addresses: node.addresses(),
+      home: node.home,
+      usage: node.stored()
+    }),
+    peers: () => ({ peers: node.peers() }),
+    'forget-peer': async ({ params: { id } }) => {
+      await node.forget(id as PeerId)
+      return {}
+    },
+    lending: () => node.lending(),
+    outlook: () => node.outlook(),
+    refused: () => ({ cids: node.refused.list() }),
+    refuse: async (asked) => {
+      const { cids, undo } = check(SCHEMAS.refuse, await asked.json(KEEP_BODY_BYTES_MAX))
+      await node.refused[undo === true ? 'remove' : 'add'](cids.map(parseCid))
+      return {}
+    },
+    invite: () => ({ invite: node.invite() })
+  } satisfies Partial<JsonAnswers>
+}
+
+function aboutData(node: CairnNode) {
+  return {
+    status: (asked) => node.status(parseLossesQuery(asked.query)),
+    'status-of': (asked) =>
+      node.statusOf(cidIn(asked), {
+        ...heard(asked),
+        ...parseLossesQuery(asked.query),
+        ...queryOf(SCHEMAS.replicas, asked.query),
+        ...parsePrefixQuery(asked.query)
+      }),
+    // in a private network all members know the same pins: nobody need ask the next one
+    pins: async () => ({ pins: await node.pins(), all: !node.network.open }),
+    pin: async (asked) => node.pin(cidIn(asked), check(REF_SCHEMAS.pin, await asked.json()), heard(asked)),
+    unpin: async (asked) => {
+      const { all, ...named } = queryOf(QUERIES.unpin, asked.query)
+      await node.unpin(cidIn(asked), { ...named, all: all !== undefined }, heard(asked))
+      return {}
+    },
+    usage: (asked) => node.usage(heard(asked)),
+    garbage: (asked) => node.gc(heard(asked)),
+    collect: (asked) => node.gc({ ...heard(asked), now: true })
+  } satisfies Partial<JsonAnswers>
+}
+
+function aboutNames(node: CairnNode) {
+  return {
+    refs: async (asked) => {
+      const { owner, name } = queryOf(QUERIES.refs, asked.query)
+      const refs = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
+      return { self: node.id, refs: name === undefined ? refs : refs.filter((ref) => ref.name === name) }
+    },
+    ref: async (asked) => {
+      const { latest } = queryOf(QUERIES.ref, asked.query)
+      const found = await node.refs.get(nameIn(asked, node), { latest: latest === '1' })
+      return found === undefined ? {} : { ref: found }
+    },
+    'set-ref': async (asked) => {
+      const { owner, name } = nameIn(asked, node)
+      const { asked: update, brought } = await parseSetRef(await asked.json(SET_BODY_BYTES_MAX))
+      return node.refs.set(name, update, owner, { ...heard(asked), brought })
+    },
+    'draft-ref': async (asked) =>
+      node.refs.draft({ ...parseRefUpdate(await asked.json()), ...nameIn(asked, node) }),
+    'propose-ref': async (asked) => {
+      const record = parseProposedRecord(await asked.json(PROPOSE_BODY_BYTES_MAX))
+      return node.refs.propose(record, asked.params.name, heard(asked))
+    },
+    'add-bucket': async (asked) => {
+      const { name, encrypt } = check(OBJECT_SCHEMAS.bucket, await asked.json())
+      checkOpen(name)
+      return { created: await node.buckets.create(name, given({ encrypt })) }
+    },
+    'change-object': async (asked) => {
+      await changeNamed(node, asked.params.name ?? '', parseObjectChange(await asked.json(), Date.now()))
+      return {}
+    },
+    'replace-bucket': async (asked) => {
+      const name = asked.params.name ?? ''
+      checkOpen(name)
+      await node.buckets.replace(
+        fromRefName(name),
+        parseBucketChange(await asked.json(CHANGED_BODY_BYTES_MAX))
+      )
+      return {}
+    },
+    mirrors: async () => ({ mirrors: await node.mirrors.list() }),
+    'add-mirror': async (asked) =>
+      node.mirrors.add(nameIn(asked, node), check(REF_SCHEMAS.mirror, await asked.json())),
+    'promote-mirror': async (asked) =>
+      node.mirrors.promote(nameIn(asked, node), parsePromotion(await asked.json(), node.id)),
+    'remove-mirror': async (asked) => {
+      await node.mirrors.remove(nameIn(asked, node))
+      return {}
+    }
+  } satisfies Partial<JsonAnswers>
+}
+
+function aboutUploads(node: CairnNode) {
+  const upload = ({ params }: JsonRequest) => node.upload(parseUploadId(params.id))
+  return {
+    keep: async (asked) => {
+      const cids = parseKeepRequest(await asked.json(KEEP_BODY_BYTES_MAX))
+      return upload(asked).keep(cids, { ...parsePutQuery(asked.query), ...heard(asked) })
+    },
+    finish: async (asked) => {
+      const { root, about } = parseFinishRequest(await asked.json())
+      return upload(asked).finish(root, { ...about, ...parseFinishQuery(asked.query) })
+    },
+    end: async (asked) => {
+      await upload(asked).end()
+      return {}
+    }
+  } satisfies Partial<JsonAnswers>
+}
+
+/** Keys, tokens and pages that may ask. */
+function aboutAccess(node: CairnNode) {
+  const keyRing = keyRingOf(node)
+  const { tokens, origins } = node.access
+  return {
+    's3-keys': async () => ({ keys: await keyRing.list() }),
+    'add-s3-key': async (asked) => keyRing.add(check(SCHEMAS.s3Key, await asked.json())),
+    'remove-s3-key': async ({ params: { id = '' } }) => {
+      if (await keyRing.remove(id)) return {}
+      throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls lists them' })
+    },
+    token: ({ holder }) => holder ?? {},
+    tokens: () => ({ tokens: tokens.list() }),
+    'add-token': async (asked) => tokens.add(parseTokenRequest(await asked.json())),
+    'remove-token': async ({ params: { id = '' } }) => {
+      if (await tokens.remove(id)) return {}
+      throw new CairnError('NOT_FOUND', `this node has no token ${id}`, { hint: 'cairn token ls lists them' })
+    },
+    origins: () => ({ origins: origins.list() }),
+    'add-origin': async (asked) => {
+      const origin = originOf(check(ACCESS_SCHEMAS.origin, await asked.json()).origin)
+      await origins.add(origin)
+      return { origin }
+    },
+    'remove-origin': async ({ params }) => {
+      const origin = originOf(params.origin ?? '')
+      if (await origins.remove(origin)) return { origin }
+      throw new CairnError('NOT_FOUND', `${origin} was not let in by this command`, {
+        hint: 'cairn origin ls lists those that were; others are named by cairn.toml or by --origin'
+      })
+    }
+  } satisfies Partial<JsonAnswers>
+}

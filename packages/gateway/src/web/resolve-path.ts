@@ -1,0 +1,111 @@
+/** Where a path leads: through directories, buckets and documents, and by which blocks. */
+import {
+  type GetBlock,
+  getObject,
+  isInlined,
+  type ObjectFacts,
+  pageOf,
+  readNode,
+  resolvePath,
+  type StoredObject
+} from '@cairn/blocks'
+import type { CID } from 'multiformats/cid'
+import { cidIn, documentOf, followNames } from './documents.ts'
+import { HttpError } from './http-error.ts'
+
+/** The most names in one path. */
+const NAMES_MAX = 1_024
+
+interface Place {
+  readonly cid: CID
+  /** What each piece of the path led to, the root first. */
+  readonly roots: readonly CID[]
+  /** The blocks that were read on the way, in order, without that of `cid`. They prove the path. */
+  readonly way: readonly CID[]
+}
+/** A folder. In a bucket, `cid` is the bucket itself, because its folders have no blocks. */
+export interface Folder extends Place {
+  readonly type: 'directory'
+  /** What the folder's keys in the bucket begin with. */
+  readonly prefix?: string
+}
+export interface File extends Place {
+  readonly type: 'file'
+  /** Bytes. */
+  readonly size: number
+  /** What a bucket keeps beside the bytes. */
+  readonly facts?: ObjectFacts
+}
+export type Found =
+  | Folder
+  | File
+  | (Place & { readonly type: 'symlink'; readonly target: Uint8Array })
+  /** JSON, CBOR, or what a CID carries itself. */
+  | (Place & { readonly type: 'document'; readonly bytes: Uint8Array })
+
+/** @throws Refusal, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
+export async function find(root: CID, path: readonly string[], getBlock: GetBlock): Promise<Found> {
+  if (path.length > NAMES_MAX) throw new HttpError(414, `a path has up to ${NAMES_MAX} names`)
+  const roots = [root]
+  const way: CID[] = []
+  let at = root
+  let left = path
+  while (left.length > 0) {
+    const next = await step(at, left, (cid) => {
+      way.push(cid)
+      return getBlock(cid)
+    })
+    if ('type' in next) return { ...next, roots: [...roots, next.cid], way }
+    roots.push(next.to)
+    at = next.to
+    left = left.slice(next.used)
+  }
+  return { ...(await whatIs(at, getBlock)), roots, way }
+}
+
+type Ended = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
+
+/** One name further, or several where a document or a bucket takes them together. */
+async function step(
+  at: CID,
+  path: readonly string[],
+  getBlock: GetBlock
+): Promise<{ to: CID; used: number } | Ended> {
+  if (isInlined(at)) throw new HttpError(404, `${at} holds no ${path.join('/')}`)
+  if (documentOf(at) !== undefined) return followNames(at, await getBlock(at), path)
+  if (path[0] === '') return { to: at, used: 1 } // as `a//b` is `a/b` to those who read files
+  const bytes = await getBlock(at)
+  const node = readNode(at, bytes)
+  if (node.type === 'bucket') return inBucket(at, path.join('/'), getBlock)
+  if (node.type === 'directory') {
+    const named = (form: string | undefined) => node.links.find(({ name }) => name === form)
+    // accents are composed in two ways, and nobody sees in which
+    const link = named(path[0]) ?? named(path[0]?.normalize('NFC')) ?? named(path[0]?.normalize('NFD'))
+    if (link === undefined) throw new HttpError(404, `${at} holds no ${path[0]}`)
+    return { to: cidIn(link), used: 1 }
+  }
+  const known = async (cid: CID) => (cid === at ? bytes : getBlock(cid))
+  return { to: await resolvePath(at, path.slice(0, 1), known), used: 1 }
+}
+
+async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<Ended> {
+  const object = await getObject(bucket, key, getBlock)
+  if (object !== undefined) return fileOf(object)
+  const prefix = `${key}/`
+  const { entries } = await pageOf(bucket, getBlock, { prefix, limit: 1 })
+  if (entries.length > 0) return { type: 'directory', cid: bucket, prefix }
+  throw new HttpError(404, `there is no ${key}`)
+}
+
+function fileOf({ key: _, cid, size, ...facts }: StoredObject): Omit<File, 'roots' | 'way'> {
+  return { type: 'file', cid, size, facts }
+}
+
+async function whatIs(cid: CID, getBlock: GetBlock) {
+  const bytes = await getBlock(cid)
+  if (isInlined(cid) || documentOf(cid) !== undefined) return { type: 'document', cid, bytes } as const
+  const node = readNode(cid, bytes)
+  if (node.type === 'file') return { type: 'file', cid, size: node.size } as const
+  if (node.type === 'symlink') return { type: 'symlink', cid, target: node.target } as const
+  return { type: 'directory', cid, ...(node.type === 'bucket' ? { prefix: '' } : {}) } as const
+}

@@ -1,0 +1,263 @@
+/** What a path led to as an answer, in the format that was asked for. */
+import type { OutgoingHttpHeaders } from 'node:http'
+import { resolvePath } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { sendBytes } from '../http/download.ts'
+import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
+import { carBytes, carTag, carType, parseCarRequest } from './car.ts'
+import { type Content, isUnchanged, sendContent, sendUnchanged } from './content.ts'
+import { disposition, needsContent, SNIFFED_BYTES, typeByName, typeOfContent } from './content-type.ts'
+import { canServeAs, documentOf } from './documents.ts'
+import { typeOf } from './formats.ts'
+import { LISTING, listing, PREVIEW, preview } from './html.ts'
+import { HttpError } from './http-error.ts'
+import type { FileRequest } from './request.ts'
+import { type File, type Folder, type Found, find } from './resolve-path.ts'
+import { tarOf } from './tar.ts'
+import { zipOf } from './zip.ts'
+
+/** For what a CID names, which never changes. A year, as other gateways say it. */
+const FOREVER = 'public, max-age=29030400, immutable'
+/** For pages of this server's own, whose looks may change. */
+const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
+
+export async function respond(asked: FileRequest, found: Found): Promise<void> {
+  const { format } = asked.wanted
+  switch (format) {
+    case 'raw':
+      return tellBlock(asked, found)
+    case 'car':
+      return tellCar(asked, found)
+    case 'tar':
+      return tellTar(asked, found)
+    case 'zip':
+      return tellZip(asked, found)
+  }
+  if (found.type === 'document') return tellDocument(asked, found)
+  if (format === 'dag-json' || format === 'dag-cbor')
+    throw new HttpError(406, `${found.cid} is no ${format}: it is told as it is, or as raw, car or tar`)
+  if (found.type === 'file') return tellFile(asked, found, found.cid)
+  if (found.type === 'directory') return tellFolder(asked, found)
+  return sendContent(asked, {
+    ...bytesAs(found.target),
+    etag: found.cid.toString(),
+    headers: { ...cached(asked), 'content-type': 'inode/symlink' }
+  })
+}
+
+/** A name may point elsewhere at any moment: its reader asks each time whether it changed. */
+function cached({ address }: FileRequest, lasting = FOREVER): OutgoingHttpHeaders {
+  return { 'cache-control': 'cid' in address.root ? lasting : 'no-cache' }
+}
+
+function bytesAs(bytes: Uint8Array): Pick<Content, 'size' | 'read'> {
+  return {
+    size: bytes.length,
+    async *read(range) {
+      yield range === undefined ? bytes : bytes.subarray(range.start, range.end + 1)
+    }
+  }
+}
+
+/** The name under which a browser saves it: the one that the URL asks for, else its own. */
+function fileName({ address }: FileRequest): string | undefined {
+  const given = address.query.get('filename')
+  if (given === null) return address.path.at(-1)
+  try {
+    return decodeURIComponent(given) // listings write it encoded twice
+  } catch {
+    return given
+  }
+}
+
+function saved(
+  asked: FileRequest,
+  usual: string,
+  how: 'inline' | 'attachment' = 'attachment'
+): OutgoingHttpHeaders {
+  const forced = asked.address.query.get('download') === 'true'
+  const name = asked.address.query.has('filename') ? fileName(asked) : undefined
+  return { 'content-disposition': disposition(forced ? 'attachment' : how, name ?? usual) }
+}
+
+async function tellBlock(asked: FileRequest, { cid }: Found): Promise<void> {
+  const type = { 'content-type': typeOf('raw') }
+  return sendContent(asked, {
+    ...bytesAs(await asked.getBlock(cid)),
+    etag: `${cid}.raw`,
+    headers: { ...cached(asked), ...saved(asked, `${cid}.bin`), ...type }
+  })
+}
+
+/** Made while it is read: its length is not known, and it has no ranges but `entity-bytes`. */
+async function tellMade(
+  asked: FileRequest,
+  { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
+): Promise<void> {
+  const { req, res, signal } = asked
+  const all = { 'accept-ranges': 'none', ...cached(asked), ...headers, etag: `W/"${etag}"` }
+  if (isUnchanged(asked, { etag })) return sendUnchanged(asked, all)
+  if (req.method !== 'HEAD') return sendBytes(res, read(), { status: 200, headers: all, signal })
+  res.writeHead(200, all)
+  res.end()
+}
+
+function tellCar(asked: FileRequest, found: Found): Promise<void> {
+  const car = parseCarRequest(asked.address.query, asked.wanted)
+  const way = found.way.length === 0 ? '' : `.by.${found.way[0]}`
+  return tellMade(asked, {
+    etag: `${found.cid}.${carTag(car, way)}`,
+    headers: { 'content-type': carType(car), ...saved(asked, `${found.cid}.car`) },
+    read: () => carBytes(found, car, asked.getBlock)
+  })
+}
+
+/** Of a bucket's folder the part that is below it, not the whole bucket. */
+function treeOf({ getBlock }: FileRequest, found: Found): CID | Promise<CID> {
+  const prefix = found.type === 'directory' ? (found.prefix ?? '') : ''
+  return prefix === '' ? found.cid : resolvePath(found.cid, prefix.slice(0, -1).split('/'), getBlock)
+}
+
+async function tellTar(asked: FileRequest, found: Found): Promise<void> {
+  const { getBlock, signal, site } = asked
+  const cid = await treeOf(asked, found)
+  return tellMade(asked, {
+    etag: `${cid}.x-tar`,
+    headers: { 'content-type': typeOf('tar'), ...saved(asked, `${cid}.tar`) },
+    read: () => tarOf(cid, { files: site.files, getBlock, signal })
+  })
+}
+
+async function tellZip(asked: FileRequest, found: Found): Promise<void> {
+  const { getBlock, signal, site } = asked
+  const cid = await treeOf(asked, found)
+  return tellMade(asked, {
+    etag: `${cid}.zip`,
+    headers: { 'content-type': typeOf('zip'), ...saved(asked, `${asked.address.path.at(-1) ?? cid}.zip`) },
+    read: () => zipOf(cid, { files: site.files, getBlock, signal })
+  })
+}
+
+async function tellDocument(asked: FileRequest, { cid, bytes }: Found & { type: 'document' }): Promise<void> {
+  const own = documentOf(cid)
+  if (own === undefined) return tellInlined(asked, cid, bytes)
+  const { format = own } = asked.wanted
+  if (format === 'html') {
+    const content = { ...bytesAs(Buffer.from(preview(cid, bytes))), etag: `${PREVIEW}_CID-${cid}` }
+    return sendContent(asked, { ...content, headers: { ...cached(asked, A_WEEK), ...HTML } })
+  }
+  if (
+    format === 'raw' ||
+    format === 'car' ||
+    format === 'tar' ||
+    format === 'zip' ||
+    !canServeAs(own, format)
+  )
+    throw new HttpError(406, `${cid} is ${own}, and told as nothing else`)
+  const isJson = own.endsWith('json')
+  const name = `${cid}.${isJson ? 'json' : 'cbor'}`
+  return sendContent(asked, {
+    ...bytesAs(bytes),
+    etag: `${cid}.${format}`,
+    headers: {
+      ...cached(asked),
+      ...saved(asked, name, isJson ? 'inline' : 'attachment'),
+      'content-type': typeOf(format)
+    }
+  })
+}
+
+const HTML = { 'content-type': 'text/html; charset=utf-8' }
+
+async function tellInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
+  const type = await typeOfContent(typeByName(fileName(asked)), bytes, true)
+  const headers = { ...cached(asked), ...named(asked), 'content-type': type }
+  return sendContent(asked, { ...bytesAs(bytes), etag: cid.toString(), headers })
+}
+
+/** A file is shown, unless it is to be saved. */
+function named(asked: FileRequest): OutgoingHttpHeaders {
+  const { query } = asked.address
+  if (!query.has('filename') && query.get('download') !== 'true') return {}
+  return saved(asked, fileName(asked) ?? 'download', 'inline')
+}
+
+/** @param version whose CID tells whether it changed: the file's, or that of a directory for its page */
+async function tellFile(asked: FileRequest, file: File, version: CID): Promise<void> {
+  const { site, signal, address } = asked
+  const { cid, size, facts } = file
+  const isNamed = 'name' in address.root
+  return sendContent(asked, {
+    size,
+    etag: (isNamed ? facts?.etag : undefined) ?? version.toString(),
+    ...(facts === undefined ? {} : { modifiedMs: facts.modifiedMs }),
+    headers: {
+      ...cached(asked),
+      'content-type': await typeOfFile(asked, file),
+      ...keptHeaders(file, isNamed),
+      ...named(asked)
+    },
+    read: (range) => site.files.get(cid, { reuse: true, signal, ...(range === undefined ? {} : { range }) })
+  })
+}
+
+function keptHeaders({ facts }: File, isNamed: boolean): OutgoingHttpHeaders {
+  const kept = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
+  return Object.fromEntries(
+    kept.flatMap((name) => {
+      const value = facts?.headers?.[name]
+      return value === undefined ? [] : [[name, headerBytes(value)]]
+    })
+  )
+}
+
+async function typeOfFile(asked: FileRequest, { cid, size, facts }: File): Promise<string> {
+  const isSaid = facts?.type !== undefined && !/^(application|binary)\/octet-stream$/.test(facts.type)
+  const type = isSaid ? headerBytes(facts.type as string) : typeByName(fileName(asked))
+  if (!needsContent(type) || size === 0) return type ?? 'text/plain; charset=utf-8'
+  const range = { start: 0, end: Math.min(size, SNIFFED_BYTES) - 1 }
+  const parts: Uint8Array[] = []
+  try {
+    for await (const part of asked.site.files.get(cid, { range, signal: asked.signal })) parts.push(part)
+  } catch (error) {
+    // a range further on may be all that is wanted, and there
+    if (!CairnError.is(error, 'NO_PROVIDER') || asked.req.headers.range === undefined) throw error
+  }
+  return typeOfContent(type, Buffer.concat(parts), size <= SNIFFED_BYTES)
+}
+
+async function tellFolder(asked: FileRequest, folder: Folder): Promise<void> {
+  const { address, getBlock, res } = asked
+  if (!address.isFolder) {
+    const query = address.query.size === 0 ? '' : `?${address.query}`
+    // a name may point to a file tomorrow
+    res.writeHead('cid' in address.root ? 301 : 302, { location: `${address.written}/${query}` })
+    res.end()
+    return
+  }
+  const index = await indexOf(folder, asked)
+  if (index !== undefined) return tellFile(withName(asked, 'index.html'), index, folder.cid)
+  const etag = `${LISTING}_CID-${folder.cid}`
+  const headers = { ...cached(asked, A_WEEK), ...HTML }
+  if (isUnchanged(asked, { etag })) return sendUnchanged(asked, { ...headers, etag: `"${etag}"` })
+  const [, space, ...names] = address.written.split('/').slice(0, -1).map(decodeURIComponent)
+  const page = await listing(folder, { space: `/${space}`, names }, getBlock)
+  return sendContent(asked, { ...bytesAs(Buffer.from(page)), etag, headers })
+}
+
+function withName(asked: FileRequest, name: string): FileRequest {
+  const { address } = asked
+  return { ...asked, address: { ...address, path: [...address.path, name] } }
+}
+
+async function indexOf({ cid, prefix = '' }: Folder, { getBlock }: FileRequest): Promise<File | undefined> {
+  try {
+    const found = await find(cid, [...prefix.split('/').slice(0, -1), 'index.html'], getBlock)
+    return found.type === 'file' ? found : undefined
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND') || (error instanceof HttpError && error.status === 404))
+      return undefined
+    throw error
+  }
+}

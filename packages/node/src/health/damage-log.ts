@@ -1,0 +1,148 @@
+/**
+ * Remembers which copies were found damaged on this disk, and when they were whole again, also after a
+ * restart. The newest are shown first, the oldest are dropped first. The store finds the damage, and the core
+ * brings a good copy.
+ */
+
+import { join } from 'node:path'
+import { cidOfKey } from '@cairn/blocks'
+import type { BlockKey } from '@cairn/core'
+import type { Store } from '@cairn/store'
+import { asCairnError } from '../base/errors.ts'
+import { readIfThere, writeWhole } from '../base/files.ts'
+import type { Damage } from '../shell/parts.ts'
+import type { Shell } from '../shell/shell.ts'
+
+const FILE = 'damage.json'
+const VERSION = 1
+/** Damaged copies that are remembered by name. All are counted. */
+const ENTRIES_MAX = 1_000
+const SHOWN_MAX = 20
+/** Between looks for lost blocks that are here again, ms, and how many one look takes. */
+const LOOK_MS = 1_000
+const LOOKED_UP_MAX = 256
+
+interface Entry {
+  key: BlockKey
+  /** Milliseconds since 1970. */
+  foundMs: number
+  healedMs?: number
+  /** N of the block when the damage was found. */
+  replicas?: number
+  /** It was a spare copy. Nothing brings it back, and N other members hold the block. */
+  besides?: boolean
+}
+
+/** Which of these this node need not hold, while N others do. */
+export type Besides = (some: readonly { key: BlockKey; replicas: number }[]) => Promise<ReadonlySet<BlockKey>>
+
+interface Kept {
+  v: number
+  found: number
+  healed: number
+  entries: Entry[]
+}
+
+export async function openDamageLog(
+  home: string,
+  { store, log, besides }: { store: Pick<Store, 'heads'>; log: Shell['log']; besides: Besides }
+): Promise<Damage> {
+  const path = join(home, FILE)
+  const kept = await read(path, log)
+  const missing = new Set(kept.entries.flatMap(({ key, healedMs }) => (healedMs === undefined ? [key] : [])))
+  let timer: NodeJS.Timeout | undefined
+  let writing: Promise<void> = Promise.resolve()
+  let isNew = false
+
+  const write = (): void => {
+    isNew = false
+    const text = `${JSON.stringify(kept)}\n`
+    const failed = (error: unknown): void => log('warn', `${path}: ${asCairnError(error).message}`)
+    writing = writing.then(() => writeWhole(path, text)).catch(failed)
+  }
+  const look = async (): Promise<void> => {
+    const some = [...missing].slice(0, LOOKED_UP_MAX)
+    const heads = await store.heads(some)
+    const absent = some.filter((_, i) => heads[i] === undefined)
+    const wanted = new Map(kept.entries.flatMap(({ key, replicas }) => (replicas ? [[key, replicas]] : [])))
+    const spared = await besides(absent.flatMap((key) => ({ key, replicas: wanted.get(key) ?? 0 })))
+    some.forEach((key, i) => {
+      missing.delete(key)
+      if (heads[i] === undefined && !spared.has(key))
+        missing.add(key) // at the end, so that the others have their turn
+      else heal(kept, key, spared.has(key))
+    })
+  }
+  const arm = (): void => {
+    timer ??= setTimeout(() => {
+      const healed = kept.healed
+      look()
+        .catch((error: unknown) => log('warn', `what was damaged: ${asCairnError(error).message}`))
+        .finally(() => {
+          timer = undefined
+          if (isNew || kept.healed > healed) write()
+          if (missing.size > 0 && !closed) arm()
+        })
+    }, LOOK_MS)
+  }
+  let closed = false
+  if (missing.size > 0) arm()
+  return {
+    found(key, replicas) {
+      kept.found++
+      kept.entries.push({ key, foundMs: Date.now(), replicas })
+      for (const { key: old } of kept.entries.splice(0, kept.entries.length - ENTRIES_MAX))
+        missing.delete(old)
+      missing.add(key)
+      isNew = true
+      if (!closed) arm()
+    },
+    isDamaged: (key) => missing.has(key),
+    isBesides: (key) =>
+      !missing.has(key) && kept.entries.findLast((one) => one.key === key)?.besides === true,
+    status() {
+      const { found, healed, entries } = kept
+      const latest = entries.slice(-SHOWN_MAX).reverse()
+      return {
+        found,
+        healed,
+        latest: latest.map(({ key, replicas: _, ...one }) => ({ cid: cidOfKey(key, 'raw'), ...one }))
+      }
+    },
+    async close() {
+      closed = true
+      clearTimeout(timer)
+      if (isNew) write()
+      await writing
+    }
+  }
+}
+
+function heal(kept: Kept, key: BlockKey, besides: boolean): void {
+  const healedMs = Date.now()
+  for (const entry of kept.entries) {
+    if (entry.key !== key || entry.healedMs !== undefined) continue
+    entry.healedMs = healedMs
+    if (besides) entry.besides = true
+    kept.healed++
+  }
+}
+
+/** A history that can't be read does not keep the node from starting. A new one is begun. */
+async function read(path: string, log: Shell['log']): Promise<Kept> {
+  const none: Kept = { v: VERSION, found: 0, healed: 0, entries: [] }
+  try {
+    const bytes = await readIfThere(path)
+    if (bytes === undefined) return none
+    const kept = JSON.parse(bytes.toString()) as Partial<Kept>
+    const isSound =
+      kept.v === VERSION &&
+      Array.isArray(kept.entries) &&
+      kept.entries.every(({ key }) => typeof key === 'string')
+    if (isSound) return { ...none, ...kept }
+    log('warn', `${path} is not what this version writes: the history of damage begins anew`)
+  } catch (error) {
+    log('warn', `${path}: ${asCairnError(error).message}: the history of damage begins anew`)
+  }
+  return none
+}

@@ -1,0 +1,183 @@
+/** Says in one plain sentence why the data is as safe as it is: what is being done, or what it waits for. */
+import { keyOf } from '@cairn/blocks'
+import {
+  counted,
+  isEnded,
+  isLiving,
+  type Member,
+  members,
+  missedMembers,
+  type PeerId,
+  repairPausedFor,
+  takersIn
+} from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { Verdict } from '../api/node.ts'
+import { knownClaims } from '../blocks/known-claims.ts'
+import { namesOf, newcomersOf } from '../shell/named.ts'
+import type { Shell } from '../shell/shell.ts'
+
+export interface ReasonInput {
+  verdict: Verdict
+  wanted: number
+  /** Blocks that want fewer copies than that, and have them. */
+  fewer?: number
+  /** Blocks with less than N copies. */
+  short: number
+  silent: readonly PeerId[]
+}
+
+export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }: ReasonInput): string {
+  const placed = membersPlaced(shell)
+  const quiet = quietText(shell, silent)
+  const blocks = counted(short, 'block')
+  if (placed.length < wanted) {
+    const newcomers = newcomersOf(shell)
+    const wait =
+      newcomers.length === 0
+        ? `${placed.length} of ${wanted} members: ${blocks} to copy once a member joins`
+        : `${placed.length} of ${wanted} members with a seat: ${blocks} to copy once a newcomer gets one ` +
+          `(${namesOf(shell, newcomers)})`
+    return `${wait}${awayText(shell)}${quiet}`
+  }
+  if (verdict === 'healthy') {
+    const zones = zonesText(placed, wanted)
+    return `every block has ${copiesText(wanted, fewer)}${zones}${awayText(shell)}${quiet}`
+  }
+  if (short === 0) return `nobody knows of a block below ${counted(wanted, 'copy', 'copies')}${quiet}`
+  const able = takersIn(shell.core.holders).length
+  if (able < wanted) {
+    const full = placed.length - able
+    return `${blocks} to copy once there is room: ${full} of ${placed.length} members are full${quiet}`
+  }
+  const braked = repairPausedFor(shell.core)
+  if (braked !== undefined) return `${brakeText(braked, short, wanted)}${quiet}`
+  const { forgotten } = shell.home
+  const all = members(shell.core.membership)
+  const gone = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
+  const why = gone.length === 0 ? '' : ` since ${gone.map(({ id }) => shell.nameOf(id)).join(', ')} died`
+  return `${blocks} with fewer than ${wanted} copies${why}; being fetched${quiet}`
+}
+
+/** `3 copies, but for 4 that were put with fewer` */
+function copiesText(wanted: number, fewer = 0): string {
+  const copies = counted(wanted, 'copy', 'copies')
+  return fewer === 0
+    ? copies
+    : `${copies}, but for ${fewer} that ${fewer === 1 ? 'was' : 'were'} put with fewer`
+}
+
+interface Counted extends Pick<ReasonInput, 'wanted' | 'silent'> {
+  blocks: number
+  byCopies: readonly number[]
+}
+
+/** The reason for a DAG that has blocks without a copy, or that nobody claims. Undefined for others. */
+export async function unpinnedReason(
+  shell: Shell,
+  root: CID,
+  { blocks, byCopies, wanted, silent }: Counted
+): Promise<string | undefined> {
+  const lost = byCopies[0] ?? 0
+  const quiet = quietText(shell, silent)
+  const away = awayOf(shell)
+  const perhaps = away.length === 0 ? '' : `; away, and may have it: ${namesOf(shell, away)}`
+  if (lost === 1 && blocks === 1) {
+    const why = away.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
+    return `no member has it${why}${perhaps}${quiet}`
+  }
+  if (lost > 0) return `no member has a copy of ${lost} of ${counted(blocks, 'block')}${perhaps}${quiet}`
+  for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
+    if (claims.length === 0) continue
+    if (!isEnded(claims)) return undefined
+    return `nothing keeps it any more: it was removed, and will be collected${quiet}`
+  }
+  return undefined
+}
+
+/**
+ * What would happen if the copies of some members were lost.
+ * @param told `short`: the number of blocks that would lack copies, by those left
+ */
+export function whatIfReason(
+  shell: Shell,
+  lost: readonly PeerId[],
+  { short, wanted, fewer, silent }: Omit<ReasonInput, 'verdict' | 'short'> & { short: readonly number[] }
+): string {
+  const [none = 0, ...some] = short
+  const below = some.reduce((sum, blocks) => sum + blocks, 0)
+  const who = lost.length === 0 ? 'nobody' : lost.map(shell.nameOf).join(', ')
+  const quiet = quietText(shell, silent)
+  const parts = [
+    ...(none === 0 ? [] : [`${counted(none, 'block')} would have no copy left`]),
+    ...(below === 0
+      ? []
+      : [`${none === 0 ? `${counted(below, 'block')} would have` : below} fewer than ${wanted} copies`])
+  ]
+  const left = parts.length === 0 ? `every block would have ${copiesText(wanted, fewer)}` : parts.join(', ')
+  return `without ${who}: ${left}${quiet}`
+}
+
+/** Members that took part and do not answer, but for those that the owner had forgotten. */
+function awayOf(shell: Shell): PeerId[] {
+  const told = members(shell.core.membership).filter((member) => shell.home.forgotten.has(member))
+  const forgotten = new Set(told.map(({ id }) => id))
+  const missed = missedMembers(shell.core.membership).map(({ id }) => id)
+  return missed.filter((id) => !forgotten.has(id))
+}
+
+/** Members that are cut off from us may have taken puts that nobody here knows of. */
+function awayText(shell: Shell): string {
+  const away = awayOf(shell)
+  if (away.length === 0) return ''
+  const text = `; away: ${namesOf(shell, away)}, and what only they know of is not counted`
+  return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isLiving(state))
+    ? text
+    : `${text}. ${whyAlone(shell, away)}`
+}
+
+/** A connected member that counts as away talks to another process with this node's identity. */
+function whyAlone({ transport }: Shell, away: readonly PeerId[]): string {
+  const connected = new Set(transport.connectedPeers())
+  return away.some((id) => connected.has(id)) ? TWIN : MOVED
+}
+
+const TWIN =
+  'They let this node in and say nothing, as they do while another process runs with a copy of this home: ' +
+  'stop one of the two. Another node begins with an empty home: cairn join INVITE --home DIR'
+
+const MOVED =
+  'If their addresses changed, start this node again with the address of one: cairn start --join ADDRESS ' +
+  '(`cairn invite` prints it there)'
+
+/** Told once to the owner of a node that meets nobody, though it remembers others. */
+export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
+  const nearby = shell.transport.looks() ? ' This node now asks for them on the local network.' : ''
+  const why = whyAlone(shell, missed)
+  return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${nearby} ${why}`
+}
+
+function quietText(shell: Shell, silent: readonly PeerId[]): string {
+  if (silent.length === 0) return ''
+  return `; no answer from ${namesOf(shell, silent)}: what only they know of is not counted`
+}
+
+/** Those whose copies may count: among strangers these are the members with a seat. */
+function membersPlaced({ core: { membership, holders } }: Shell): Member[] {
+  const { standing, newcomers } = holders
+  return members(membership).filter(({ id }) => standing.get(id)?.living && !newcomers.has(id))
+}
+
+/** If there are fewer zones than copies, losing a zone takes several copies of a block. */
+function zonesText(placed: readonly Member[], wanted: number): string {
+  const zones = new Set(placed.map(({ zone, id }) => zone ?? id))
+  return zones.size >= wanted ? '' : `, in ${zones.size === 1 ? 'one zone' : `${zones.size} zones`} only`
+}
+
+function brakeText(braked: { members: number; ms: number }, short: number, wanted: number): string {
+  return (
+    `${counted(short, 'block')} with fewer than ${wanted} copies. ${braked.members} members with over a ` +
+    'third of the capacity vanished together, as in a partition: if they stay away, all is repaired in ' +
+    `${Math.ceil(braked.ms / 60_000)} min; until then, what is down to one copy`
+  )
+}

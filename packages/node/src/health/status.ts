@@ -1,0 +1,280 @@
+/**
+ * How safe the data is, as `status` says it: for the whole network from the reports of all members, and for
+ * one DAG block by block.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+import { keyOf } from '@cairn/blocks'
+import { members, type PeerId, safeInMs, type Tally, takersIn } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { DagStatus, Forecast, OnWork, Safety, Verdict } from '../api/node.ts'
+import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
+import { INQUIRY_KEYS, inquire, survey } from '../shell/ask.ts'
+import type { Answered, Shell } from '../shell/shell.ts'
+import { createForecasts } from './repair-forecasts.ts'
+import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
+import { countSurplusReplicas } from './surplus-replicas.ts'
+
+/** The network's safety, as all living members tell it together. */
+export interface SafetyReporter {
+  /** With `without`, as if the copies of these members were lost. `StatusOptions` describes `foretell`. */
+  tell(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
+  /** The last forecast that is over. */
+  forecast(): Forecast | undefined
+}
+
+export function createSafetyReporter(shell: Shell): SafetyReporter {
+  const forecasts = createForecasts(shell, async () => {
+    const { tally, silent } = await survey(shell)
+    return tally.short.length === 0 && silent.length === 0
+  })
+  const compared = surveysOf(shell)
+  return {
+    async tell(without, foretell = true) {
+      const present = await compared()
+      const counted = without === undefined ? present : await survey(shell, without)
+      const tally =
+        without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
+      const answer = { ...counted, tally }
+      const told = tell(shell, answer, without)
+      const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
+      if (etaMs === undefined) return told
+      if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
+      return { ...told, etaSeconds: Math.ceil(etaMs / 1_000) }
+    },
+    forecast: forecasts.last
+  }
+}
+
+type Surveyed = Answered & { type: 'surveyed' }
+
+/**
+ * How long it takes until members have compared what is new, ms. Above core's FRESH_MS: for at
+ * least that long they call nothing new short.
+ */
+const COMPARED_MS = 3_250
+/** How much longer that takes for each block here: what thousands of them differ in is told in parts. */
+const COMPARED_MS_PER_BLOCK = 0.5
+const COMPARED_MS_MAX = 8_000
+/** For how long somebody is taken to go on writing, ms. As long as a person looks on: a guess. */
+const WRITING_MS = 30_000
+/**
+ * How long between two questions to all members, ms. They compare no more often, and answer 32 questions a
+ * second.
+ */
+const AGAIN_MS = 250
+
+/**
+ * What a put has just sent to N holders is not known to be with all of them until they have compared it. So
+ * members are asked again while there is something new and nothing else says that a block is short: no holder
+ * lacks a block that it knows of, nobody who died is still to be made up for, and enough members take blocks.
+ * What looks short after that is short. While somebody writes all the time there is always something new, and
+ * it is told as such.
+ */
+function surveysOf(shell: Shell): () => Promise<Surveyed> {
+  /** Whether blocks looked short all that time. Then the next caller need not wait. */
+  let isShort = false
+  /** Until then somebody is taken to write on and on, ms, and nobody waits for what is new. */
+  let writingUntilMs = 0
+  return async () => {
+    const comparedMs = COMPARED_MS + COMPARED_MS_PER_BLOCK * shell.store.usage().blocks
+    const untilMs = performance.now() + Math.min(COMPARED_MS_MAX, comparedMs)
+    for (;;) {
+      const answer = await survey(shell)
+      const { short, unconfirmed } = answer.tally
+      const nowMs = performance.now()
+      if (short.length === 0) {
+        isShort = false
+        if (unconfirmed.blocks === 0 || nowMs < writingUntilMs || lacks(shell, answer)) return answer
+        if (nowMs >= untilMs) writingUntilMs = nowMs + WRITING_MS
+      } else {
+        if (isShort || lacks(shell, answer)) return answer
+        if (nowMs >= untilMs) isShort = true
+      }
+      if (nowMs >= untilMs) return answer
+      await wait(AGAIN_MS)
+    }
+  }
+}
+
+/** Whether there is another sign that blocks are short than that members differ. */
+function lacks({ core: { holders }, network }: Shell, { tally, silent }: Surveyed): boolean {
+  const { wanted, waitMs } = tally
+  return wanted > 0 || waitMs > 0 || silent.length > 0 || takersIn(holders).length < network.replicas
+}
+
+function etaMsOf({ core }: Shell, tally: Tally): number | undefined {
+  return safeInMs(core.holders, core.config, tally)
+}
+
+function tell(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safety {
+  const { tally, silent } = answer
+  const wanted = shell.network.replicas
+  const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
+  const short = tally.short.reduce((sum, { blocks }) => sum + blocks, 0)
+  const bytes = tally.short.reduce((sum, one) => sum + one.bytes, 0)
+  const lacking = shortBy(tally)
+  const counted = verdictOf(lacking, wanted)
+  // Some slots may only be reported by a member that does not answer.
+  const verdict = counted === 'healthy' && silent.length > 0 ? 'under-replicated' : counted
+  // Each holder tells of what it has not compared, so their number says little.
+  const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
+  const reason =
+    without === undefined
+      ? reasonOf(shell, { verdict, wanted, fewer, short, silent }) + comparing
+      : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
+  const repairing = { blocks: short, bytes }
+  const { blocks } = tally
+  const total = { blocks, bytes: tally.bytes, byCopies, bytesByCopies }
+  return { verdict, reason, wanted, ...total, repairing, etaSeconds: undefined }
+}
+
+/** @returns also how many blocks have all the copies that they want, which are fewer than `wanted` */
+function byCopiesOf(
+  tally: Tally,
+  wanted: number
+): Pick<Safety, 'byCopies' | 'bytesByCopies'> & { fewer: number } {
+  const byCopies = new Array<number>(wanted + 1).fill(0)
+  const bytesByCopies = [...byCopies]
+  const whole = { blocks: tally.blocks, bytes: tally.bytes }
+  for (const { copies, blocks, bytes } of tally.short) {
+    // these have a copy, and are short of a higher N of their own
+    if (copies > 0 && wanted === 1) continue
+    const at = Math.min(copies, wanted - 1)
+    byCopies[at] = (byCopies[at] ?? 0) + blocks
+    bytesByCopies[at] = (bytesByCopies[at] ?? 0) + bytes
+    whole.blocks -= blocks
+    whole.bytes -= bytes
+  }
+  // they are counted with the whole ones: programs take what is below `wanted` for a lack of copies
+  const fewer = tally.enough.filter(({ copies }) => copies < wanted)
+  byCopies[wanted] = Math.max(0, whole.blocks)
+  bytesByCopies[wanted] = Math.max(0, whole.bytes)
+  return { byCopies, bytesByCopies, fewer: fewer.reduce((sum, { blocks }) => sum + blocks, 0) }
+}
+
+/** Blocks that have less copies than they want, by how many they have. */
+function shortBy({ short }: Tally): number[] {
+  const by: number[] = []
+  for (const { copies, blocks } of short) by[copies] = blocks
+  return Array.from(by, (blocks = 0) => blocks)
+}
+
+function verdictOf(short: readonly number[], wanted: number): Verdict {
+  if ((short[0] ?? 0) > 0) return 'lost'
+  if (wanted > 1 && (short[1] ?? 0) > 0) return 'at-risk'
+  return short.some((blocks) => blocks > 0) ? 'under-replicated' : 'healthy'
+}
+
+/** How many lost blocks are named. */
+const LOST_NAMED_MAX = 100
+
+export interface DagStatusOptions {
+  wanted: number
+  onProgress?: OnWork | undefined
+  signal?: AbortSignal | undefined
+  /** As if the copies of these were lost. */
+  without?: readonly PeerId[] | undefined
+  /** Of a bucket: only the objects whose keys begin with it. */
+  prefix?: string | undefined
+}
+
+/** Asks every living member which blocks of a DAG it holds. */
+export async function safetyOfDag(shell: Shell, root: CID, asked: DagStatusOptions): Promise<DagStatus> {
+  const { wanted, onProgress, signal, without, prefix } = asked
+  const gone = new Set(without)
+  const counted = newCount(wanted)
+  let batch: Reached[] = []
+  const count = async (): Promise<void> => {
+    const some = batch
+    batch = []
+    if (some.length === 0) return
+    signal?.throwIfAborted()
+    const answer = await inquire(
+      shell,
+      some.map(({ cid }) => keyOf(cid))
+    )
+    for (const peer of answer.silent) counted.silent.add(peer)
+    for (const reached of some) {
+      const holders = answer.holders.get(keyOf(reached.cid)) ?? []
+      add(
+        counted,
+        reached,
+        holders.filter((peer) => !gone.has(peer))
+      )
+    }
+    onProgress?.({ blocks: counted.blocks })
+  }
+  const all =
+    prefix === undefined
+      ? reachable(shell, root, signal)
+      : reachableIn(shell, { bucket: root, prefix }, signal)
+  for await (const reached of all) {
+    batch.push(reached)
+    if (batch.length === INQUIRY_KEYS) await count()
+  }
+  await count()
+  return dagStatus(shell, root, counted, asked)
+}
+
+interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {
+  readonly byHolder: Map<PeerId, number>
+  readonly silent: Set<PeerId>
+  readonly left: { blocks: number; bytes: number }
+}
+
+function newCount(wanted: number): DagCount {
+  const byCopies = new Array<number>(wanted + 1).fill(0)
+  const none = { blocks: 0, bytes: 0 }
+  const lists = { byCopies, bytesByCopies: [...byCopies], lost: [] }
+  return { ...none, ...lists, byHolder: new Map(), silent: new Set(), left: { ...none } }
+}
+
+function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly PeerId[]): void {
+  const { byCopies, bytesByCopies, byHolder, left, lost } = counted
+  for (const peer of holders) byHolder.set(peer, (byHolder.get(peer) ?? 0) + 1)
+  const wanted = byCopies.length - 1
+  const at = Math.min(holders.length, wanted)
+  byCopies[at] = (byCopies[at] ?? 0) + 1
+  bytesByCopies[at] = (bytesByCopies[at] ?? 0) + size
+  counted.blocks++
+  counted.bytes += size
+  if (at === 0 && lost.length < LOST_NAMED_MAX) lost.push(cid)
+  if (at === wanted || at === 0) return // nothing can repair a block that nobody has
+  left.blocks++
+  left.bytes += size
+}
+
+async function dagStatus(
+  shell: Shell,
+  root: CID,
+  counted: DagCount,
+  { wanted, without }: DagStatusOptions
+): Promise<DagStatus> {
+  const { byHolder, silent, left, ...total } = counted
+  const belowN = total.byCopies.slice(0, wanted)
+  const verdict = verdictOf(belowN, wanted)
+  const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
+  const supposed = without !== undefined
+  const reason = supposed
+    ? whatIfReason(shell, without, { short: belowN, wanted, silent: [...silent] })
+    : ((await unpinnedReason(shell, root, { ...total, wanted, silent: [...silent] })) ??
+      reasonOf(shell, { verdict, wanted, short: left.blocks, silent: [...silent] }))
+  // at the latest with the whole network, because blocks with the fewest copies go first
+  const etaMs = left.blocks === 0 ? 0 : supposed ? undefined : await networkEtaMs(shell)
+  return {
+    root,
+    verdict,
+    reason,
+    wanted,
+    ...total,
+    repairing: left,
+    etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
+    holders: [...byHolder].map(([peer, blocks]) => {
+      return { peer, name: shell.nameOf(peer), state: states.get(peer) ?? 'dead', blocks }
+    })
+  }
+}
+
+async function networkEtaMs(shell: Shell): Promise<number | undefined> {
+  return etaMsOf(shell, (await survey(shell)).tally)
+}

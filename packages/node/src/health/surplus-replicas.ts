@@ -1,0 +1,115 @@
+/**
+ * Spare copies, which are on members that are no holders. A tally only counts holders. So if some members
+ * were lost, all others are asked about each block without a holder left: they may have a spare copy, as a
+ * stand-in or a mirror. This also finds out which damaged copy need not be replaced.
+ */
+import {
+  type AtRiskKey,
+  actingHolders,
+  type BlockKey,
+  type Count,
+  members,
+  type PeerId,
+  slotOf,
+  type Tally
+} from '@cairn/core'
+import { ask, INQUIRY_KEYS, inquire } from '../shell/ask.ts'
+import type { Shell } from '../shell/shell.ts'
+
+/** Blocks that are asked about one by one. For any others, only their holders count. */
+const KEYS_MAX = 65_536
+/** Pages of one member. With one key for each place they have that many keys. */
+const PAGES_MAX = 256
+
+interface Told {
+  keys: Map<BlockKey, AtRiskKey>
+  /** As often as members reported them. Two members may report a spare copy of the same block. */
+  count: Count
+}
+
+/** The tally without those blocks among the lost ones of which there is a spare copy. */
+export async function countSurplusReplicas(
+  shell: Shell,
+  tally: Tally,
+  without: readonly PeerId[]
+): Promise<Tally> {
+  if (!tally.short.some(({ copies, blocks }) => copies === 0 && blocks > 0)) return tally
+  const told = await doomedKeys(shell, without)
+  const gone = new Set(without)
+  const left = new Map<BlockKey, number>()
+  const keys = [...told.keys.keys()]
+  for (let i = 0; i < keys.length; i += INQUIRY_KEYS) {
+    const some = keys.slice(i, i + INQUIRY_KEYS)
+    const { holders } = await inquire(shell, some)
+    for (const key of some) left.set(key, (holders.get(key) ?? []).filter((peer) => !gone.has(peer)).length)
+  }
+  return counted(tally, told, left)
+}
+
+/** Blocks without a holder left, as each living member reports them, even one that is taken to be lost. */
+async function doomedKeys(shell: Shell, without: readonly PeerId[]): Promise<Told> {
+  const told: Told = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
+  for (const { id, state } of members(shell.core.membership)) {
+    let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
+    for (let pages = 0; from !== undefined && pages < PAGES_MAX && told.keys.size < KEYS_MAX; pages++) {
+      const page = await ask(shell, { type: 'ask-doomed', of: id, without, from })
+      if (page.type !== 'doomed') throw new TypeError('a page of what is doomed answered as something else')
+      for (const one of page.keys ?? []) {
+        told.keys.set(one.key, one)
+        change(told.count, one.size, 1)
+      }
+      from = page.next
+    }
+  }
+  return told
+}
+
+/** Moves the blocks that were asked about to the number of copies that they really have. */
+function counted(tally: Tally, { keys, count }: Told, left: ReadonlyMap<BlockKey, number>): Tally {
+  const total = { blocks: tally.blocks - count.blocks, bytes: tally.bytes - count.bytes }
+  const short = new Map(tally.short.map(({ copies, ...one }) => [copies, one]))
+  const none = short.get(0) ?? { blocks: 0, bytes: 0 }
+  short.set(0, {
+    blocks: Math.max(0, none.blocks - count.blocks),
+    bytes: Math.max(0, none.bytes - count.bytes)
+  })
+  const enough = new Map(tally.enough.map(({ copies, ...one }) => [copies, one]))
+  for (const { key, size, replicas } of keys.values()) {
+    const copies = left.get(key) ?? 0
+    change(total, size, 1)
+    const [counts, at] = copies < replicas ? [short, copies] : [enough, replicas]
+    const one = counts.get(at) ?? { blocks: 0, bytes: 0 }
+    counts.set(at, one)
+    change(one, size, 1)
+  }
+  return { ...tally, ...total, short: entriesOf(short), enough: entriesOf(enough) }
+}
+
+/** Those with the fewest copies first. */
+function entriesOf(counts: ReadonlyMap<number, Count>): Tally['short'] {
+  const some = [...counts].filter(([, { blocks }]) => blocks > 0).sort(([a], [b]) => a - b)
+  return some.map(([copies, one]) => ({ copies, ...one }))
+}
+
+function change(count: Count, size: number, blocks: number): void {
+  count.blocks += blocks
+  count.bytes += size
+}
+
+/** Of these lost copies, those that this node need not hold and N others have. */
+export async function keptByOthers(
+  shell: Shell,
+  some: readonly { key: BlockKey; replicas: number }[]
+): Promise<ReadonlySet<BlockKey>> {
+  const { holders } = shell.core
+  const stray = some.filter(({ key, replicas }) => {
+    return replicas > 0 && !actingHolders(holders, slotOf(key), replicas).includes(shell.id)
+  })
+  if (stray.length === 0) return new Set()
+  const told = await inquire(
+    shell,
+    stray.map(({ key }) => key)
+  )
+  const others = (key: BlockKey) => (told.holders.get(key) ?? []).filter((peer) => peer !== shell.id).length
+  return new Set(stray.flatMap(({ key, replicas }) => (others(key) >= replicas ? [key] : [])))
+}

@@ -1,0 +1,28 @@
+/** A member whose clock is wrong is told of once a day, in words; one that is a little late never. */
+import type { PeerId } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createClockSkewMonitor } from '../../src/health/clock-skew.ts'
+
+const HOUR = 3_600_000
+const clocks = suite('clocks')
+
+clocks('a clock that is hours apart is told once, and again when it was right meanwhile', () => {
+  const told: string[] = []
+  const { heard } = createClockSkewMonitor({
+    nameOf: () => 'old-pc',
+    log: (level, text) => told.push(`${level} ${text}`)
+  })
+  const peer = 'one' as PeerId
+  heard(peer, 59_000, 0)
+  assert.equal(told, [])
+  heard(peer, 3 * HOUR, 0)
+  heard(peer, 4 * HOUR, HOUR)
+  assert.is(told.length, 1)
+  assert.match(told[0] ?? '', "warn the clock of old-pc is 3 hours ahead of this machine's: set whichever")
+  heard(peer, 2 * HOUR, 2 * HOUR)
+  heard(peer, 0, 72 * HOUR)
+  assert.match(told[1] ?? '', 'is 3 days behind')
+})
+
+clocks.run()

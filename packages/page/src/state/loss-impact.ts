@@ -1,0 +1,45 @@
+/** For each machine, what would be lost with it: asked one by one, and again once something changed. */
+import type { PeerInfo } from '@cairn/client'
+import { signal } from '@preact/signals'
+import { type Loss, lossOf } from '../text/loss-impact.ts'
+import { client, peers, status } from './state.ts'
+
+export const losses = signal<ReadonlyMap<PeerInfo['id'], Loss>>(new Map())
+
+/**
+ * In a larger network these questions to all members cost more than they tell. There `cairn whatif` asks
+ * them.
+ */
+const MEMBERS_MAX = 16
+
+/** The state that the answers belong to, and that of the last look. */
+let known = ''
+let last = ''
+let asking = false
+
+/** Asks only while all is safe. Otherwise the answer would be outdated by the time that it is there. */
+export async function loadLossImpact(): Promise<void> {
+  const { value: now } = status
+  const here = peers.value.filter(({ state }) => state === 'alive')
+  const what = `${now?.verdict} ${now?.blocks} ${here.map(({ id }) => id).sort()}`
+  // New blocks count as short until the nodes have compared them: the answers are not true before that.
+  const isSettled = what === last
+  last = what
+  if (asking || what === known || (known !== '' && !isSettled)) return
+  if (now?.verdict !== 'healthy' || here.length > MEMBERS_MAX) return
+  asking = true
+  try {
+    const weighed = new Map<PeerInfo['id'], Loss>()
+    for (const { id } of here) {
+      const supposed = await client.value?.safetyWithout([`node:${id}`])
+      if (supposed === undefined) return
+      weighed.set(id, lossOf(supposed))
+    }
+    losses.value = weighed
+    known = isSettled ? what : 'to be asked again'
+  } catch {
+    losses.value = new Map() // `look` tells which node is silent; the losses are asked for again later
+  } finally {
+    asking = false
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Keeps the page true: listens to what the node tells, and looks again when something happened, often while
+ * blocks are short and seldom while all is well. A page that nobody sees asks for nothing.
+ */
+import { CairnError, type Client, type NodeEvent } from '@cairn/client'
+import { isError } from '@cairn/core'
+import { lineOf } from '../text/activity.ts'
+import { loadLossImpact } from './loss-impact.ts'
+import { countCopies } from './names.ts'
+import { connectionError, logActivity, node, status, updatePeers, updateStatus } from './state.ts'
+
+/** How often to look while blocks are short, ms. Each look asks all members. */
+const BUSY_MS = 1_000
+const CALM_MS = 10_000
+/** How long to wait after an event for those that come with it, ms. */
+const SOON_MS = 200
+/** How long until a node that did not answer is asked again, ms. */
+const AGAIN_MS = 2_000
+
+/** Follows until the signal; `onChange` after what may have changed names. */
+export function follow(
+  client: Client,
+  { signal, onChange }: { signal: AbortSignal; onChange: () => void }
+): void {
+  let wake = (): void => {}
+  const onEvent = (event: NodeEvent): void => {
+    logActivity(lineOf(event))
+    if (event.type === 'pin' || event.type === 'ref') onChange()
+    setTimeout(() => wake(), SOON_MS)
+  }
+  const pause = (ms: number): Promise<void> =>
+    new Promise((resolve) => {
+      wake = resolve
+      setTimeout(resolve, ms)
+      signal.addEventListener('abort', () => resolve(), { once: true })
+    })
+  void listen(client, { signal, onEvent })
+  void look(client, { signal, pause, onChange })
+}
+
+interface Looking {
+  signal: AbortSignal
+  pause: (ms: number) => Promise<void>
+  onChange: () => void
+}
+
+async function listen(
+  client: Client,
+  { signal, onEvent }: { signal: AbortSignal; onEvent: (event: NodeEvent) => void }
+): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      for await (const event of client.events({ signal })) onEvent(event)
+    } catch {
+      // `look` hears the same of the node, and says it
+    }
+    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+  }
+}
+
+async function look(client: Client, { signal, pause, onChange }: Looking): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      const [about, members] = await Promise.all([client.node(), client.peers()])
+      if (signal.aborted) return
+      node.value = about
+      updatePeers(members, Date.now())
+      const safety = await client.status() // asks all members, which takes longer when one is gone
+      if (signal.aborted) return
+      if (connectionError.value !== undefined) onChange()
+      connectionError.value = undefined
+      updateStatus(safety, Date.now())
+      void loadLossImpact()
+      void countCopies()
+    } catch (error) {
+      if (signal.aborted) return
+      tellTrouble(error)
+      await pause(AGAIN_MS)
+      continue
+    }
+    await pause(status.value?.verdict === 'healthy' ? CALM_MS : BUSY_MS)
+  }
+}
+
+function tellTrouble(error: unknown): void {
+  const needsToken = CairnError.is(error, 'UNAUTHORIZED') || CairnError.is(error, 'FORBIDDEN')
+  const text = isError(error) ? error.message : String(error)
+  connectionError.value = { sinceMs: connectionError.value?.sinceMs ?? Date.now(), text, needsToken }
+}

@@ -1,0 +1,92 @@
+/** What is being put: dropped files and folders on their way to as many machines as are wanted. */
+import type { PutResult } from '@cairn/client'
+import { signal } from '@preact/signals'
+import type { Route } from '../text/route.ts'
+import { belowTop, type Dropped, freeName, nameOfDrop } from '../text/upload-names.ts'
+import { loadNames, names } from './names.ts'
+import { client, isOwner } from './state.ts'
+
+export interface Putting {
+  id: number
+  name: string
+  bytes: number
+  total: number
+  /** Where it is, once it is kept. */
+  kept?: { place: Route; replicas: number; wanted: number }
+  error?: string
+}
+
+export const puts = signal<readonly Putting[]>([])
+
+let ids = 0
+
+/** Puts what was dropped. `into`: a name that gets this as its new version. */
+export async function put(dropped: readonly Dropped[], into?: string): Promise<void> {
+  const { value: to } = client
+  if (to === undefined || dropped.length === 0) return
+  const taken = new Set((names.value ?? []).map((named) => named.name))
+  const name = into ?? freeName(nameOfDrop(dropped, Date.now()), taken)
+  const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
+  const id = ids++
+  puts.value = [{ id, name, bytes: 0, total }, ...puts.value]
+  try {
+    // a token that may only put makes no names: what it puts is a pin
+    const about = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
+    const [first] = dropped
+    const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
+    const files = belowTop(dropped).map(({ path, file }) => ({ path, content: file }))
+    const upload = isFile ? to.put(first.file, about) : to.putDir(files, { ...about, total })
+    for await (const { phase, bytes } of upload.progress()) if (phase === 'sending') change(id, { bytes })
+    const result = await upload
+    change(id, { kept: { place: placeOf(result, name), replicas: result.replicas, wanted: result.wanted } })
+    await loadNames()
+  } catch (error) {
+    change(id, { error: (error as Error).message })
+  }
+}
+
+export function forgetPut(id: number): void {
+  puts.value = puts.value.filter((one) => one.id !== id)
+}
+
+function change(id: number, to: Partial<Putting>): void {
+  puts.value = puts.value.map((one) => (one.id === id ? { ...one, ...to } : one))
+}
+
+function placeOf({ cid, ref }: PutResult, title: string): Route {
+  if (ref === undefined) return { at: 'cid', id: `${cid}`, title, path: [] }
+  return { at: 'name', id: ref.owner, title: ref.name, path: [] }
+}
+
+/** Files and folders of a drop. A browser gives a folder's entries by the hundred. */
+export async function droppedIn({ items }: DataTransfer): Promise<Dropped[]> {
+  // all at once: the list is empty after the first wait
+  const entries = [...items].flatMap((item) => item.webkitGetAsEntry() ?? [])
+  const dropped: Dropped[] = []
+  for (const entry of entries) await collect(entry, dropped)
+  return dropped
+}
+
+async function collect(entry: FileSystemEntry, dropped: Dropped[]): Promise<void> {
+  const path = entry.fullPath.replace(/^\//, '')
+  if (entry.isFile) {
+    const file = await new Promise<File>((resolve, reject) =>
+      (entry as FileSystemFileEntry).file(resolve, reject)
+    )
+    dropped.push({ path, file })
+    return
+  }
+  const reader = (entry as FileSystemDirectoryEntry).createReader()
+  for (;;) {
+    const some = await new Promise<FileSystemEntry[]>((resolve, reject) =>
+      reader.readEntries(resolve, reject)
+    )
+    if (some.length === 0) return
+    for (const one of some) await collect(one, dropped)
+  }
+}
+
+/** Files of an input: those of a chosen folder say where they lie in it. */
+export function chosenIn({ files }: HTMLInputElement): Dropped[] {
+  return [...(files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
+}

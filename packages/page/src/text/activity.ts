@@ -1,0 +1,107 @@
+/** What happened, as lines for a person: what the node tells, and what changed between two looks. */
+import type { NodeEvent, NodeStatus, PeerInfo } from '@cairn/client'
+import { counted, sized } from '@cairn/core'
+import { duration } from './times.ts'
+import { sentence } from './verdict.ts'
+
+export interface Activity {
+  atMs: number
+  tone: 'plain' | 'good' | 'warn' | 'bad'
+  text: string
+}
+
+/** How many lines the page remembers. The oldest go first. */
+const LINES_MAX = 200
+
+/** Undefined for what is of no use to a person, and for what two looks tell better. */
+export function lineOf(event: NodeEvent): Activity | undefined {
+  const { atMs } = event
+  switch (event.type) {
+    case 'block-lost':
+      return { atMs, tone: 'bad', text: `Block ${event.cid}: ${sentence(event.reason)}` }
+    case 'fault':
+      return { atMs, tone: 'bad', text: `${event.name} lied about what it holds: its copies do not count.` }
+    case 'log':
+      return event.level === 'info' ? undefined : { atMs, tone: 'warn', text: sentence(event.text) }
+    default:
+      return undefined
+  }
+}
+
+type Member = Pick<PeerInfo, 'id' | 'name' | 'state'>
+
+const STATES: Record<Member['state'], Omit<Activity, 'atMs'>> = {
+  alive: { tone: 'good', text: 'is here' },
+  suspect: { tone: 'warn', text: 'does not answer' },
+  dead: { tone: 'bad', text: 'is gone' },
+  leaving: { tone: 'plain', text: 'is leaving, and hands over what it holds' },
+  left: { tone: 'plain', text: 'has left' }
+}
+
+/** Members that came, went, or fell silent between two looks. */
+export function memberLines(before: readonly Member[], now: readonly Member[], atMs: number): Activity[] {
+  const states = new Map(before.map(({ id, state }) => [id, state]))
+  return now.flatMap(({ id, name = id, state }) => {
+    const was = states.get(id)
+    if (was === state || (was === undefined && state !== 'alive')) return []
+    const { tone, text } = STATES[state]
+    return [
+      { atMs, tone, text: `${name} ${was === 'suspect' && state === 'alive' ? 'answers again' : text}.` }
+    ]
+  })
+}
+
+interface Kept {
+  key: string
+  name: string
+  root: { toString(): string }
+}
+
+/** What was added, changed and removed between two looks. */
+export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: number): Activity[] {
+  const roots = new Map(before.map(({ key, root }) => [key, `${root}`]))
+  const keys = new Set(now.map(({ key }) => key))
+  const came = now.flatMap(({ key, name, root }): Activity[] => {
+    const was = roots.get(key)
+    if (was === `${root}`) return []
+    return [
+      { atMs, tone: 'plain', text: `${name} ${was === undefined ? 'was added' : 'has a new version'}.` }
+    ]
+  })
+  const gone = before.filter(({ key }) => !keys.has(key))
+  return [
+    ...came,
+    ...gone.map(({ name }): Activity => ({ atMs, tone: 'plain', text: `${name} was removed.` }))
+  ]
+}
+
+type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted'>
+
+/** What changed between two looks. `sinceMs`: when blocks began to be short, where they were. */
+export function turnOf(
+  before: Seen,
+  now: Seen,
+  { atMs, sinceMs }: { atMs: number; sinceMs?: number | undefined }
+): Activity | undefined {
+  if (before.verdict === now.verdict) return undefined
+  const copies = counted(now.wanted, 'copy', 'copies')
+  if (now.verdict === 'healthy') {
+    const took = sinceMs === undefined ? '' : `, ${duration(atMs - sinceMs)} later`
+    return { atMs, tone: 'good', text: `Everything has ${copies} again${took}.` }
+  }
+  const what = `${counted(now.repairing.blocks, 'block')} (${sized(now.repairing.bytes)})`
+  if (now.verdict === 'lost') return { atMs, tone: 'bad', text: 'Of some blocks no copy is left.' }
+  if (now.verdict === 'at-risk')
+    return { atMs, tone: 'warn', text: `${what} to copy; of some there is one copy.` }
+  return { atMs, tone: 'warn', text: `${what} with fewer than ${copies}.` }
+}
+
+/** After a death that left nothing short for long. */
+export function wholeLine({ wanted }: Pick<Seen, 'wanted'>, atMs: number): Activity {
+  return { atMs, tone: 'good', text: `Everything has ${counted(wanted, 'copy', 'copies')} without it.` }
+}
+
+/** The newest first. */
+export function added(lines: readonly Activity[], line: Activity | undefined): readonly Activity[] {
+  return line === undefined ? lines : [line, ...lines].slice(0, LINES_MAX)
+}

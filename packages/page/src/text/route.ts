@@ -1,0 +1,38 @@
+/**
+ * Where the page is: `#/name/OWNER/NAME/path` below what a name points to now, `#/cid/CID/TITLE/path` below
+ * what never changes. Any text can be a name, so each piece is encoded.
+ */
+
+export interface Route {
+  at: 'name' | 'cid'
+  /** Whose name it is, or the CID. */
+  id: string
+  /** The name, or what the CID is called here. */
+  title: string
+  path: readonly string[]
+}
+
+/** Undefined for the overview, and for what is no place. */
+export function parseRoute(hash: string): Route | undefined {
+  const [sign, at, ...rest] = hash.split('/')
+  if (sign !== '#' || (at !== 'name' && at !== 'cid')) return undefined
+  try {
+    const [id = '', title = '', ...path] = rest.map(decodeURIComponent)
+    return id === '' || title === '' ? undefined : { at, id, title, path }
+  } catch {
+    return undefined // a link that was cut within a character
+  }
+}
+
+export function hashOf({ at, id, title, path }: Route): string {
+  return ['#', at, ...[id, title, ...path].map(encodeURIComponent)].join('/')
+}
+
+/** One step down. */
+export function below(place: Route, name: string): Route {
+  return { ...place, path: [...place.path, name] }
+}
+
+export function titleOf({ title, path }: Route): string {
+  return path.at(-1) ?? title
+}

@@ -1,0 +1,31 @@
+/** What happened since the page was opened, the newest first. */
+import { activity } from '../state/state.ts'
+import { clock } from '../text/times.ts'
+
+/** How many lines are shown. The node's own output tells those before them. */
+const SHOWN_MAX = 30
+
+export function ActivityLog() {
+  const lines = activity.value.slice(0, SHOWN_MAX)
+  return (
+    <section class="panel story" aria-labelledby="story">
+      <header>
+        <h2 id="story">What happened</h2>
+      </header>
+      {lines.length === 0 ? (
+        <p class="soft">Nothing since you opened this page.</p>
+      ) : (
+        <div role="log">
+          <ol>
+            {lines.map(({ atMs, tone, text }) => (
+              <li key={`${atMs} ${text}`} class={tone}>
+                <time dateTime={new Date(atMs).toISOString()}>{clock(atMs)}</time>
+                <span>{text}</span>
+              </li>
+            ))}
+          </ol>
+        </div>
+      )}
+    </section>
+  )
+}

@@ -1,0 +1,19 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { ownFiles } from '../../src/text/versions.ts'
+
+const past = suite('past')
+
+past('states of a name are its past only while there is that name', () => {
+  const ref = {}
+  const pins = ['photos@7', 'photos@2026-01-31T120000', 'me@home', 'films@2'].map((name) => ({
+    name,
+    ref: undefined
+  }))
+  const shown = ownFiles([{ name: 'photos', ref }, { name: 'copies-of-this-network', ref }, ...pins]).map(
+    ({ name }) => name
+  )
+  assert.equal(shown, ['photos', 'me@home', 'films@2'])
+})
+
+past.run()
