@@ -10,12 +10,12 @@ import type { Plugin } from 'esbuild'
 
 /** What the client loads by a call that few programs make. */
 const LATER_FILES = [
-  'client/src/seldom.ts',
+  'client/src/lazy-calls.ts',
   'client/src/names/ref-write.ts',
   'client/src/names/staying.ts',
   'client/src/upload/car.ts',
   'client/src/upload/expect.ts',
-  'client/src/encryption/encrypted.ts',
+  'client/src/encryption/encrypt-upload.ts',
   'blocks/src/dag/hashes.web.ts',
   'blocks/src/digests/hashes.web.ts'
 ]

@@ -1,8 +1,8 @@
 /** Files and directories on disk to trees and back. The part of the package that needs Node. */
 export { diskError, systemCode, systemWords } from './disk/error.ts'
-export { sameContent } from './disk/in-place.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
+export { sameContent } from './disk/resume.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'
 export {
   type WriteProgress,

@@ -32,14 +32,12 @@ export type { Entry } from './dag/listing.ts'
 export { NESTING_MAX } from './dag/names.ts'
 export { FILE_DEPTH_MAX, type ReadOptions, readFile } from './dag/read-file.ts'
 export { cidOfLink, readNode, type UnixfsNode } from './dag/unixfs.ts'
+export * from './deprecated.ts'
+export { parseSums } from './digests/checksum-file.ts'
+export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/checksum-line.ts'
 export * from './digests/digests.ts'
 export * from './digests/record.ts'
-export { parseSums } from './digests/sum-files.ts'
-export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/sums.ts'
 export { emptySealedBucket, type SealedChange, sealBucket } from './encryption/bucket.ts'
-export { joinSealed, sealFile } from './encryption/file.ts'
-export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
-export { sealedIn } from './encryption/node.ts'
 export {
   accessTo,
   createOpener,
@@ -48,14 +46,18 @@ export {
   linked,
   type Opener,
   openPart
-} from './encryption/open.ts'
+} from './encryption/decrypt-tree.ts'
+export { createSealer, type Sealer, type SealerOptions } from './encryption/encrypt-tree.ts'
+export { joinSealed, sealFile } from './encryption/file.ts'
+export { keyFor, SECRET_BYTES } from './encryption/keys.ts'
+export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
+export { sealedIn } from './encryption/node.ts'
 export { encryptedRoot } from './encryption/root.ts'
-export { createSealer, type Sealer, type SealerOptions } from './encryption/seal.ts'
-export { keyFor, SECRET_BYTES } from './encryption/secret.ts'
-export { type Buffers, createBuffers } from './memory/buffers.ts'
+export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'
 export { decodeText, type TextOptions } from './text/text.ts'
 export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
+export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'
 export * from './tree/directory.ts'
 export {
@@ -77,4 +79,3 @@ export {
   stat
 } from './tree/read.ts'
 export { dagBlocks, TREE_ENTRIES_MAX, type WalkEntry, type WalkOptions, walk } from './tree/walk.ts'
-export { type Wholeness, wholeness } from './tree/whole.ts'

@@ -1,8 +1,8 @@
 /** What a client does, and what it is made with. */
 import type { Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
+import type { Found, WithDigests } from './download/digest-lookup.ts'
 import type { GetOptions, Got } from './download/get.ts'
-import type { Found, WithDigests } from './download/stored.ts'
 import type { Kept } from './names/kept.ts'
 import type { RefKey } from './names/keys.ts'
 import type { Meant } from './names/meant.ts'
@@ -13,10 +13,10 @@ import type { Refs } from './names/refs.ts'
 import type { S3Keys } from './names/s3.ts'
 import type { WhatIfOptions } from './names/what-if.ts'
 import type { Origins, Tokens } from './nodes/access.ts'
-import type { EventOptions } from './nodes/lines.ts'
+import type { AdminCalls } from './nodes/admin-calls.ts'
 import type { List } from './nodes/list.ts'
+import type { EventOptions } from './nodes/ndjson-calls.ts'
 import type { Fetch, OnWork } from './nodes/nodes.ts'
-import type { OwnersCalls } from './nodes/owner.ts'
 import type {
   ContentStat,
   DagStatus,
@@ -95,7 +95,7 @@ export interface ClientOptions {
   onProgress?: OnWork
 }
 
-export interface Client extends OwnersCalls {
+export interface Client extends AdminCalls {
   /**
    * Puts one file.
    *

@@ -7,14 +7,14 @@ import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post } from '#post'
 import type { Client, ClientOptions } from './api.ts'
-import { asWritten } from './download/as-written.ts'
 import { blocksByUrl } from './download/by-url.ts'
+import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
-import type { Records } from './download/stored.ts'
+import { asWritten } from './download/write-order.ts'
+import { createReading, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
-import { createReading, isStored } from './encryption/reading.ts'
-import { mirrorsOnUse } from './mirrors-on-use.ts'
+import { lazyMirrors } from './lazy-mirrors.ts'
 import { shownWith, withHiddenNames } from './names/hidden.ts'
 import { keptBelow } from './names/kept.ts'
 import type { RefKey } from './names/keys.ts'
@@ -24,16 +24,16 @@ import { createRefs, isRefWhere } from './names/refs.ts'
 import { createS3Keys } from './names/s3.ts'
 import { spareBefore, sparedCounts, sparingRefs } from './names/spare.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
+import { adminCalls } from './nodes/admin-calls.ts'
 import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toText, toUsage } from './nodes/json.ts'
-import { landings } from './nodes/landings.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
 import { createNodes, type Fetch, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
-import { ownersCalls } from './nodes/owner.ts'
+import { receiveBuffers } from './nodes/receive-buffers.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
 import { checkClientOptions, withCheckedBucket, withCheckedOptions } from './options.ts'
 import { createBucket } from './upload/bucket.ts'
-import { type PutMeans, putCar, putFile, putTree } from './upload/importer.ts'
+import { type PutDependencies, putCar, putFile, putTree } from './upload/importer.ts'
 import { begun } from './upload/put.ts'
 
 /** How often `waitFor` looks, ms. Repairs take seconds. */
@@ -139,7 +139,7 @@ export function clientOver(
 
   const pins = createPins(nodes, cidAt, encryption.secrets, reading)
   const spared = sparedCounts(pins.list)
-  const means: PutMeans = { nodes, fetchBlock, refs, pins, spared, holdOutMs, encryption, reading }
+  const means: PutDependencies = { nodes, fetchBlock, refs, pins, spared, holdOutMs, encryption, reading }
 
   const recordsOf = (signal: AbortSignal | undefined, root?: CID): Records => ({
     fetchBlock: reading.fetchBlock,
@@ -161,10 +161,10 @@ export function clientOver(
     meant: (where, { signal } = {}) => meant(where, signal),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reading.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
-    done: landings.give,
+    done: receiveBuffers.give,
     status,
     whatIf: async (lose, options = {}) =>
-      (await import('./seldom.ts')).whatIf(
+      (await import('./lazy-calls.ts')).whatIf(
         { nodes, refs, pins: pins.list({ signal: options.signal }) },
         lose,
         options
@@ -179,7 +179,7 @@ export function clientOver(
     },
     refs: sparingRefs({ ...means, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...means, refs: readable }, name)),
-    mirrors: mirrorsOnUse(nodes, refs, { key, shown }),
+    mirrors: lazyMirrors(nodes, refs, { key, shown }),
     kept: (name, { signal } = {}) => keptBelow(refs, fetchBlock, name, { signal, files: reading.files }),
     s3Keys: createS3Keys(nodes),
     tokens: createTokens(nodes),
@@ -187,7 +187,7 @@ export function clientOver(
     pins,
     spare: (name, now, { signal } = {}) => spareBefore(means, name, { now, signal }),
     share: async (where, options = {}) =>
-      (await import('./seldom.ts')).share(means, await placeOf(where, options.signal), options),
+      (await import('./lazy-calls.ts')).share(means, await placeOf(where, options.signal), options),
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
@@ -249,20 +249,20 @@ function contentCalls({ nodes, fetchBlock, placeOf, recordsOf }: Contents) {
       const { type, size } = await statOf(cid, blockOf(signal))
       // The nodes do not know the CIDs inside an encrypted tree: its status is the whole tree's.
       const status = await statusAt(nodes, isStored(cid) ? cid : root, signal)
-      const { digestsByCid } = await import('./seldom.ts')
+      const { digestsByCid } = await import('./lazy-calls.ts')
       const kept = type === 'file' ? await digestsByCid(recordsOf(signal, root), [cid], root) : undefined
       return { cid, type, size, digests: kept?.get(`${cid}`) ?? {}, status }
     },
     digests: (named, { signal } = {}) =>
       listOf(async function* () {
         const where = await placeOf(named, signal)
-        const { withDigests } = await import('./seldom.ts')
+        const { withDigests } = await import('./lazy-calls.ts')
         const root = rootOf(where)
         yield* withDigests(recordsOf(signal, root), root, walkFrom(fetchBlock, where, signal))
       }),
     find: (digest, { signal } = {}) =>
       listOf(async function* () {
-        const { findByDigest } = await import('./seldom.ts')
+        const { findByDigest } = await import('./lazy-calls.ts')
         yield* findByDigest(recordsOf(signal), parseDigest(digest))
       })
   } satisfies Partial<Client>
@@ -274,7 +274,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
     node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),
     peers: () => listOfAll(async () => toPeers(await nodes.anyJson({ path: '/v1/peers' }))),
     async *events(options = {}) {
-      yield* (await import('./seldom.ts')).eventsOf(nodes, options)
+      yield* (await import('./lazy-calls.ts')).eventsOf(nodes, options)
     },
     async forget(id, { signal } = {}) {
       await nodes.json(first, { method: 'DELETE', path: `/v1/peers/${encodeURIComponent(id)}`, signal })
@@ -284,19 +284,21 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
       return first.url + toText(said, 'path')
     },
     safetyWithout: async (lose, { signal } = {}) =>
-      (await import('./seldom.ts')).safetyWithout(nodes, lose, signal),
-    ...ownersCalls(nodes, first),
+      (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal),
+    ...adminCalls(nodes, first),
     invite: async () => toText(await nodes.anyJson({ path: '/v1/invite' }), 'invite'),
-    prove: async (cid, options = {}) => (await import('./seldom.ts')).proveDag(nodes, parseCid(cid), options),
-    scrub: async (options = {}) => (await import('./seldom.ts')).scrub(nodes, first, options),
-    scrubNetwork: async (options = {}) => (await import('./seldom.ts')).scrubNetwork(nodes, first, options),
+    prove: async (cid, options = {}) =>
+      (await import('./lazy-calls.ts')).proveDag(nodes, parseCid(cid), options),
+    scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),
+    scrubNetwork: async (options = {}) =>
+      (await import('./lazy-calls.ts')).scrubNetwork(nodes, first, options),
     async usage({ signal } = {}) {
       const report = toUsage(await nodes.anyJson({ path: '/v1/usage', signal }))
       return { ...report, names: await Promise.all(report.names.map(shown)) }
     },
     gc: async ({ now = false, signal } = {}) =>
       toGcResult(await nodes.json(first, { method: now ? 'POST' : 'GET', path: '/v1/gc', signal })),
-    leave: async (options = {}) => (await import('./seldom.ts')).leave(nodes, first, options),
+    leave: async (options = {}) => (await import('./lazy-calls.ts')).leave(nodes, first, options),
     async stop() {
       await nodes.json(first, { method: 'POST', path: '/v1/stop' })
     }

@@ -5,8 +5,8 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { jsonOf, type Posted } from '../src/nodes/answers.ts'
 import { post } from '../src/nodes/post.node.ts'
+import { jsonOf, type Posted } from '../src/nodes/responses.ts'
 
 const posting = suite('post')
 const CHUNKED =

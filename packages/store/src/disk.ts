@@ -6,16 +6,16 @@
 import { rm, writeFile } from 'node:fs/promises'
 import type { ScrubStatus, Usage } from '@cairn/blocks'
 import { type BlockKey, CairnError, type HeldClaim, isEnded, isError } from '@cairn/core'
-import { mirroredPage } from './blocks/mirrored.ts'
-import { orderOfCalls } from './blocks/order.ts'
-import { type Op, putOp, seconds } from './blocks/plan.ts'
+import { createCallOrder } from './blocks/call-order.ts'
+import { mirroredPage } from './blocks/mirror-listing.ts'
+import { type Op, putOp, seconds } from './blocks/operations.ts'
 import { type Prove, Reader } from './blocks/reader.ts'
 import { Writer } from './blocks/writer.ts'
 import type { Catalog, SegmentRow } from './catalog/catalog.ts'
-import { Changes } from './catalog/changes.ts'
-import { collectedPage, endedPage } from './catalog/ended.ts'
-import { slotSource } from './catalog/source.ts'
-import type { Totals } from './catalog/weigh.ts'
+import { SlotChanges } from './catalog/slot-changes.ts'
+import { slotSource } from './catalog/slot-source.ts'
+import type { Totals } from './catalog/space-accounting.ts'
+import { collectedPage, endedPage } from './catalog/tombstone-listing.ts'
 import type {
   BlockHead,
   BlockStat,
@@ -83,8 +83,8 @@ export class DiskStore implements Store {
   readonly #room: Room
   readonly #totals: Totals
   readonly #segments: Map<number, SegmentRow>
-  readonly #changes = new Changes({ sweep: true })
-  readonly #order = orderOfCalls()
+  readonly #changes = new SlotChanges({ sweep: true })
+  readonly #order = createCallOrder()
   readonly #writer: Writer
   readonly #reader: Reader
   readonly #background: Background

@@ -7,8 +7,8 @@
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { levelDb } from './catalog/level.ts'
-import { fault, isErrno } from './segments/fault.ts'
+import { levelDb } from './catalog/leveldb.ts'
+import { isErrno, storeError } from './segments/disk-errors.ts'
 
 /** The file that LevelDB locks. It must stay: a process that made a new one could lock that, too. */
 const LOCKED_FILE = 'LOCK'
@@ -26,7 +26,7 @@ export async function holdLock(directory: string): Promise<HeldLock | undefined>
     return (await open(directory)) ?? (await anew(directory))
   } catch (cause) {
     if (isHeld(cause)) return undefined
-    throw fault(cause, `cannot lock ${directory}`)
+    throw storeError(cause, `cannot lock ${directory}`)
   }
 }
 
@@ -37,7 +37,7 @@ async function open(directory: string): Promise<HeldLock | undefined> {
     await level.open()
     return { release: () => level.close() }
   } catch (cause) {
-    const { code } = fault(cause, 'cannot open it')
+    const { code } = storeError(cause, 'cannot open it')
     if (isHeld(cause) || (code !== 'DISK_FAILED' && code !== 'STORE_DAMAGED')) throw cause
     return undefined
   }

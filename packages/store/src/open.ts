@@ -4,11 +4,11 @@
  */
 import type { Usage } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { seconds } from './blocks/plan.ts'
+import { seconds } from './blocks/operations.ts'
 import { type Catalog, newSegment } from './catalog/catalog.ts'
 import { type DiskOptions, DiskStore } from './disk.ts'
 import { type Recovered, type RecoveryProgress, recover, segmentNonce } from './maintenance/recover.ts'
-import { fault } from './segments/fault.ts'
+import { storeError } from './segments/disk-errors.ts'
 import { Files } from './segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, segmentPage } from './segments/format.ts'
 import { identify } from './segments/identity.ts'
@@ -60,7 +60,7 @@ async function open(options: OpenOptions): Promise<DiskStore> {
   } catch (cause) {
     await catalog?.close()
     await files.close()
-    throw fault(cause, `cannot open the store in ${directory}`)
+    throw storeError(cause, `cannot open the store in ${directory}`)
   }
 }
 

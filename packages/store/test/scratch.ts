@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { BlockKey } from '@cairn/core'
-import type { IndexingContext } from '../src/blocks/indexing.ts'
+import type { IndexUpdaterContext } from '../src/blocks/index-updater.ts'
 import { Writer } from '../src/blocks/writer.ts'
 import { Catalog, type SegmentRow } from '../src/catalog/catalog.ts'
-import { Changes } from '../src/catalog/changes.ts'
+import { SlotChanges } from '../src/catalog/slot-changes.ts'
 import { sampleBlock, sampleClaim } from '../src/contract/contract.ts'
 import type { Entry } from '../src/contract/store.ts'
 import type { DiskStore } from '../src/disk.ts'
@@ -77,7 +77,7 @@ export async function damage(directory: string, key: BlockKey): Promise<void> {
 /** Within which a call is answered, or refused, at the latest. */
 const ANSWER_MS = 30_000
 
-interface Parts extends Omit<IndexingContext, 'totals' | 'changes' | 'position'> {
+interface Parts extends Omit<IndexUpdaterContext, 'totals' | 'changes' | 'position'> {
   writer: Writer
 }
 
@@ -104,7 +104,7 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
       [1, { size: ALIGN_BYTES, live: 0, sealed: false, scrubbedAtMs: 0 }]
     ])
     const [totals, room] = [{ blocks: 0, bytes: 0 }, new Room(directory, CAPACITY_BYTES)]
-    const changes = new Changes({ sweep: false })
+    const changes = new SlotChanges({ sweep: false })
     const writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
     try {
       await work({ writer, files, catalog, room, segments, nonce })

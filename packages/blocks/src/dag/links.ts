@@ -5,7 +5,7 @@
 import { CID } from 'multiformats/cid'
 import { CODECS, isInlined } from './cid.ts'
 import { badDag, decodeLinks } from './dag-pb.ts'
-import { USUAL_CID_BYTES, usualCid } from './usual-cid.ts'
+import { DEFAULT_CID_BYTES, defaultCid } from './default-cid.ts'
 
 export interface Linked {
   readonly cid: CID
@@ -45,7 +45,7 @@ function linked(code: number, bytes: Uint8Array): Linked[] {
 
 function cidIn(bytes: Uint8Array): CID {
   try {
-    return (bytes.length === USUAL_CID_BYTES ? usualCid(bytes) : undefined) ?? CID.decode(bytes)
+    return (bytes.length === DEFAULT_CID_BYTES ? defaultCid(bytes) : undefined) ?? CID.decode(bytes)
   } catch (cause) {
     return badDag('a link to something that is not a CID', cause)
   }

@@ -19,7 +19,7 @@ import {
   type PbNode,
   readVarint
 } from './dag-pb.ts'
-import { USUAL_CID_BYTES, usualCid } from './usual-cid.ts'
+import { DEFAULT_CID_BYTES, defaultCid } from './default-cid.ts'
 
 const TYPES = { raw: 0, directory: 1, file: 2, symlink: 4, shard: 5 } as const
 
@@ -122,7 +122,7 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
 
 /** The CID of a link, checked before anyone is asked for its block. @throws CairnError BAD_DAG, BAD_CID */
 export function cidOfLink(link: Link): CID {
-  const usual = link.cid.length === USUAL_CID_BYTES ? usualCid(link.cid) : undefined
+  const usual = link.cid.length === DEFAULT_CID_BYTES ? defaultCid(link.cid) : undefined
   if (usual !== undefined) return usual
   let cid: CID
   try {

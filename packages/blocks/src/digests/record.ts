@@ -12,8 +12,8 @@
 import { CID } from 'multiformats/cid'
 import { parseCid } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
+import { formatSum, parseSum, type Sum } from './checksum-line.ts'
 import { DIGEST_NAMES, type Digests } from './digests.ts'
-import { formatSum, parseSum, type Sum } from './sums.ts'
 
 /** One file of a record. */
 export interface Digested {

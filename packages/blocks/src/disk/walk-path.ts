@@ -12,9 +12,9 @@ import { compareBytes } from '../dag/hamt.ts'
 import { textOfName } from '../text/raw-names.ts'
 import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
-import { contentAtOnce, contentOf, inTurn, type Memory, type Reading } from './content.ts'
 import { onDisk } from './error.ts'
 import { diskPath } from './path.ts'
+import { contentAtOnce, contentOf, inTurn, type Memory, type Reading } from './read-file.ts'
 
 export interface LeftOut {
   readonly path: string

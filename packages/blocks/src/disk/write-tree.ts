@@ -21,9 +21,9 @@ import { bytesAt, CODECS, type GetBlock, isInlined } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { type WalkEntry, type WalkOptions, walk } from '../tree/walk.ts'
 import { diskError, onDisk } from './error.ts'
-import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, statOf } from './in-place.ts'
 import { diskPath } from './path.ts'
-import { isZeros, setAttributes, writeAll } from './place.ts'
+import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
+import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
 
 /** The most files that are written at once: enough to hide the network's delay and to share requests. */

@@ -7,7 +7,7 @@ import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { decryptKnown, encrypt } from '#cipher'
 import { type Block, cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
-import { keyed } from './secret.ts'
+import { keyed } from './keys.ts'
 
 /** What it takes to read an encrypted block: the SHA-256 that names it, and its key. */
 export const ACCESS_BYTES = 64

@@ -4,8 +4,8 @@ import { CID } from 'multiformats/cid'
 import { type Changed, emptyBucket } from '../bucket/change.ts'
 import { inOrderOfLinks, type NodeEntry, nodeBlock } from '../bucket/node.ts'
 import type { Block } from '../dag/cid.ts'
+import { accessAt, remember } from './decrypt-tree.ts'
 import { NO_ACCESS, sealNode } from './node.ts'
-import { accessAt, remember } from './open.ts'
 
 export interface SealedChange {
   readonly root: CID

@@ -4,10 +4,10 @@ import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, encodeNode } from '../dag/dag-pb.ts'
 import { joinFiles, type Root } from '../tree/file.ts'
 import { newScratch, paddedLength, sealBlock, sealedLength } from './block.ts'
+import { accessAt, cidWith } from './decrypt-tree.ts'
+import { leafLength } from './encrypt-tree.ts'
+import { keyFor } from './keys.ts'
 import { NO_ACCESS, sealNode } from './node.ts'
-import { accessAt, cidWith } from './open.ts'
-import { leafLength } from './seal.ts'
-import { keyFor } from './secret.ts'
 
 const NOTHING = new Uint8Array(0)
 

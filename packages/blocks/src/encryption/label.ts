@@ -3,7 +3,7 @@ import { concat } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
-import { openSmall, sealSmall } from './secret.ts'
+import { openSmall, sealSmall } from './keys.ts'
 
 /** What a hidden name or label begins with. */
 export const HIDDEN_PREFIX = 'encrypted:'

@@ -17,8 +17,8 @@ import {
   TAIL_BYTES,
   writeText
 } from './block.ts'
-import { openSmall, sealSmall } from './secret.ts'
-import { NAME_DIGITS } from './set.ts'
+import { NAME_DIGITS } from './block-set.ts'
+import { openSmall, sealSmall } from './keys.ts'
 
 const ABOUT = { use: 'node', about: new Uint8Array(0) }
 /** In the place of the access to a node: the secret is enough to read one. */

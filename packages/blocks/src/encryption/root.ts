@@ -9,7 +9,7 @@ import { badDag } from '../dag/dag-pb.ts'
 import { cidOfLink, encodeDirectory, readNode } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { ACCESS_BYTES } from './block.ts'
-import { openSmall, sealSmall } from './secret.ts'
+import { openSmall, sealSmall } from './keys.ts'
 
 /** The last digit is the version of the format. */
 const HEAD_NAME = 'cairn-encrypted-1'

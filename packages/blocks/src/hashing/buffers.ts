@@ -4,7 +4,7 @@
  * past the page cache and sent from there without a copy.
  */
 import { noteGarbage } from '#young'
-import { createBuffers } from '../memory/buffers.ts'
+import { createBuffers } from '../memory/buffer-pool.ts'
 
 /** Smaller blocks get memory of their own, which threads can't see. */
 export const SHARED_BYTES_MIN = 64 * 1024

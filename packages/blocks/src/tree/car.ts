@@ -10,7 +10,7 @@ import { BLOCK_BYTES_MAX, CairnError, concat, equalBytes, pieceBytes } from '@ca
 import { CID } from 'multiformats/cid'
 import { type Block, HASHES, loadHashOf, verifyBlock } from '../dag/cid.ts'
 import { utf8, varintBytes } from '../dag/dag-pb.ts'
-import { USUAL_CID_BYTES, usualCid } from '../dag/usual-cid.ts'
+import { DEFAULT_CID_BYTES, defaultCid } from '../dag/default-cid.ts'
 import { copyInto } from '../memory/copy.ts'
 import type { ByteSource } from './file.ts'
 
@@ -137,8 +137,8 @@ async function nextBlock(input: Input): Promise<Block> {
 function blockIn(section: Uint8Array): Block {
   // A CID keeps the memory alive that it was parsed from, so this makes a copy. `slice` of a Buffer makes
   // none.
-  const usual = usualCid(new Uint8Array(section.subarray(0, USUAL_CID_BYTES)))
-  if (usual !== undefined) return { cid: usual, bytes: section.subarray(USUAL_CID_BYTES) }
+  const usual = defaultCid(new Uint8Array(section.subarray(0, DEFAULT_CID_BYTES)))
+  if (usual !== undefined) return { cid: usual, bytes: section.subarray(DEFAULT_CID_BYTES) }
   const start = new Uint8Array(section.subarray(0, CID_BYTES_MAX))
   let cid: CID
   let rest: Uint8Array

@@ -18,7 +18,7 @@ import { listing, type ShardPart } from '../dag/listing.ts'
 import { type LeaveOut, NESTING_MAX } from '../dag/names.ts'
 import { FILE_DEPTH_MAX } from '../dag/read-file.ts'
 import { checkReadable, readNode, type UnixfsNode } from '../dag/unixfs.ts'
-import { nodesAhead } from './nodes-ahead.ts'
+import { prefetchNodes } from './node-prefetch.ts'
 
 /** The most files, directories and symlinks in a tree, by default. A guess, above any tree that was seen. */
 export const TREE_ENTRIES_MAX = 10_000_000
@@ -79,7 +79,7 @@ export async function* walk(
   }
   const nodes = new Map<Step, UnixfsNode | 'no file'>()
   checkReadable(cid)
-  const ahead = nodesAhead(getBlock)
+  const ahead = prefetchNodes(getBlock)
   const steps = depthFirst<Step, Uint8Array | undefined>(
     { path: [], part: { cid, depth: 0, bits: undefined, places: [] }, dagSize: undefined },
     {

@@ -8,9 +8,9 @@ import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { defaultCid } from '../../src/dag/default-cid.ts'
 import { digest as digestHere } from '../../src/dag/hash.node.ts'
 import { digest as digestOfBrowsers, loadHash } from '../../src/dag/hash.web.ts'
-import { usualCid } from '../../src/dag/usual-cid.ts'
 import {
   cidOf,
   cidOfKey,
@@ -171,13 +171,13 @@ cid('the usual CIDs are read quickly, to the same as any', () => {
     for (const codec of ['raw', 'dag-pb', 0x71] as const) {
       const known = cidOfKey(keyOf(cidOf(HELLO, { hash })), codec)
       const bytes = Buffer.concat([known.bytes, HELLO])
-      const read = usualCid(bytes)
+      const read = defaultCid(bytes)
       if (hash !== 'sha2-256' || codec === 0x71) assert.is(read, undefined)
       else assert.equal(read, CID.decode(known.bytes))
-      assert.is(usualCid(known.bytes.subarray(0, 35)), undefined)
+      assert.is(defaultCid(known.bytes.subarray(0, 35)), undefined)
     }
   }
-  assert.is(usualCid(CID.parse(GOLDEN).toV1().multihash.bytes), undefined, 'version 0')
+  assert.is(defaultCid(CID.parse(GOLDEN).toV1().multihash.bytes), undefined, 'version 0')
 })
 
 cid.run()

@@ -19,7 +19,7 @@ import {
   type TreeEntry
 } from '../../src/index.ts'
 import { inScratch, listed, noise } from '../support/dag.ts'
-import { putSealed } from '../support/sealed.ts'
+import { putSealed } from '../support/encrypted.ts'
 
 const PAGE = fileURLToPath(new URL('../../../../docs/encrypted-format.md', import.meta.url))
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)

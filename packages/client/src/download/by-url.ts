@@ -3,8 +3,8 @@
  */
 import { loadHashOf, verifyBlock } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { reasonOf } from '../nodes/answers.ts'
 import type { Fetch } from '../nodes/nodes.ts'
+import { reasonOf } from '../nodes/responses.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
 /** How long the head of an answer may take, ms. A member that does not have the block looks for it. */

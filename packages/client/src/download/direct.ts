@@ -17,7 +17,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'
 import { AVOID_MS, type NodeAt, type Nodes } from '../nodes/nodes.ts'
-import { placedAmong } from '../nodes/placed.ts'
+import { placedAmong } from '../nodes/placement.ts'
 
 /**
  * How many blocks must be asked for before it is worth finding out who is there. For a small file that costs

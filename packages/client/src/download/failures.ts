@@ -1,9 +1,9 @@
 /** What a failed request says of the node, and of each block that it left: who is asked for those next. */
 import { CairnError } from '@cairn/core'
-import { reasonOf, waitAfter } from '../nodes/answers.ts'
 import { AVOID_MS, type NodeAt } from '../nodes/nodes.ts'
+import { reasonOf, waitAfter } from '../nodes/responses.ts'
 import type { Source } from './direct.ts'
-import type { Queue, Wanted } from './wanted.ts'
+import type { PendingBlock, Queue } from './pending-blocks.ts'
 
 /** Times that a busy node is asked again for one block. */
 const BUSY_RETRIES_MAX = 20
@@ -50,7 +50,7 @@ const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
 /** What a holder didn't give when it was asked straight is asked of the next, or of the nodes given. */
 export function passOver(
   queue: Queue,
-  { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: Wanted[] }
+  { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: PendingBlock[] }
 ): void {
   const ofOne = type === 'said' && OF_ONE_BLOCK.has(error.code)
   if (type === 'said' && error.code === 'BUSY') source.restUntilMs = performance.now() + waitAfter(error)
@@ -65,7 +65,7 @@ export function passOver(
 /** Decides what a failed request says of the node, and of each block that it left. */
 export function blame(
   queue: Queue,
-  { node, failure, left, got }: { node: NodeAt; failure: Failure; left: Wanted[]; got: number }
+  { node, failure, left, got }: { node: NodeAt; failure: Failure; left: PendingBlock[]; got: number }
 ): void {
   const { type, error } = failure
   const busy =

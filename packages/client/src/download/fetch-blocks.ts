@@ -7,15 +7,15 @@ import type { Block } from '@cairn/blocks'
 import { askedOnce, CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { createDirect, REST_MS, slotFor } from '#direct'
-import { landings } from '../nodes/landings.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
-import { guardProgress } from '../nodes/progress.ts'
-import { type Batch, FIRST_BLOCKS, soonest, sourcesFor, takeBatch } from './choose.ts'
+import { receiveBuffers } from '../nodes/receive-buffers.ts'
+import { guardProgress } from '../nodes/stall-guard.ts'
 import type { Source } from './direct.ts'
 import { blame, failureOf, passOver } from './failures.ts'
 import { askSecond } from './hedge.ts'
+import { addPending, give, type PendingBlock, type Queue } from './pending-blocks.ts'
+import { type Batch, FIRST_BLOCKS, soonest, sourcesFor, takeBatch } from './source-selection.ts'
 import { takeVerified } from './verified.ts'
-import { addWanted, give, type Queue, type Wanted } from './wanted.ts'
 
 const BLOCKS_PATH = '/v1/blocks'
 
@@ -53,7 +53,7 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
     // what is read by a name may be at mirrors, which nodes know of, and count reads for
     const slot = queue.direct === undefined || ref !== undefined ? undefined : slotFor(cid)
-    addWanted(queue, { cid, slot, ref, signal, resolve, reject })
+    addPending(queue, { cid, slot, ref, signal, resolve, reject })
     if (slot !== undefined) queue.direct?.wanted()
     schedule(queue)
     return promise
@@ -124,7 +124,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   }
   for (const each of wanted) each.onSettled = [...each.onSettled, onSettled]
   const left = () => wanted.slice(got).filter(({ settled }) => !settled)
-  const ask = (some: readonly Wanted[]) => askAnother(queue, batch, some)
+  const ask = (some: readonly PendingBlock[]) => askAnother(queue, batch, some)
   const watched = queue.direct !== undefined && source !== undefined && second !== true
   const over = watched
     ? askSecond(queue.direct.hedge, { left, quietMs: () => guard.quietMs, ask })
@@ -140,8 +140,8 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     startedMs = performance.now() // what a question costs by itself says nothing of its blocks
     await takeVerified({ pieces: guard.over(pieces), lasts }, (block) => {
       check(node, block, wanted[got])
-      const one = wanted[got++] as Wanted
-      if (!one.settled) landings.share(block.bytes)
+      const one = wanted[got++] as PendingBlock
+      if (!one.settled) receiveBuffers.share(block.bytes)
       give(queue, one, block.bytes)
       guard.progress()
       if (source !== undefined) source.blocks--
@@ -167,7 +167,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
 }
 
 /** Asked for the block again in the usual way, a holder looks at its copy, and mends it if it is damaged. */
-async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: Wanted): Promise<void> {
+async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: PendingBlock): Promise<void> {
   try {
     const body = JSON.stringify({ cids: [`${cid}`] })
     const signal = AbortSignal.timeout(stallMs)
@@ -181,9 +181,10 @@ async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: Want
 }
 
 /** What its holder is late with, of the next that will likely have it; for how many blocks it was asked. */
-function askAnother(queue: Queue, { source: late }: Batch, some: readonly Wanted[]): number {
+function askAnother(queue: Queue, { source: late }: Batch, some: readonly PendingBlock[]): number {
   const now = performance.now()
-  const othersFor = (wanted: Wanted) => sourcesFor(queue, wanted, now).filter((source) => source !== late)
+  const othersFor = (wanted: PendingBlock) =>
+    sourcesFor(queue, wanted, now).filter((source) => source !== late)
   const other = some[0] && soonest(othersFor(some[0]), Number.POSITIVE_INFINITY)
   if (other?.source === undefined) return 0
   const { source, node } = other
@@ -200,7 +201,7 @@ function noteEnd(source: Source, { got, of, tookMs }: { got: number; of: number;
   source.msPerBlock = msPerBlock + (tookMs / got - msPerBlock) / 4
 }
 
-function check(node: NodeAt, block: Block, wanted: Wanted | undefined): void {
+function check(node: NodeAt, block: Block, wanted: PendingBlock | undefined): void {
   if (wanted !== undefined && block.cid.equals(wanted.cid)) return
   const hint = 'ask another node; this one, or what lies between, does not do what it should'
   if (wanted === undefined)

@@ -11,7 +11,7 @@ import {
   type WalkEntry
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
-import { landings } from '../nodes/landings.ts'
+import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
 /** Blocks asked for ahead of the reader: half of it keeps three of each of five holders on their way. */
@@ -152,7 +152,7 @@ async function* readRange(
   try {
     yield* readFile(cid, (of) => fetchBlock(of, { signal: own }), {
       offset,
-      done: reuse ? landings.give : undefined,
+      done: reuse ? receiveBuffers.give : undefined,
       readAhead: READ_AHEAD_BLOCKS,
       ...(length === undefined ? {} : { length })
     })
@@ -254,7 +254,7 @@ async function* onlyBlock(
 ): AsyncGenerator<Uint8Array, void> {
   const bytes = await block
   if (bytes.length > 0) yield bytes
-  if (reuse === true) landings.give(bytes)
+  if (reuse === true) receiveBuffers.give(bytes)
 }
 
 export function streamOf(pieces: AsyncGenerator<Uint8Array, void>): ReadableStream<Uint8Array> {

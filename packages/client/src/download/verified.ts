@@ -2,7 +2,7 @@
 import { type Block, readCar } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { verifySoon } from '#aside'
-import { landings } from '../nodes/landings.ts'
+import { receiveBuffers } from '../nodes/receive-buffers.ts'
 
 /** Blocks of one answer that may wait for their digests: as many as a thread hashes side by side. */
 const UNVERIFIED_MAX = 8
@@ -23,13 +23,13 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
     verdict = verifySoon(cid, bytes)
   }
   const inTurn = async (block: Block, before: Promise<void> | undefined, own: Promise<void> | undefined) => {
-    landings.share(block.bytes) // the answer may be over first
+    receiveBuffers.share(block.bytes) // the answer may be over first
     const ends = await Promise.allSettled([before, own])
     try {
       for (const end of ends) if (end.status === 'rejected') throw end.reason
       take(block)
     } finally {
-      landings.give(block.bytes)
+      receiveBuffers.give(block.bytes)
     }
   }
   const turns: Promise<void>[] = []

@@ -5,8 +5,8 @@
 import { hideName, openLabel, openName } from '@cairn/blocks'
 import { CairnError, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { ifThere } from '../nodes/if-there.ts'
 import { listOfAll } from '../nodes/list.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { BringingRefs, RefOptions, Refs } from './ref-types.ts'
 import { readingBy } from './refs.ts'
 
@@ -53,7 +53,9 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
     const name = await hideName(first, toRefName(typed))
     if (name === undefined) return undefined
     const owner = options.owner ?? (await refs.owners(options.signal)).at(-1)
-    const ref = await ifThere(refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) }))
+    const ref = await undefinedIfNotFound(
+      refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
+    )
     return { name, ref: ref?.root === undefined ? undefined : ref }
   }
   const get: Refs['get'] = async (name, options) =>
@@ -86,7 +88,7 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
 
 /** Whether one of the names that this client updates is called so already. */
 async function isReadable(refs: Refs, name: string, options: RefOptions): Promise<boolean> {
-  const found = await ifThere(refs.get(name, { signal: options.signal }))
+  const found = await undefinedIfNotFound(refs.get(name, { signal: options.signal }))
   return found?.root !== undefined && (await refs.owners(options.signal)).includes(found.owner)
 }
 

@@ -4,7 +4,7 @@
  * own comes first, and one that only another node has is found, too.
  */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
-import { ifThere } from '../nodes/if-there.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { firstId, list, networkFacts, read, type Scene } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'
 
@@ -73,7 +73,7 @@ export async function ownerToSet(
   if (owner === undefined) return 'self'
   const [own] = await ownersByName(scene, signal)
   if (own === undefined || own === owner) return owner
-  const found = await ifThere(read(scene, { owner: own, name }, { signal }))
+  const found = await undefinedIfNotFound(read(scene, { owner: own, name }, { signal }))
   return found?.root === undefined ? owner : 'self'
 }
 

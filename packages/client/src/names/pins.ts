@@ -5,7 +5,7 @@
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Reading } from '../encryption/reading.ts'
+import type { Reading } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'

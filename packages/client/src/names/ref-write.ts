@@ -29,7 +29,7 @@ import {
 import { CID } from 'multiformats/cid'
 import { toPeers } from '../nodes/json.ts'
 import { allFailed, elsewhere, type NodeAt } from '../nodes/nodes.ts'
-import { votersAmong } from '../nodes/placed.ts'
+import { votersAmong } from '../nodes/placement.ts'
 import type { NodeInfo } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
 import type { NetworkName, RefKey } from './keys.ts'

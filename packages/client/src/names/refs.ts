@@ -4,9 +4,9 @@
  */
 import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import { ifThere } from '../nodes/if-there.ts'
 import { listOfAll } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf } from './owners.ts'
@@ -70,7 +70,7 @@ export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
     async *watch(name, options = {}) {
       for (let last: string | undefined; ; ) {
         options.signal?.throwIfAborted()
-        const now = await ifThere(get(name, options))
+        const now = await undefinedIfNotFound(get(name, options))
         if (now !== undefined && now.hash !== last) yield now
         last = now?.hash ?? last
         await wait(WATCH_MS, options.signal)

@@ -5,7 +5,7 @@
 import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
-import { ifThere } from '../nodes/if-there.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
 import type { BringingRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
@@ -120,6 +120,6 @@ export async function spareBefore(
   name: string,
   about: { now: CID; signal: AbortSignal | undefined }
 ): Promise<Replaced | undefined> {
-  const before = await ifThere(means.refs.get(name, { signal: about.signal }))
+  const before = await undefinedIfNotFound(means.refs.get(name, { signal: about.signal }))
   return before && spareReplaced(means, before, about)
 }

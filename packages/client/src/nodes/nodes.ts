@@ -3,7 +3,7 @@
  * when a silent node is given up. Every failure is a CairnError that names the node.
  */
 import { CairnError, type ErrorCode } from '@cairn/core'
-import { errorOf, JSON_ACCEPTED, jsonOf, type Posted, piecesOf, reasonOf } from './answers.ts'
+import { errorOf, JSON_ACCEPTED, jsonOf, type Posted, piecesOf, reasonOf } from './responses.ts'
 import type { WorkProgress } from './types.ts'
 
 /** A node that failed is asked last for this long, ms. As a restart takes. */

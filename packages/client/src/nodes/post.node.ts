@@ -6,9 +6,9 @@
  * as much as hashing it. The browser's half is post.web.ts; package.json's `#post` chooses.
  */
 import { connect, type Socket } from 'node:net'
-import type { Posted } from './answers.ts'
-import { LANDING_BYTES_MAX, LANDING_BYTES_MIN, landings } from './landings.ts'
 import type { Post } from './nodes.ts'
+import { RECEIVE_BUFFER_BYTES_MAX, RECEIVE_BUFFER_BYTES_MIN, receiveBuffers } from './receive-buffers.ts'
+import type { Posted } from './responses.ts'
 
 /**
  * Bytes that are read at a time, and the memory of a socket. 64 KiB to 1 MiB do equally well. With less there
@@ -100,10 +100,11 @@ async function ask(
     let answer = await readHead(wire)
     while (answer.status < 200) answer = await readHead(wire) // said before the answer
     const length = lengthOf(answer.headers)
-    const lasts = length !== 'chunked' && length >= LANDING_BYTES_MIN && length <= LANDING_BYTES_MAX
+    const lasts =
+      length !== 'chunked' && length >= RECEIVE_BUFFER_BYTES_MIN && length <= RECEIVE_BUFFER_BYTES_MAX
     const memory = lasts ? land(wire, length, sharedMemory) : NOTHING
     const end = (whole: boolean): void => {
-      landings.give(memory)
+      receiveBuffers.give(memory)
       over(whole)
     }
     return { ...answer, lasts, pieces: bodyOf(wire, { ...answer, length }, end) }
@@ -126,7 +127,7 @@ function keep(host: string, wire: Wire): void {
 
 /** All of the body in one piece of memory, what was read of it already at its beginning. */
 function land(wire: Wire, length: number, isShared: boolean): Uint8Array {
-  const memory = isShared ? landings.takeShared(length) : landings.take(length)
+  const memory = isShared ? receiveBuffers.takeShared(length) : receiveBuffers.take(length)
   memory.set(wire.rest)
   wire.rest = memory.subarray(0, wire.rest.length)
   wire.land(memory.subarray(wire.rest.length))

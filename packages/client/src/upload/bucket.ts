@@ -7,19 +7,19 @@ import { CairnError, given, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { type GetOptions, type Got, getFile } from '../download/get.ts'
+import type { Reading } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
-import type { Reading } from '../encryption/reading.ts'
 import type { Ref, Refs } from '../names/refs.ts'
-import { ifThere } from '../nodes/if-there.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { digestedBlocks } from './digested.ts'
 import type { EncryptedBucket, Kind } from './encrypted-bucket.ts'
+import { digestedBlocks } from './file-digests.ts'
 import { begun, type Put, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
-import type { Means, UploadOptions } from './upload.ts'
+import type { UploadDependencies, UploadOptions } from './upload.ts'
 
 /** What the value must be for a change to happen; else PRECONDITION_FAILED. */
 export interface Unless {
@@ -64,7 +64,7 @@ export interface Bucket {
   list(options?: { prefix?: string } & Signalled): List<KeyInfo>
 }
 
-interface BucketMeans extends Means {
+interface BucketMeans extends UploadDependencies {
   nodes: Nodes
   fetchBlock: FetchBlock
   refs: Refs
@@ -175,7 +175,9 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
       const { secret } = await kind()
       const removed = { key, ...unless }
       // without a bucket there is no such key either
-      await ifThere(secret === undefined ? change(removed, signal) : changeSealed(removed, secret))
+      await undefinedIfNotFound(
+        secret === undefined ? change(removed, signal) : changeSealed(removed, secret)
+      )
     },
     list: ({ prefix = '', signal } = {}) =>
       listOf(async function* () {
@@ -188,7 +190,8 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
 
 /** As a majority has it, or, where that can't be asked, as this client's nodes know it. */
 async function latestRoot(refs: Refs, name: string, signal?: AbortSignal): Promise<CID | undefined> {
-  const ask = (latest: boolean): Promise<Ref | undefined> => ifThere(refs.get(name, { latest, signal }))
+  const ask = (latest: boolean): Promise<Ref | undefined> =>
+    undefinedIfNotFound(refs.get(name, { latest, signal }))
   const found = await ask(true).catch((error: unknown) => {
     if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return ask(false)
     throw error

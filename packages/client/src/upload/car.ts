@@ -3,23 +3,23 @@ import {
   type Block,
   type ByteSource,
   CODECS,
+  type Completeness,
+  completeness,
   isInlined,
   keyOf,
   readCar,
-  verifyBlock,
-  type Wholeness,
-  wholeness
+  verifyBlock
 } from '@cairn/blocks'
 import { CairnError, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import type { Means } from './upload.ts'
+import type { UploadDependencies } from './upload.ts'
 
 /** How many missing blocks of a CAR are named. */
 const MISSING_TOLD_MAX = 3
 
 export async function* blocksOfCar(
-  { fetchBlock }: Pick<Means, 'fetchBlock'>,
+  { fetchBlock }: Pick<UploadDependencies, 'fetchBlock'>,
   source: ByteSource,
   signal: AbortSignal | undefined
 ): UploadBlocks {
@@ -31,7 +31,7 @@ export async function* blocksOfCar(
     })
   }
   keyOf(root)
-  const whole = wholeness(root)
+  const whole = completeness(root)
   let size = 0
   let dagSize = 0
   const count = (block: Block): Block => {
@@ -61,7 +61,7 @@ function verifyInCar(cid: CID, bytes: Uint8Array): void {
     throw new CairnError('BLOCK_CORRUPT', `${bytes.length} bytes that are not what ${cid} carries`)
 }
 
-function lacking(whole: Wholeness, cause: CairnError): CairnError {
+function lacking(whole: Completeness, cause: CairnError): CairnError {
   const missing = whole.missing(MISSING_TOLD_MAX + 1)
   const told =
     missing.slice(0, MISSING_TOLD_MAX).join(', ') + (missing.length > MISSING_TOLD_MAX ? ', …' : '')

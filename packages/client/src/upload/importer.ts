@@ -3,18 +3,18 @@
  * them; a CAR brings its own. Each ends with the root that the put is to keep.
  */
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
-import type { Unread } from '../encryption/encrypted.ts'
+import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { Unread } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
-import type { Reading } from '../encryption/reading.ts'
 import { type Kept, withoutKept } from '../names/kept.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { type DigestedOptions, digestedBlocks } from './digested.ts'
 import type { Expect } from './expect.ts'
+import { type DigestedOptions, digestedBlocks } from './file-digests.ts'
 import { type Put, startPut } from './put.ts'
 import { bytesOf, type DirEntry, type Source, treeOf } from './source.ts'
-import type { Means, UploadOptions } from './upload.ts'
+import type { UploadDependencies, UploadOptions } from './upload.ts'
 
-export type PutMeans = Means & { encryption: Encryption; reading: Reading }
+export type PutDependencies = UploadDependencies & { encryption: Encryption; reading: Reading }
 
 export interface PutOptions extends UploadOptions {
   /** The hash that names the blocks. Any other than sha2-256 gives other CIDs than IPFS does. */
@@ -35,7 +35,7 @@ export interface PutOptions extends UploadOptions {
 }
 
 export function putFile(
-  means: PutMeans,
+  means: PutDependencies,
   source: Source,
   { hash, digests, expect, encrypt, ...options }: PutOptions
 ): Put {
@@ -52,7 +52,7 @@ export function putFile(
 }
 
 export function putTree(
-  means: PutMeans,
+  means: PutDependencies,
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
   { hash, digests, expect, total, kept, onFile, encrypt, ...options }: PutOptions & { total?: number }
 ): Put {
@@ -90,10 +90,10 @@ async function* blocksOf(
     ...(hash === undefined ? {} : { hash })
   })
   if (secret === undefined) return yield* blocks
-  return yield* (await import('../encryption/encrypted.ts')).encrypted(blocks, secret, about.unread)
+  return yield* (await import('../encryption/encrypt-upload.ts')).encrypted(blocks, secret, about.unread)
 }
 
-export function putCar(means: Means, source: Source, options: UploadOptions): Put {
+export function putCar(means: UploadDependencies, source: Source, options: UploadOptions): Put {
   const blocks = async function* (): UploadBlocks {
     const { blocksOfCar } = await import('./car.ts')
     return yield* blocksOfCar(means, bytesOf(source).pieces, options.signal)

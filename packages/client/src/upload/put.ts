@@ -4,7 +4,7 @@ import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
 import type { Outcome, Pin } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { type KeepRoot, type Means, type UploadOptions, upload } from './upload.ts'
+import { type KeepRoot, type UploadDependencies, type UploadOptions, upload } from './upload.ts'
 
 export interface Progress {
   /** `hashing` while there is still something to read; sending goes on beside it. */
@@ -46,7 +46,7 @@ export interface Put extends Promise<PutResult> {
 }
 
 export function startPut(
-  means: Means,
+  means: UploadDependencies,
   source: { blocks: UploadBlocks; total: number | undefined },
   options: UploadOptions,
   keep?: KeepRoot

@@ -4,11 +4,11 @@ import { concat } from '@cairn/core'
 import type { NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
-import { keep, sendCar } from './ask.ts'
 import { addBlock, type Batch, carBody, createBuffers, isFull, newBatch } from './batch.ts'
-import { withNode } from './hold-out.ts'
+import { withFailover } from './failover.ts'
 import { addOutcomes, checkCopies } from './outcome.ts'
-import type { Upload } from './under-way.ts'
+import { keep, sendCar } from './requests.ts'
+import type { Upload } from './state.ts'
 
 /** Batches under way at once, besides the one being filled: with its buffers, some 50 MiB. */
 const BATCHES_MAX = 3
@@ -87,7 +87,7 @@ async function send(up: Upload, batch: Batch): Promise<void> {
   if (number > 0) await up.first.promise
   const worthIt = batch.bytes >= ASK_BYTES_MIN || number > 0
   const ask = up.fresh ? number % ASK_EVERY === 0 : worthIt
-  const { outcomes, node } = await withNode(up, async (node) => {
+  const { outcomes, node } = await withFailover(up, async (node) => {
     up.nodesUsed.add(node)
     return { node, outcomes: await sendTo(up, node, { batch, ask }) }
   }).finally(up.first.resolve)

@@ -14,11 +14,11 @@ import {
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { walkFrom } from '../download/get.ts'
-import { below, type Sealing } from '../encryption/below.ts'
-import { unreadBelow } from '../encryption/encrypted.ts'
+import { unreadBelow } from '../encryption/encrypt-upload.ts'
 import { SHARED_MS } from '../encryption/link.ts'
+import { below, type Sealing } from '../encryption/subtree.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
-import type { PutMeans } from './importer.ts'
+import type { PutDependencies } from './importer.ts'
 import { startPut } from './put.ts'
 
 export interface ShareOptions {
@@ -39,7 +39,7 @@ export interface Shared {
 
 /** @throws CairnError BAD_REQUEST for what is not encrypted, and for no time */
 export async function share(
-  means: PutMeans,
+  means: PutDependencies,
   where: CID | string,
   { lifetimeMs = SHARED_MS, name = 'link', signal }: ShareOptions
 ): Promise<Shared> {

@@ -1,7 +1,7 @@
 /** Whatever an application has its bytes in, as pieces; and trees of such things. */
 import type { ByteSource, TreeEntry } from '@cairn/blocks'
 import { bytesIn, CairnError, kindOf } from '@cairn/core'
-import { piecesOfStream } from '../nodes/answers.ts'
+import { piecesOfStream } from '../nodes/responses.ts'
 
 /** Bytes in one piece: a typed array of any kind, a DataView, or the buffer itself. */
 export type Bytes = ArrayBufferView | ArrayBufferLike

@@ -9,14 +9,14 @@ import { toPin } from '../nodes/json.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Ack, HeldReceipt, Pin } from '../nodes/types.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
-import { POST } from './ask.ts'
 import { type Batch, carBody } from './batch.ts'
-import { withNode } from './hold-out.ts'
-import { bringTo } from './lost-node.ts'
+import { withFailover } from './failover.ts'
 import { newTally, type Tally } from './outcome.ts'
-import { type Pointed, type PointMeans, pointNew, pointRef, type RefToPoint } from './point.ts'
+import { reclaimOn } from './reclaim.ts'
+import { POST } from './requests.ts'
 import { confirm, sendAll } from './send.ts'
-import type { Upload, UploadWatcher } from './under-way.ts'
+import { type PointDependencies, type Pointed, pointNew, pointRef, type RefToPoint } from './set-name.ts'
+import type { Upload, UploadWatcher } from './state.ts'
 
 /** A whole put below this goes to the node together with its new name: it is some text in that request. */
 const BRING_BYTES_MAX = 64 * 1024
@@ -40,7 +40,7 @@ export interface UploadOptions {
 }
 
 /** What an upload works with. */
-export interface Means extends PointMeans {
+export interface UploadDependencies extends PointDependencies {
   nodes: Nodes
   holdOutMs?: number | undefined
 }
@@ -56,7 +56,7 @@ export interface Uploaded extends Tally {
 }
 
 export async function upload(
-  { nodes, holdOutMs, ...means }: Means,
+  { nodes, holdOutMs, ...means }: UploadDependencies,
   blocks: UploadBlocks,
   {
     watcher,
@@ -105,7 +105,7 @@ export async function upload(
     const root = await sendAll(up, blocks, { failed, bring })
     if (named !== undefined) return { ...up.tally, root, pin: undefined, ref: named }
     if (keep !== undefined) {
-      await withNode(up, (node) => bringTo(up, node))
+      await withFailover(up, (node) => reclaimOn(up, node))
       await keep(root)
       await endClaims(up)
       return { ...up.tally, root, pin: undefined, ref: undefined }
@@ -142,9 +142,9 @@ async function finish(
   const path = `/v1/uploads/${isLoose ? newUploadId() : up.id}/finish${wanted}`
   const body = JSON.stringify(about)
   const { signal } = up
-  const pin = await withNode(up, async (node) => {
+  const pin = await withFailover(up, async (node) => {
     up.nodesUsed.add(node)
-    await bringTo(up, node)
+    await reclaimOn(up, node)
     return toPin(await up.nodes.json(node, { path, type: 'application/json', body, signal, ...POST }))
   })
   if (isLoose) await endClaims(up)
@@ -158,8 +158,13 @@ async function endClaims({ id, nodes, nodesUsed, signal }: Upload): Promise<void
 }
 
 /** The ref claims what it points to; then the upload's own claims are not needed any more. */
-async function point(up: Upload, means: PointMeans, ref: RefToPoint, root: UploadRoot): Promise<Pointed> {
-  await withNode(up, (node) => bringTo(up, node))
+async function point(
+  up: Upload,
+  means: PointDependencies,
+  ref: RefToPoint,
+  root: UploadRoot
+): Promise<Pointed> {
+  await withFailover(up, (node) => reclaimOn(up, node))
   const pointed = await pointRef(means, { ...ref, signal: up.signal }, root)
   await endClaims(up)
   return pointed

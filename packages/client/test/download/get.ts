@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { FetchBlock } from '../../src/download/fetch-blocks.ts'
 import { getFile, treeFrom } from '../../src/download/get.ts'
-import { landings } from '../../src/nodes/landings.ts'
+import { receiveBuffers } from '../../src/nodes/receive-buffers.ts'
 
 const getting = suite('treeFrom')
 const KIB = 1024
@@ -57,13 +57,13 @@ getting('small files are asked for ahead of the reader, many together, and bound
 getting('another part of a small file is right after the memory of the first was used again', async () => {
   const bytes = new Uint8Array(300 * KIB).fill(1)
   const fetchBlock: FetchBlock = async () => {
-    const memory = landings.take(bytes.length)
+    const memory = receiveBuffers.take(bytes.length)
     memory.set(bytes)
     return memory
   }
   const file = await getFile(fetchBlock, cidOf(bytes), { reuse: true })
   for await (const piece of file) assert.is(piece.length, bytes.length)
-  landings.take(bytes.length).fill(2) // another answer
+  receiveBuffers.take(bytes.length).fill(2) // another answer
   assert.is(Buffer.compare(await file.range({ start: 0 }).bytes(), bytes), 0)
 })
 

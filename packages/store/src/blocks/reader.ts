@@ -19,11 +19,11 @@ import type { Catalog } from '../catalog/catalog.ts'
 import type { Row, RowClaim } from '../catalog/row.ts'
 import { replicasOf } from '../contract/claims.ts'
 import type { BlockHead, BlockStat, HeldBlock, KnownBlock, KnownCopy, KnownHead } from '../contract/store.ts'
-import { isErrno } from '../segments/fault.ts'
+import { isErrno } from '../segments/disk-errors.ts'
 import type { Files } from '../segments/files.ts'
 import type { Position } from '../segments/record.ts'
-import { matchesAside } from '../segments/verify.ts'
-import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from './plan.ts'
+import { matchesInWorker } from '../segments/verify.ts'
+import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from './operations.ts'
 
 /** A compaction moves a block at most once while it is being read. Then there is one more try. */
 const ATTEMPTS = 3
@@ -89,7 +89,7 @@ export class Reader {
       if (row?.block === undefined || losing !== undefined) return undefined
       const { block } = row
       const bytes = await this.#bytesAt(block, block.size, memory)
-      if (bytes !== undefined && (asTheyAre || (await matchesAside(key, bytes, isAwaited)))) return bytes
+      if (bytes !== undefined && (asTheyAre || (await matchesInWorker(key, bytes, isAwaited)))) return bytes
       if (attempt === ATTEMPTS) {
         await this.lose(key, block)
         return undefined

@@ -1,21 +1,21 @@
 /**
  * The only writer. It takes what callers submit, plans it against the index, writes it in groups and syncs
- * them. Only then the groups go into the index (`indexing.ts`), and the callers are answered. While one sync
+ * them. Only then the groups go into the index (`index-updater.ts`), and the callers are answered. While one sync
  * runs, the next group is written (pipelined group commit), so callers at the same time share syncs. A failed
  * sync is final: the store writes nothing after it, and refuses whatever was not answered by then.
  */
 import { type BlockKey, CairnError } from '@cairn/core'
 import { newSegment, type SegmentRow } from '../catalog/catalog.ts'
 import type { Row } from '../catalog/row.ts'
-import { fault, fullError } from '../segments/fault.ts'
+import { fullError, storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES, segmentPage } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
 import type { Purpose } from '../segments/room.ts'
 import { misnamed, refuse } from '../segments/verify.ts'
-import { effectBytes, Group, payloadBytes } from './group.ts'
-import { Indexing, type IndexingContext, type WrittenGroup } from './indexing.ts'
-import { type Effect, effectOf, isUnverified, type Op, split, type Unverified } from './plan.ts'
-import { Refusal } from './refusal.ts'
+import { CommitGroup, effectBytes, payloadBytes } from './commit-group.ts'
+import { IndexUpdater, type IndexUpdaterContext, type WrittenGroup } from './index-updater.ts'
+import { type Effect, effectOf, isUnverified, type Op, split, type Unverified } from './operations.ts'
+import { WriteFailure } from './write-failure.ts'
 
 /** Bytes that may be written and not synced: six groups. More gained nothing when measured. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024
@@ -47,15 +47,15 @@ interface Written extends WrittenGroup {
 }
 
 export class Writer {
-  readonly #context: IndexingContext
-  readonly #refusal = new Refusal()
-  readonly #indexing: Indexing
+  readonly #context: IndexUpdaterContext
+  readonly #refusal = new WriteFailure()
+  readonly #indexing: IndexUpdater
   readonly #queue: Job[] = []
   /** Rows that were written and are not in the index yet. */
   readonly #overlay = new Map<BlockKey, { row: Row | undefined; number: number }>()
   readonly #written: Written[] = []
   #last: Written | undefined
-  #group = new Group()
+  #group = new CommitGroup()
   #groupJobs = new Set<Job>()
   #groups = 0
   #position: Position
@@ -64,11 +64,11 @@ export class Writer {
   #syncing: Promise<void> | undefined
   #closing = false
 
-  constructor(context: IndexingContext) {
+  constructor(context: IndexUpdaterContext) {
     this.#context = context
     this.#position = { ...context.position }
     this.#durable = context.position.offset
-    this.#indexing = new Indexing(context, this.#refusal)
+    this.#indexing = new IndexUpdater(context, this.#refusal)
   }
 
   get fenced(): boolean {
@@ -147,7 +147,7 @@ export class Writer {
       try {
         await this.#runRound(round)
       } catch (cause) {
-        await this.#roundFailed(round, fault(cause, 'cannot write'))
+        await this.#roundFailed(round, storeError(cause, 'cannot write'))
       }
     }
     this.#running = undefined
@@ -259,7 +259,7 @@ export class Writer {
     while (this.#syncing !== undefined && this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncing
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
     const at = { ...this.#position }
-    const { buffers, length } = group.lay(at, { nonce, durable: this.#durable })
+    const { buffers, length } = group.layOut(at, { nonce, durable: this.#durable })
     try {
       await files.append(at.segment, at.offset, buffers)
     } catch (cause) {
@@ -269,7 +269,7 @@ export class Writer {
       throw cause
     }
     this.#refusal.readOnly = false
-    this.#group = new Group()
+    this.#group = new CommitGroup()
     this.#groupJobs = new Set()
     this.#position.offset += length
     room.segments += length
@@ -295,7 +295,7 @@ export class Writer {
   async #roundFailed(round: readonly Job[], error: CairnError): Promise<void> {
     const { room, files } = this.#context
     const failed = round.filter((job) => !job.planned || this.#groupJobs.has(job))
-    this.#group = new Group()
+    this.#group = new CommitGroup()
     this.#groupJobs = new Set()
     if (error.code === 'DISK_FAILED') this.#refusal.end(error)
     if (error.code === 'READ_ONLY') this.#refusal.readOnly = true
@@ -316,7 +316,7 @@ export class Writer {
         if (this.#refusal.fence === undefined) await this.#context.files.sync(end.segment)
         this.#durable = end.offset
       } catch (cause) {
-        this.#refusal.end(fault(cause, 'cannot sync'))
+        this.#refusal.end(storeError(cause, 'cannot sync'))
       }
       this.#indexing.take(batch, {
         done: () => this.#taken(batch),

@@ -7,12 +7,12 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, SLOTS, slotOf } from '@cairn/core'
 import type { ClassicLevel } from 'classic-level'
-import { AtOnce } from '../segments/at-once.ts'
-import { fault } from '../segments/fault.ts'
+import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
+import { InlineReads } from '../segments/inline-reads.ts'
 import type { Position } from '../segments/record.ts'
 import { cut, cutsOf } from './index-log.ts'
-import { levelDb, openError, reading } from './level.ts'
+import { levelDb, openError, reading } from './leveldb.ts'
 import { decodeRow, encodeRow, type Row } from './row.ts'
 
 export interface SegmentRow {
@@ -88,7 +88,7 @@ type Level = ClassicLevel<Buffer, Buffer>
 export class Catalog {
   readonly directory: string
   readonly #writeBufferBytes: number
-  readonly #atOnce = new AtOnce()
+  readonly #atOnce = new InlineReads()
   #level: Level
   #isGone = false
 
@@ -190,7 +190,7 @@ export class Catalog {
       }
       await batch.write({ sync })
     } catch (cause) {
-      throw fault(cause, 'cannot write the index')
+      throw storeError(cause, 'cannot write the index')
     }
     return bytes
   }

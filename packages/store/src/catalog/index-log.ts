@@ -7,7 +7,7 @@
  */
 import { readdir, readFile, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isErrno } from '../segments/fault.ts'
+import { isErrno } from '../segments/disk-errors.ts'
 import { maskedCrc32c } from './crc32c.ts'
 
 const BLOCK_BYTES = 32 * 1024

@@ -7,7 +7,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { isErrno } from '../segments/fault.ts'
+import { isErrno } from '../segments/disk-errors.ts'
 import { maskedCrc32c } from './crc32c.ts'
 
 /** The size of a table's end, which says where the index block lies and has the magic number. */

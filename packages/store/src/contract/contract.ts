@@ -3,13 +3,13 @@
  * test(fact, check)`. Takes no test framework, so that other stores can run it under their own.
  */
 import type { BlockKey } from '@cairn/core'
-import { blockFacts } from './block-facts.ts'
-import { claimFacts } from './claim-facts.ts'
-import { collectFacts, forgetFacts } from './ended-facts.ts'
-import { limitFacts } from './limit-facts.ts'
-import { mirrorFacts } from './mirror-facts.ts'
+import { blockChecks } from './block-checks.ts'
+import { claimChecks } from './claim-checks.ts'
+import { limitChecks } from './limit-checks.ts'
+import { mirrorChecks } from './mirror-checks.ts'
 import { type ContractOptions, type Opened, ROOMY_BYTES } from './samples.ts'
-import { changeFacts, listFacts } from './slot-facts.ts'
+import { changeChecks, listChecks } from './slot-checks.ts'
+import { collectChecks, forgetChecks } from './tombstone-checks.ts'
 
 export { type ContractOptions, type Opened, sampleBlock, sampleClaim } from './samples.ts'
 
@@ -17,8 +17,8 @@ export type Fact = readonly [fact: string, check: () => Promise<void>]
 type OpenStore = (options: ContractOptions) => Promise<Opened>
 
 export function storeContract(open: OpenStore): Fact[] {
-  const rooms = [blockFacts, claimFacts, collectFacts, forgetFacts, mirrorFacts, listFacts]
-  return [...rooms, changeFacts, limitFacts].flatMap(Object.entries).map(([fact, check]) => {
+  const rooms = [blockChecks, claimChecks, collectChecks, forgetChecks, mirrorChecks, listChecks]
+  return [...rooms, changeChecks, limitChecks].flatMap(Object.entries).map(([fact, check]) => {
     const run = async (): Promise<void> => {
       const lost: BlockKey[] = []
       const opened = await open({ capacity: ROOMY_BYTES, onLost: (key) => lost.push(key) })

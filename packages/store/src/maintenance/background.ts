@@ -8,8 +8,8 @@ import { CairnError } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { type CompactContext, compactOne } from './compact.ts'
-import type { Mended, SegmentLoss } from './mend.ts'
-import { Pace } from './pace.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import type { Salvaged, SegmentLoss } from './salvage.ts'
 import {
   readAtMs,
   type ScrubContext,
@@ -18,7 +18,7 @@ import {
   scrubOrder,
   scrubSegment
 } from './scrub.ts'
-import { Watch, type WatchContext } from './watch.ts'
+import { type MonitorContext, SegmentMonitor } from './segment-monitor.ts'
 
 /** One round of the scrub, s. A day less than promised, because a node may be off for a while. */
 const SCRUB_ROUND_S = 6 * 24 * 60 * 60
@@ -38,7 +38,7 @@ export const COMPACT_BYTES_PER_SECOND = 32 * 1024 * 1024
 
 export interface BackgroundContext
   extends Omit<CompactContext, 'pace' | 'segments'>,
-    Omit<WatchContext, 'room'> {
+    Omit<MonitorContext, 'room'> {
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
   /** Milliseconds since 1970, for when a segment was last verified. */
@@ -54,12 +54,12 @@ export interface ScrubOptions {
 
 export class Background {
   readonly #context: BackgroundContext
-  readonly #compactPace: Pace
-  readonly #scrubPace: Pace
-  readonly #watchPace = new Pace(() => Number.POSITIVE_INFINITY)
-  readonly #watch: Watch
+  readonly #compactPace: RateLimiter
+  readonly #scrubPace: RateLimiter
+  readonly #watchPace = new RateLimiter(() => Number.POSITIVE_INFINITY)
+  readonly #watch: SegmentMonitor
   readonly #loops: Promise<void>[] = []
-  readonly #now = new Set<Pace>()
+  readonly #now = new Set<RateLimiter>()
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
   #lost = 0
   #indexReadMs: number
@@ -69,11 +69,11 @@ export class Background {
   constructor(context: BackgroundContext) {
     this.#context = context
     this.#indexReadMs = context.nowMs()
-    this.#watch = new Watch(context)
-    this.#compactPace = new Pace(() =>
+    this.#watch = new SegmentMonitor(context)
+    this.#compactPace = new RateLimiter(() =>
       this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
     )
-    this.#scrubPace = new Pace(() => this.#scrubBytesPerSecond())
+    this.#scrubPace = new RateLimiter(() => this.#scrubBytesPerSecond())
   }
 
   start(): void {
@@ -93,11 +93,11 @@ export class Background {
   }
 
   /** Compares the files with the index. Resolves with the blocks that were missing. */
-  async #look(): Promise<Mended> {
+  async #look(): Promise<Salvaged> {
     return this.#count(await this.#exclusive(() => this.#watch.look()))
   }
 
-  #count(mended: Mended): Mended {
+  #count(mended: Salvaged): Salvaged {
     this.#lost += mended.saved.length + mended.lost.length
     return mended
   }
@@ -142,7 +142,7 @@ export class Background {
   /** Reads and verifies everything, as fast as possible. @throws CairnError STORE_DAMAGED, UNREACHABLE */
   async scrubNow({ onProgress, signal }: ScrubOptions): Promise<ScrubReport> {
     const report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
-    const pace = new Pace(() => Number.POSITIVE_INFINITY)
+    const pace = new RateLimiter(() => Number.POSITIVE_INFINITY)
     const stop = (): void => pace.stop()
     const aim = { report, pace, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
     signal?.throwIfAborted()
@@ -182,7 +182,7 @@ export class Background {
     }
   }
 
-  async #loop(pace: Pace, work: () => Promise<number>): Promise<void> {
+  async #loop(pace: RateLimiter, work: () => Promise<number>): Promise<void> {
     while (!pace.stopped) {
       let idleMs = COMPACT_IDLE_MS
       try {

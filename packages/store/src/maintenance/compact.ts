@@ -5,15 +5,15 @@
  * a crash may happen after any step.
  */
 import type { BlockKey } from '@cairn/core'
-import type { Op } from '../blocks/plan.ts'
+import type { Op } from '../blocks/operations.ts'
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { partsOf, type Row } from '../catalog/row.ts'
-import { DELETION_WEIGHT_BYTES } from '../catalog/weigh.ts'
+import { DELETION_WEIGHT_BYTES } from '../catalog/space-accounting.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
 import type { Room } from '../segments/room.ts'
-import { type WalkedGroup, walk } from '../segments/walk.ts'
-import type { Pace } from './pace.ts'
+import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
+import type { RateLimiter } from './rate-limiter.ts'
 import type { ScrubContext } from './scrub.ts'
 
 /** How much of a segment may be in use for it to be compacted: a freed byte costs at most one written. */
@@ -37,7 +37,7 @@ const MOVE_OPS_MAX = 256
 export interface CompactContext extends ScrubContext {
   room: Room
   /** Waits if more bytes were moved than the budget allows. */
-  pace: Pace
+  pace: RateLimiter
 }
 
 /** Compacts the segment with the best ratio. Returns false if none is worth it. */
@@ -102,7 +102,7 @@ async function empty(context: CompactContext, victim: number, scarce: boolean): 
   const { size } = segments.get(victim) as SegmentRow
   let covered = ALIGN_BYTES
   let gaps = false
-  for await (const group of walk({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
+  for await (const group of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
     gaps ||= group.record.offset !== covered
     covered = group.record.offset + group.record.length
     for await (const ops of movesOf(context, group, victim)) {
@@ -122,7 +122,7 @@ function isIn(victim: number, row: Row | undefined): boolean {
 
 async function* movesOf(
   context: CompactContext,
-  { record }: WalkedGroup,
+  { record }: ScannedGroup,
   victim: number
 ): AsyncGenerator<Op[]> {
   const { catalog, reader, segments } = context

@@ -9,14 +9,14 @@ import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { Catalog, type CatalogState, type SegmentRow } from '../catalog/catalog.ts'
 import { areTablesWhole } from '../catalog/index-tables.ts'
-import { Intake } from '../catalog/intake.ts'
-import type { Totals } from '../catalog/weigh.ts'
+import { Replay } from '../catalog/replay.ts'
+import type { Totals } from '../catalog/space-accounting.ts'
 import type { Files } from '../segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, nonceOfPage } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
+import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
 import { areSections, matches } from '../segments/verify.ts'
-import { type WalkedGroup, walk } from '../segments/walk.ts'
-import type { SegmentLoss } from './mend.ts'
+import type { SegmentLoss } from './salvage.ts'
 
 export interface Recovery {
   files: Files
@@ -212,7 +212,7 @@ async function takeIn(
   const totals = { blocks: state.blocks, bytes: state.bytes }
   const { applied } = state
   const { nowS } = recovery
-  const intake = new Intake({ catalog, nonce: state.nonce, segments, totals, applied, nowS })
+  const intake = new Replay({ catalog, nonce: state.nonce, segments, totals, applied, nowS })
   const todo = [...sizes].filter(([segment]) => segment >= applied.segment)
   const last = todo.at(-1)?.[0]
   const progress = { bytes: 0, total: todo.reduce((sum, [, size]) => sum + size, 0), blocks: 0 }
@@ -224,7 +224,7 @@ async function takeIn(
     const size = segment === last ? await secure(recovery, { segment, from: durable, size: found }) : found
     const known = segments.get(segment) ?? { size, live: 0, sealed: segment !== last, scrubbedAtMs: 0 }
     segments.set(segment, known)
-    for await (const group of walk({ ...recovery, segment, from, size })) {
+    for await (const group of scanSegment({ ...recovery, segment, from, size })) {
       progress.blocks += group.record.blocks.length
       recovery.onProgress?.({ ...progress, bytes: progress.bytes + group.record.offset })
       const synced = segment === last || group.record.offset + group.record.length <= durable
@@ -248,7 +248,8 @@ interface Span {
 /** Up to where the segment was certainly synced, by its records or by the index, which follows syncs. */
 async function durableEnd(recovery: Recovery, span: Span): Promise<number> {
   let durable = span.from
-  for await (const { record } of walk({ ...recovery, ...span })) durable = Math.max(durable, record.durable)
+  for await (const { record } of scanSegment({ ...recovery, ...span }))
+    durable = Math.max(durable, record.durable)
   return Math.min(durable, span.size)
 }
 
@@ -262,7 +263,7 @@ async function secure(recovery: Recovery, span: Span): Promise<number> {
   const { segment, from, size } = span
   if (from === size) return size
   let end = from
-  for await (const { record } of walk({ ...recovery, ...span })) {
+  for await (const { record } of scanSegment({ ...recovery, ...span })) {
     if (record.offset !== end) break
     const bytes = await files.read(segment, end, record.length)
     if (!areSections(bytes)) break
@@ -275,7 +276,7 @@ async function secure(recovery: Recovery, span: Span): Promise<number> {
 }
 
 /** Which blocks of a group match their keys. */
-async function goodBlocks(files: Files, { record }: WalkedGroup): Promise<(block: number) => boolean> {
+async function goodBlocks(files: Files, { record }: ScannedGroup): Promise<(block: number) => boolean> {
   const good = new Set<number>()
   for (const [i, { key, size, offset }] of record.blocks.entries()) {
     const bytes = await files.read(record.segment, record.offset + offset, size)

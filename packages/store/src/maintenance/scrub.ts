@@ -10,13 +10,13 @@ import type { Reader } from '../blocks/reader.ts'
 import type { Writer } from '../blocks/writer.ts'
 import type { Catalog, SegmentRow } from '../catalog/catalog.ts'
 import { partsOf } from '../catalog/row.ts'
-import { fault, isErrno } from '../segments/fault.ts'
+import { isErrno, storeError } from '../segments/disk-errors.ts'
 import { type Files, readAround } from '../segments/files.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { type GroupRecord, type Position, readRecord, recordSectionBytes } from '../segments/record.ts'
-import { matchesAside } from '../segments/verify.ts'
-import { walk } from '../segments/walk.ts'
-import type { Pace } from './pace.ts'
+import { scanSegment } from '../segments/scan.ts'
+import { matchesInWorker } from '../segments/verify.ts'
+import type { RateLimiter } from './rate-limiter.ts'
 
 /** The index notes the progress after so many bytes. A stop makes the scrub read at most that much twice. */
 const PROGRESS_BYTES = 32 * 1024 * 1024
@@ -73,7 +73,7 @@ export function scrubNext(
 
 export interface ScrubAim {
   report: ScrubReport
-  pace: Pace
+  pace: RateLimiter
   nowMs: () => number
   /** After each group. */
   onGroup?: () => void
@@ -112,7 +112,7 @@ async function readGroups(
   const gaps: Span[] = []
   let covered = from
   let saved = from
-  for await (const { record } of walk({ files, nonce, segment, from, size })) {
+  for await (const { record } of scanSegment({ files, nonce, segment, from, size })) {
     if (pace.stopped) return gaps
     const end = record.offset + record.length
     if (record.offset > covered) gaps.push([covered, record.offset])
@@ -141,7 +141,7 @@ async function scrubGroup(
     if (row?.block?.segment !== record.segment || row.block.offset !== record.offset + offset) continue
     report.blocks++
     report.bytes += size
-    if (await matchesAside(key, bytes.subarray(offset, offset + size))) continue
+    if (await matchesInWorker(key, bytes.subarray(offset, offset + size))) continue
     await reader.lose(key, row.block)
     report.lost.push(key)
   }
@@ -208,7 +208,7 @@ async function openFirst(path: string, flags: readonly number[]): Promise<FileHa
       return await open(path, flag)
     } catch (cause) {
       if (isErrno(cause, 'ENOENT')) return undefined
-      if (!isErrno(cause, 'EINVAL')) throw fault(cause, `cannot read ${path}`)
+      if (!isErrno(cause, 'EINVAL')) throw storeError(cause, `cannot read ${path}`)
     }
   }
   return undefined

@@ -14,7 +14,7 @@ import {
   sharedClaims,
   slotOf
 } from '@cairn/core'
-import { Changes } from '../catalog/changes.ts'
+import { SlotChanges } from '../catalog/slot-changes.ts'
 import { checkClaims, claimsCodec, mergeClaims, newClaims, replicasOf } from '../contract/claims.ts'
 import {
   type BlockStat,
@@ -50,7 +50,7 @@ export class Ledger {
   readonly #collected = new Map<BlockKey, readonly HeldClaim[]>()
   /** For claims that have ended: since when that is known. */
   readonly #endedMs = new Map<BlockKey, ReadonlyMap<string, number>>()
-  readonly #changes = new Changes({ sweep: false })
+  readonly #changes = new SlotChanges({ sweep: false })
   readonly #nowMs: () => number
   blocks = 0
   bytes = 0

@@ -20,7 +20,7 @@ import type {
   Store,
   StoreOptions
 } from '../contract/store.ts'
-import { fullError } from '../segments/fault.ts'
+import { fullError } from '../segments/disk-errors.ts'
 import { matches } from '../segments/verify.ts'
 import { claimsBytes, Ledger } from './ledger.ts'
 

@@ -6,14 +6,14 @@ import fs from 'node:fs'
 import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { AtOnce } from './at-once.ts'
-import { after, type DirectWriter, directWriter } from './direct.ts'
-import { fault, isErrno } from './fault.ts'
+import { CacheBypass, type Readable } from './cache-bypass.ts'
+import { after, type DirectWriter, directWriter } from './direct-io.ts'
+import { isErrno, storeError } from './disk-errors.ts'
 import { ALIGN_BYTES, IDENTITY_NAME } from './format.ts'
+import { InlineReads } from './inline-reads.ts'
 import { type Change, type Expected, Presence, statIfThere } from './presence.ts'
-import { type Readable, ReadOnce } from './read-once.ts'
+import { ReadAhead, STRETCH_BYTES } from './read-ahead.ts'
 import type { Position } from './record.ts'
-import { STRETCH_BYTES, Stretches } from './stretches.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 const openFd = promisify(fs.open)
@@ -40,9 +40,9 @@ export class Files {
   readonly directory: string
   readonly #open = new Map<number, OpenFile>()
   readonly #direct: DirectWriter | undefined
-  readonly #once: ReadOnce | undefined
-  readonly #atOnce = new AtOnce()
-  readonly #stretches = new Stretches()
+  readonly #once: CacheBypass | undefined
+  readonly #atOnce = new InlineReads()
+  readonly #stretches = new ReadAhead()
   /** What is read only so that the page cache has it goes here, all over each other. */
   #unwanted: Buffer | undefined
   readonly #presence = new Presence()
@@ -54,7 +54,7 @@ export class Files {
     this.directory = directory
     this.#directory = found
     this.#direct = direct ? directWriter() : undefined
-    this.#once = direct ? new ReadOnce() : undefined
+    this.#once = direct ? new CacheBypass() : undefined
   }
 
   /** `direct`: long writes and reads go past the page cache if the file system can do that. */
@@ -63,7 +63,7 @@ export class Files {
       await mkdir(directory, { recursive: true })
       return new Files(directory, await stat(directory), direct)
     } catch (cause) {
-      throw fault(cause, `cannot make ${directory}`)
+      throw storeError(cause, `cannot make ${directory}`)
     }
   }
 
@@ -148,7 +148,7 @@ export class Files {
     try {
       if (await this.#direct?.write(this.path(segment), offset, buffers)) return
     } catch (cause) {
-      throw fault(cause, `cannot write segment ${segment}`)
+      throw storeError(cause, `cannot write segment ${segment}`)
     }
     await this.write(segment, offset, buffers)
   }
@@ -178,7 +178,7 @@ export class Files {
       this.#open.set(segment, openFile(this.path(segment), Promise.resolve(fd)))
       this.#presence.note(this.path(segment), await statFd(fd))
     } catch (cause) {
-      throw fault(cause, `cannot make segment ${segment}`)
+      throw storeError(cause, `cannot make segment ${segment}`)
     }
     try {
       await this.write(segment, 0, [page])
@@ -197,7 +197,7 @@ export class Files {
       await this.#close(segment)
       await syncDirectory(this.directory)
     } catch (cause) {
-      throw fault(cause, `cannot remove segment ${segment}`)
+      throw storeError(cause, `cannot remove segment ${segment}`)
     }
   }
 
@@ -229,7 +229,7 @@ export class Files {
     try {
       return await work(await file.fd, file)
     } catch (cause) {
-      throw fault(cause, doing)
+      throw storeError(cause, doing)
     } finally {
       file.users--
       this.#waiting.shift()?.()

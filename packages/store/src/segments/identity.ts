@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rename, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { fault, isErrno } from './fault.ts'
+import { isErrno, storeError } from './disk-errors.ts'
 import { IDENTITY_NAME, NONCE_BYTES } from './format.ts'
 import { syncDirectory } from './sync-directory.ts'
 
@@ -101,7 +101,7 @@ async function readIdentity(
   } catch (cause) {
     if (isErrno(cause, 'ENOENT')) return undefined
     if (replaceable && CairnError.is(cause, 'STORE_DAMAGED')) return undefined
-    throw fault(cause, `cannot read ${IDENTITY_NAME}`)
+    throw storeError(cause, `cannot read ${IDENTITY_NAME}`)
   }
 }
 
@@ -146,6 +146,6 @@ async function writeIdentity(directory: string, identity: Identity, copied = fal
     await syncDirectory(directory)
     return written
   } catch (cause) {
-    throw fault(cause, `cannot write ${IDENTITY_NAME}`)
+    throw storeError(cause, `cannot write ${IDENTITY_NAME}`)
   }
 }

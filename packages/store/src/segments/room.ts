@@ -7,7 +7,7 @@ import { randomFillSync } from 'node:crypto'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError, sized } from '@cairn/core'
-import { isErrno } from './fault.ts'
+import { isErrno } from './disk-errors.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 const MiB = 1024 * 1024

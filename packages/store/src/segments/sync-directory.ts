@@ -1,6 +1,6 @@
 /** What was made, renamed or removed in a directory is durable, where that must be asked for. */
 import { open } from 'node:fs/promises'
-import { isErrno } from './fault.ts'
+import { isErrno } from './disk-errors.ts'
 
 /**
  * Windows refuses to flush a directory (EPERM), whose entries NTFS keeps in a journal of its own. Some

@@ -19,7 +19,7 @@ const HASH_BYTES_PER_TURN = 512 * 1024
 export function verifyLong(entries: readonly Entry[]): Promise<void> | undefined {
   const long: Promise<void>[] = []
   for (const { key, bytes, verified } of entries) {
-    if (bytes !== undefined && !verified && isLong(bytes)) long.push(verifyAside(key, bytes))
+    if (bytes !== undefined && !verified && isLong(bytes)) long.push(verifyInWorker(key, bytes))
   }
   return long.length === 0 ? undefined : Promise.all(long).then(() => undefined)
 }
@@ -62,14 +62,14 @@ function isNamed({ key, bytes }: Named): boolean {
  * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
  */
 export function verifySoon(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> | undefined {
-  if (isLong(bytes)) return verifyAside(key, bytes, isRead)
+  if (isLong(bytes)) return verifyInWorker(key, bytes, isRead)
   verifyBytes(key, bytes)
   return undefined
 }
 
 /** @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY */
-export async function verifyAside(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> {
-  if (bytes.length > BLOCK_BYTES_MAX || !(await matchesAside(key, bytes, isRead))) refuse(key, bytes)
+export async function verifyInWorker(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> {
+  if (bytes.length > BLOCK_BYTES_MAX || !(await matchesInWorker(key, bytes, isRead))) refuse(key, bytes)
 }
 
 /**
@@ -77,7 +77,7 @@ export async function verifyAside(key: BlockKey, bytes: Uint8Array, isRead = fal
  * @param isRead somebody waits to read them
  * @throws CairnError BUSY
  */
-export async function matchesAside(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<boolean> {
+export async function matchesInWorker(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<boolean> {
   const name = key.startsWith('1220') ? 'sha256' : key.startsWith('1340') ? 'sha512' : undefined
   if (name === undefined || bytes.length < ASIDE_BYTES_MIN) return matches(key, bytes)
   return (await hashAside(name, bytes, isRead)) === key.slice(4)

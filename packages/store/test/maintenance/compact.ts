@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Op } from '../../src/blocks/plan.ts'
+import type { Op } from '../../src/blocks/operations.ts'
 import { Reader } from '../../src/blocks/reader.ts'
 import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { type CompactContext, compactOne } from '../../src/maintenance/compact.ts'
-import { Pace } from '../../src/maintenance/pace.ts'
+import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 import {
   entry,
   failed,
@@ -100,7 +100,7 @@ function withVictim(work: (context: CompactContext) => Promise<void>): Promise<v
     await writer.seal()
     const write = (ops: readonly Op[]): Promise<void> => writer.submit(ops, true)
     const reader = new Reader({ files, catalog, write, ...alone })
-    await work({ ...parts, reader, pace: new Pace(() => Number.POSITIVE_INFINITY) })
+    await work({ ...parts, reader, pace: new RateLimiter(() => Number.POSITIVE_INFINITY) })
   })
 }
 

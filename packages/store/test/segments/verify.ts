@@ -9,10 +9,10 @@ import * as assert from 'uvu/assert'
 import {
   areSections,
   matches,
-  matchesAside,
+  matchesInWorker,
   misnamed,
-  verifyAside,
-  verifyBytes
+  verifyBytes,
+  verifyInWorker
 } from '../../src/segments/verify.ts'
 import { entry, inScratch, withStore } from '../scratch.ts'
 
@@ -39,13 +39,13 @@ verify('long blocks are checked aside, to the same end', async () => {
     const key = keyOf(cidOf(bytes, { hash: name }))
     const wrong = bytes.slice()
     wrong[ASIDE_BYTES_MIN] = 8
-    await verifyAside(key, bytes)
-    assert.equal([await matchesAside(key, bytes), await matchesAside(key, wrong)], [true, false])
-    const error = await verifyAside(key, wrong).catch((cause) => cause)
+    await verifyInWorker(key, bytes)
+    assert.equal([await matchesInWorker(key, bytes), await matchesInWorker(key, wrong)], [true, false])
+    const error = await verifyInWorker(key, wrong).catch((cause) => cause)
     assert.ok(CairnError.is(error, 'BLOCK_CORRUPT'), String(error))
   }
   const large = new Uint8Array(2 * 1024 * 1024 + 1)
-  const tooLarge = await verifyAside(`1220${hash('sha256', large)}` as BlockKey, large).catch(
+  const tooLarge = await verifyInWorker(`1220${hash('sha256', large)}` as BlockKey, large).catch(
     (cause) => cause
   )
   assert.ok(CairnError.is(tooLarge, 'BLOCK_TOO_LARGE'))

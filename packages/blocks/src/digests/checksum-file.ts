@@ -1,0 +1,121 @@
+/**
+ * Reads the files of checksums that people have: from coreutils, the BSDs, OpenSSL and `md5 -r`, signed ones,
+ * a digest and nothing else, and from Windows: `certutil`, and `Get-FileHash` as a table, a list or CSV.
+ */
+import { CairnError } from '@cairn/core'
+import { parseSum, type Sum } from './checksum-line.ts'
+import { DIGESTS, type DigestName, digestNamed, digestOfLength } from './digests.ts'
+
+/** `SHA256 hash of a.txt:`, with the digest on the next line. Old versions put spaces into it. */
+const CERTUTIL = /^(md5|sha-?\d+)[ -]hash \S+ (?:file )?(.+?) ?:$/i
+/** `SHA256  E3B0…  C:\a.txt`, also as CSV. */
+const ROW = /^"?(md5|sha\d+)"?(?:\s+|[,;\t])"?([0-9a-f]{32,})"?(?:\s+|[,;\t])(.+)$/i
+/** `Hash : E3B0…`. */
+const FIELD = /^(algorithm|hash|path)\s*:\s?(.*)$/i
+const SAYS_NOTHING = [
+  /^[#;]/,
+  /^certutil:/i,
+  /^[-\s]+$/,
+  /^"?algorithm"?(?:\s+|[,;\t])"?hash"?(?:\s+|[,;\t])"?path"?$/i
+]
+/** The next line of a value that PowerShell breaks in its lists. */
+const INDENTED = /^ {12}(.*)$/
+
+/**
+ * The checksums in a text. A digest without a name has an empty path.
+ *
+ * @throws CairnError BAD_REQUEST naming a line that is no checksum, or when there are none
+ */
+export function parseSums(text: string): Sum[] {
+  const sums: Sum[] = []
+  /** What `certutil` said of the next line, or the fields of a list so far. */
+  let open: Fields = {}
+  let field: keyof Fields | undefined
+  const close = (): void => {
+    if (open.hash !== undefined) sums.push(sumOf(open))
+    open = {}
+    field = undefined
+  }
+  for (const [i, line] of linesOf(text)) {
+    const more = field === undefined ? undefined : INDENTED.exec(line)?.[1]
+    const [, word, value = ''] = FIELD.exec(line) ?? []
+    const certutil = CERTUTIL.exec(line.trim())
+    if (more !== undefined && field !== undefined) open[field] += more
+    else if (word !== undefined) {
+      field = word.toLowerCase() as keyof Fields
+      if (open[field] !== undefined) close()
+      field = word.toLowerCase() as keyof Fields
+      open[field] = value
+    } else if (certutil !== null) open = { algorithm: certutil[1] as string, path: certutil[2] as string }
+    else if (SAYS_NOTHING.some((pattern) => pattern.test(line))) continue
+    else if (open.path !== undefined && open.hash === undefined) {
+      open.hash = line.replaceAll(' ', '')
+      close()
+    } else sums.push(rowOf(line) ?? bareOf(line) ?? parseSum(line) ?? notOne(line, i))
+  }
+  close()
+  if (sums.length > 0) return sums
+  throw new CairnError('BAD_REQUEST', 'a file of checksums that holds none', {
+    hint: 'make one with: sha256sum FILE… > SHA256SUMS'
+  })
+}
+
+interface Fields {
+  algorithm?: string
+  hash?: string
+  path?: string
+}
+
+/** The lines that are not empty, with their numbers. Of a signed text, only what was signed. */
+function* linesOf(text: string): Generator<[number, string]> {
+  let armour = false
+  for (const [i, line] of text
+    .replace(/^\ufeff/, '')
+    .split('\n')
+    .entries()) {
+    const bare = line.replace(/\r$/, '')
+    if (bare.startsWith('-----BEGIN PGP SIGNATURE')) return
+    if (bare.startsWith('-----BEGIN PGP SIGNED')) armour = true
+    else if (bare.trim() === '') armour = false
+    else if (!armour) yield [i, bare]
+  }
+}
+
+function sumOf({ algorithm = '', hash = '', path = '' }: Fields): Sum {
+  const hex = hash.trim().toLowerCase()
+  const name = algorithm === '' ? digestOfLength(hex.length) : digestNamed(algorithm.trim())
+  if (name === undefined || !isDigest(name, hex)) return notOne(`${algorithm} ${hash} ${path}`)
+  return { path: whole(path.trim()), name, hex }
+}
+
+function isDigest(name: DigestName, hex: string): boolean {
+  return hex.length === 2 * DIGESTS[name] && /^[0-9a-f]+$/.test(hex)
+}
+
+function rowOf(line: string): Sum | undefined {
+  const [, algorithm, hash, path] = ROW.exec(line) ?? []
+  if (algorithm === undefined || hash === undefined || path === undefined) return undefined
+  const quoted = /^"(.*)"$/.exec(path.trim())?.[1]?.replaceAll('""', '"')
+  return sumOf({ algorithm, hash, path: quoted ?? path.trim() })
+}
+
+/** @throws CairnError for a name that a table has cut off */
+function whole(path: string): string {
+  if (!/(?:\.\.\.|…)$/.test(path)) return path
+  throw new CairnError('BAD_REQUEST', `PowerShell cut a name short: ${path}`, {
+    hint: 'Get-FileHash … | Export-Csv SUMS.csv keeps all of it'
+  })
+}
+
+function bareOf(line: string): Sum | undefined {
+  const hex = line.trim()
+  const name = /^[0-9a-f]+$/i.test(hex) ? digestOfLength(hex.length) : undefined
+  return name === undefined ? undefined : { path: '', name, hex: hex.toLowerCase() }
+}
+
+function notOne(line: string, index?: number): never {
+  const where = index === undefined ? 'this' : `line ${index + 1}`
+  throw new CairnError('BAD_REQUEST', `${where} is not a checksum: ${JSON.stringify(line.slice(0, 60))}`, {
+    hint: 'as sha256sum writes it: 64 hexadecimal digits, two spaces, a name'
+  })
+}

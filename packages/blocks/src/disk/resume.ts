@@ -1,0 +1,111 @@
+/** What a file on disk has already of what it is to be: that is not asked for again. */
+import { constants, type Stats } from 'node:fs'
+import { type FileHandle, lstat, open, rename, unlink } from 'node:fs/promises'
+import { BLOCK_BYTES_MAX, CairnError, isError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { Attributes } from '../dag/attributes.ts'
+import { CODECS, type GetBlock, verifyBlock } from '../dag/cid.ts'
+import { type FilePart, readParts } from '../dag/read-file.ts'
+import { diskError, onDisk, systemCode } from './error.ts'
+import { diskPath } from './path.ts'
+import { readAt, setAttributes } from './write-file.ts'
+
+/** The number of blocks that are asked for ahead in one file. */
+export const READ_AHEAD_PER_FILE = 16
+
+export async function statOf(path: string): Promise<Stats | undefined> {
+  try {
+    return await lstat(diskPath(path))
+  } catch (cause) {
+    if (isError(cause) && systemCode(cause) === 'ENOENT') return undefined
+    throw diskError(cause, path)
+  }
+}
+
+export async function openPart(part: string, mode: number): Promise<FileHandle> {
+  const there = await statOf(part)
+  const place = diskPath(part)
+  // A hard link, a symlink or a pipe was not made here, and is left alone.
+  if (there !== undefined && (!there.isFile() || there.nlink !== 1)) await unlink(place)
+  return await open(place, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
+}
+
+/**
+ * Gives a whole file its name. Another process that gets the same to the same place may have been faster:
+ * then it is there.
+ */
+export async function finishPart(
+  job: { getBlock: GetBlock },
+  part: string,
+  path: string,
+  { cid, attributes }: { cid: CID; attributes?: Attributes | undefined }
+): Promise<void> {
+  try {
+    await setAttributes(part, attributes)
+    await onDisk(path, () => rename(diskPath(part), diskPath(path)))
+  } catch (error) {
+    const there = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
+    if (there?.isFile() !== true || !(await sameContent(job, path, cid, there.size))) throw error
+  }
+}
+
+/** The leaf, if the file already has its bytes at the right offset. */
+export async function localPart(
+  file: FileHandle,
+  part: FilePart,
+  length: number
+): Promise<Uint8Array | undefined> {
+  const { cid, start, size } = part
+  if (cid.code !== CODECS.raw || size === undefined || size > BLOCK_BYTES_MAX || start + size > length)
+    return undefined
+  const bytes = await readAt(file, start, size)
+  return isBlock(cid, bytes) ? bytes : undefined
+}
+
+function isBlock(cid: CID, bytes: Uint8Array): boolean {
+  try {
+    verifyBlock(cid, bytes)
+    return true
+  } catch (error) {
+    if (CairnError.is(error, 'BLOCK_CORRUPT')) return false
+    throw error
+  }
+}
+
+/**
+ * Whether the file at `path` has exactly the bytes of `cid`. Asks only for nodes of the DAG, not for leaves.
+ */
+export async function sameContent(
+  job: { getBlock: GetBlock },
+  path: string,
+  cid: CID,
+  length: number
+): Promise<boolean> {
+  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
+  const file = await onDisk(path, () => open(diskPath(path), flags))
+  try {
+    if (cid.code === CODECS.raw)
+      return length <= BLOCK_BYTES_MAX && isBlock(cid, await readAt(file, 0, length))
+    const getPart = async (part: FilePart): Promise<Uint8Array> => {
+      if (part.cid.code !== CODECS.raw) return await job.getBlock(part.cid)
+      const local = await localPart(file, part, length)
+      if (local === undefined) throw new Differs()
+      return local
+    }
+    let end = 0
+    for await (const { start, bytes, part } of readParts(cid, getPart, { readAhead: READ_AHEAD_PER_FILE })) {
+      const inline = part.cid.code !== CODECS.raw
+      if (inline && !Buffer.from(await readAt(file, start, bytes.length)).equals(bytes)) return false
+      end = start + bytes.length
+    }
+    return end === length
+  } catch (error) {
+    if (error instanceof Differs) return false
+    throw error
+  } finally {
+    await file.close()
+  }
+}
+
+/** Ends a comparison early. It is never thrown out of this file. */
+class Differs extends Error {}

@@ -1,0 +1,139 @@
+/**
+ * A tree's blocks encrypted as they come, each before those that link to it; then the plain directory that
+ * holds them. Beside the blocks that are needed there are some that hold nothing: they hide a length.
+ */
+import { concat } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { type Block, CODECS } from '../dag/cid.ts'
+import { decodeNode, type Link } from '../dag/dag-pb.ts'
+import { CHUNK_BYTES, type Root } from '../tree/file.ts'
+import { HASH_BYTES, newScratch, paddedLength, roundedUp, sealBlock, sealedLength, uint32 } from './block.ts'
+import { bytesIn, hashIn, newBlockSet, setBlocks } from './block-set.ts'
+import { keyFor } from './keys.ts'
+import { headBlock, rootBlock } from './root.ts'
+
+/** Up to here a file's last block and one more hide its length; of a longer one, whole blocks do. */
+const SHORT_FILE_BYTES = 64 * 1024 * 1024
+const NOTHING: Uint8Array = new Uint8Array(0)
+/** Where others have the CID of what they hold. */
+const EMPTY = Uint8Array.of(0)
+
+export interface Sealer {
+  /** What is kept in the place of a block. The bytes change once the next is asked for. */
+  seal(block: Block): AsyncGenerator<Block, void>
+  /** The same for a leaf that is kept encrypted already: only what hides its length. */
+  keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
+  /** Links of a node to blocks that were not given: it can't be sealed before they are. */
+  missing(node: Uint8Array): readonly Link[]
+  /** Once all blocks were given: the rest of what is kept, its root last. */
+  end(root: Pick<Root, 'cid' | 'size'>, digests?: CID): AsyncGenerator<Block, Root>
+}
+
+export interface KeptLeaf {
+  cid: CID
+  access: Uint8Array
+  /** Where in its file it begins, and how long it is. */
+  start: number
+  bytes: number
+}
+
+export interface SealerOptions {
+  /** Of who may open the tree, if that is not the owner of its blocks. */
+  headSecret?: Uint8Array
+  endsMs?: number
+}
+
+export function createSealer(
+  secret: Uint8Array,
+  { headSecret = secret, endsMs = 0 }: SealerOptions = {}
+): Sealer {
+  const key = keyFor(secret, 'blocks')
+  const scratch = newScratch()
+  const set = newBlockSet()
+  /** Of the blocks that nothing has linked to yet, and how often each came: each time it is linked to. */
+  const open = new Map<string, { access: Uint8Array; times: number }>()
+
+  const note = (cid: CID, access: Uint8Array): void => {
+    const id = idOf(cid.bytes)
+    open.set(id, { access, times: (open.get(id)?.times ?? 0) + 1 })
+  }
+  const take = (cid: Uint8Array): Uint8Array => {
+    const id = idOf(cid)
+    const found = open.get(id)
+    if (found === undefined) throw new RangeError('a link to a block that was not given before')
+    if (--found.times === 0) open.delete(id)
+    return found.access
+  }
+  const seal = async (
+    about: readonly Uint8Array[],
+    text: { bytes: Uint8Array; length: number },
+    below = NOTHING
+  ) => {
+    const sealed = await sealBlock(key, { about, below, ...text }, scratch)
+    set.add(sealed.block.cid.multihash.digest, sealed.block.bytes.length)
+    return sealed
+  }
+  const sealEmpty = async (length: number, ...about: readonly Uint8Array[]): Promise<Block> =>
+    (await seal([EMPTY, ...about], { bytes: NOTHING, length })).block
+
+  return {
+    async *seal({ cid, bytes, start = 0 }) {
+      const isLeaf = cid.code === CODECS.raw
+      const below = isLeaf ? NOTHING : concat(decodeNode(bytes).links.map((link) => take(link.cid)))
+      const { length, more } = isLeaf
+        ? leafLength(start, bytes.length)
+        : { length: paddedLength(bytes.length + below.length), more: 0 }
+      const { block, access } = await seal([cid.bytes], { bytes, length }, below)
+      note(cid, access)
+      yield block
+      if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
+    },
+    async *keep({ cid, access, start, bytes }) {
+      const { length, more } = leafLength(start, bytes)
+      set.add(access.subarray(0, HASH_BYTES), sealedLength(length))
+      note(cid, access)
+      if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
+    },
+    missing(node) {
+      const wanted = new Map<string, number>()
+      return decodeNode(node).links.filter(({ cid }) => {
+        const id = idOf(cid)
+        const times = (wanted.get(id) ?? 0) + 1
+        wanted.set(id, times)
+        return times > (open.get(id)?.times ?? 0)
+      })
+    },
+    async *end({ cid, size }, digests) {
+      const places = {
+        root: { cid, access: take(cid.bytes) },
+        digests: digests === undefined ? undefined : { cid: digests, access: take(digests.bytes) }
+      }
+      const whole = set.entries().filter((entry) => bytesIn(entry) >= CHUNK_BYTES)
+      // named after a block that most updates leave as it is, so that these stay, too
+      const name = whole[0] === undefined ? NOTHING : hashIn(whole[0])
+      for (let i = whole.length; i < roundedUp(whole.length); i++) {
+        yield sealEmpty(CHUNK_BYTES, name, uint32(i - whole.length))
+      }
+      const head = await headBlock(headSecret, { ...places, size, endsMs })
+      const all = yield* setBlocks(set.entries())
+      yield head
+      const { block, root } = rootBlock(all, head)
+      yield block
+      return root
+    }
+  }
+}
+
+const idOf = (cid: Uint8Array): string => String.fromCharCode(...cid)
+
+/**
+ * A file's blocks are as long as those of a file whose length is rounded up: the last one, and sometimes one
+ * more that holds nothing.
+ */
+export function leafLength(start: number, bytes: number): { length: number; more: number } {
+  if (start === 0) return { length: paddedLength(bytes), more: 0 }
+  const end = start + bytes
+  if (end > SHORT_FILE_BYTES) return { length: CHUNK_BYTES, more: 0 }
+  const left = roundedUp(end) - start
+  return { length: Math.min(CHUNK_BYTES, left), more: Math.max(0, left - CHUNK_BYTES) }
+}

@@ -1,0 +1,58 @@
+/**
+ * Blocks that wait to be hashed side by side. A batch takes as long whether it is whole or not, so the first
+ * blocks of one wait a little for the next. Where that was in vain they stop waiting: whoever hands over one
+ * block at a time, and waits for its digest, is not held up each time.
+ */
+
+/** How long the next block is waited for, ms. A cable of a gigabit brings one in nine. */
+const NEXT_MS = 12
+/** After a wait that left most of a batch empty, so many batches wait for nothing. */
+export const IMPATIENT_BATCHES = 8
+/** A shorter block is hashed in far less time than a wait would take. */
+const WORTH_BYTES_MIN = 256 * 1024
+
+export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
+  readonly #width: number
+  readonly #onDue: () => void
+  readonly #waiting: T[] = []
+  #timer: NodeJS.Timeout | undefined
+  #impatient = 0
+
+  /** @param onDue is called when a wait has ended */
+  constructor(width: number, onDue: () => void) {
+    this.#width = width
+    this.#onDue = onDue
+  }
+
+  get length(): number {
+    return this.#waiting.length
+  }
+
+  get isWhole(): boolean {
+    return this.length >= this.#width
+  }
+
+  /** Whether there is a batch that waits for nothing more. */
+  get isDue(): boolean {
+    return this.isWhole || (this.length > 0 && this.#timer === undefined)
+  }
+
+  add(one: T): void {
+    this.#waiting.push(one)
+    clearTimeout(this.#timer)
+    const mayWait = this.#impatient === 0 && one.bytes.length >= WORTH_BYTES_MIN
+    this.#timer =
+      mayWait && this.length % this.#width !== 0 ? setTimeout(() => this.#giveUp(), NEXT_MS) : undefined
+  }
+
+  take(): T[] {
+    if (this.#impatient > 0) this.#impatient = this.isWhole ? 0 : this.#impatient - 1
+    return this.#waiting.splice(0, this.#width)
+  }
+
+  #giveUp(): void {
+    this.#timer = undefined
+    if (this.length < this.#width / 2) this.#impatient = IMPATIENT_BATCHES
+    this.#onDue()
+  }
+}

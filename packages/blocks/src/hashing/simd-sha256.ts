@@ -1,0 +1,139 @@
+/**
+ * SHA-256 for processors without SHA instructions: four or eight blocks side by side (`simd-program.ts`),
+ * whichever is quicker on this one. What is not quicker than Node, or gives other digests, is not used.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import { setFlagsFromString } from 'node:v8'
+import { lanesProgram, PLACES, type Places, type Width } from './simd-program.ts'
+
+/** A processor without them reaches half of this, one with them twice as much. MiB a second. */
+const SHA_INSTRUCTIONS_RATE = 800
+/** What is tried is tried so often, with so many bytes. The quickest try counts: others were interrupted. */
+const TRIES = 6
+const TRIED_BYTES = 131_072
+
+/**
+ * V8 makes AVX2 of pairs of vectors only when it is told to, and calls that an experiment. So it is told only
+ * in the versions that were tried, those of Node 22 and 24, and only while it compiles this program.
+ */
+const WIDENS = process.arch === 'x64' && /^(12\.4|13\.6)\./.test(process.versions.v8)
+const WIDE_FLAGS = WIDENS ? ['experimental-wasm-revectorize'] : []
+/** By these V8 makes slow code first and quick code later, when it can be neither widened nor tried. */
+const LATE_FLAGS = ['liftoff', 'wasm-lazy-compilation']
+
+function leastMs(work: () => unknown): number {
+  const once = (): number => {
+    const startedMs = performance.now()
+    work()
+    return performance.now() - startedMs
+  }
+  return Math.min(...Array.from({ length: TRIES }, once))
+}
+
+/** By trying, since no system tells it in the same way. Takes about a millisecond. */
+export function hasShaInstructions(digest: typeof hash = hash): boolean {
+  const bytes = new Uint8Array(TRIED_BYTES)
+  return (1_000 / leastMs(() => digest('sha256', bytes))) * (TRIED_BYTES / 2 ** 20) > SHA_INSTRUCTIONS_RATE
+}
+
+/** What the threads are given: the program, and what its memory begins with. */
+export interface Lanes {
+  module: WebAssembly.Module
+  width: Width
+  /** K, and the state before the first byte: parts of the roots of the first primes, once for each block. */
+  constants: Uint32Array
+  start: Uint32Array
+  places: Places
+}
+
+export function createLanes(width: Width): Lanes {
+  const primes: number[] = []
+  for (let n = 2; primes.length < 64; n++) if (primes.every((prime) => n % prime !== 0)) primes.push(n)
+  const parts = (roots: readonly number[]): Uint32Array =>
+    Uint32Array.from(roots.flatMap((root) => new Array<number>(width).fill((root % 1) * 2 ** 32)))
+  return {
+    module: compile(lanesProgram(width)),
+    width,
+    constants: parts(primes.map(Math.cbrt)),
+    start: parts(primes.slice(0, 8).map(Math.sqrt)),
+    places: PLACES
+  }
+}
+
+function compile(bytes: Uint8Array<ArrayBuffer>): WebAssembly.Module {
+  const set = (on: readonly string[], off: readonly string[]): void =>
+    setFlagsFromString([...on.map((flag) => `--${flag}`), ...off.map((flag) => `--no-${flag}`)].join(' '))
+  set(WIDE_FLAGS, LATE_FLAGS)
+  try {
+    return new WebAssembly.Module(bytes)
+  } finally {
+    set(LATE_FLAGS, WIDE_FLAGS)
+  }
+}
+
+export interface Chosen {
+  lanes: Lanes
+  /** The fewest blocks that are hashed sooner side by side than one by one. */
+  least: number
+}
+
+/**
+ * Undefined where Node alone does as well, and where V8 has no vectors, as before SSE4.1. Takes some tens of
+ * milliseconds.
+ */
+export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
+  if (hasShaInstructions(digest) || !WebAssembly.validate(lanesProgram(4))) return undefined
+  const blocks = Array.from({ length: 8 }, () => randomBytes(TRIED_BYTES / 4))
+  const aloneMs = leastMs(() => digest('sha256', blocks[0] as Uint8Array))
+  let best: (Chosen & { msPerBlock: number }) | undefined
+  for (const width of WIDENS ? ([8, 4] as const) : ([4] as const)) {
+    const [lanes, some] = [createLanes(width), blocks.slice(0, width)]
+    const beside = hashBeside(lanes)
+    if (`${beside(some)}` !== `${some.map((bytes) => digest('sha256', bytes))}`) continue
+    const ms = leastMs(() => beside(some))
+    if (ms / width < (best?.msPerBlock ?? aloneMs))
+      best = { lanes, least: Math.max(2, Math.floor(ms / aloneMs) + 1), msPerBlock: ms / width }
+    // Four can't be twice as quick as Node.
+    if (best !== undefined && 2 * best.msPerBlock < aloneMs) break
+  }
+  return best && { lanes: best.lanes, least: best.least }
+}
+
+/**
+ * Hashes up to `width` blocks of one length, into hex. A thread is started from the text of this function, so
+ * all that it uses is passed in.
+ */
+export function hashBeside(lanes: Lanes): (blocks: readonly Uint8Array[]) => string[] {
+  const { module, width, constants, start, places } = lanes
+  const { exports } = new WebAssembly.Instance(module)
+  const { memory, run } = exports as { memory: WebAssembly.Memory; run(bytes: number): void }
+  const bytes = Buffer.from(memory.buffer)
+  const state = new Uint32Array(memory.buffer, places.state, 8 * width)
+  bytes.set(new Uint8Array(constants.buffer), places.constants)
+  const pieceOf = (lane: number): number => places.pieces + lane * places.apart
+  return (blocks) => {
+    const length = blocks[0]?.length ?? 0
+    state.set(start)
+    let done = 0
+    while (length - done >= 64) {
+      const piece = Math.min(places.bytes, (length - done) & ~63)
+      // `set` may copy out of shared memory byte by byte (`memory/copy.ts`)
+      for (const [lane, block] of blocks.entries())
+        bytes.fill(block.subarray(done, done + piece), pieceOf(lane), pieceOf(lane) + piece)
+      run(piece)
+      done += piece
+    }
+    const rest = length - done
+    const last = rest < 56 ? 64 : 128
+    for (const [lane, block] of blocks.entries()) {
+      const at = pieceOf(lane)
+      bytes.fill(0, at, at + last).set(block.subarray(done), at)
+      bytes[at + rest] = 0x80
+      bytes.writeBigUInt64BE(BigInt(length) * 8n, at + last - 8)
+    }
+    run(last)
+    const word = (lane: number, i: number): string =>
+      (state[width * i + lane] as number).toString(16).padStart(8, '0')
+    return blocks.map((_, lane) => [0, 1, 2, 3, 4, 5, 6, 7].map((i) => word(lane, i)).join(''))
+  }
+}

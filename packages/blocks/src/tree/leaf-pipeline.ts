@@ -1,0 +1,48 @@
+/**
+ * The leaves of a file, of which some are hashed at once: on other threads, while the next chunks come. The
+ * chunks are gathered in the buffers that blocks pass through.
+ */
+import { type Block, CODECS, cidOfDigest } from '../dag/cid.ts'
+import { batchBlocks } from '../hashing/block-hash.ts'
+import { blockBuffers } from '../hashing/buffers.ts'
+import { type ByteSource, CHUNK_BYTES, chunks } from './file.ts'
+
+/** Chunks that are hashed at once, so that the threads have the next ones when the event loop is late. */
+const AHEAD = 4
+
+export interface LeavesOptions {
+  /** The SHA-256 of a chunk, in hex. */
+  sha256(bytes: Uint8Array): Promise<string>
+  /** How many chunks may be hashed at once now, where that is fewer than threads have use for. */
+  ahead?: () => number
+  /** Something else that is done with each chunk before it is given. */
+  beside?: (bytes: Uint8Array, start: number) => Promise<unknown>
+  /** Their memory is used again once the next is asked for. Else who is done with a leaf gives it back. */
+  reuse?: boolean
+}
+
+/** As `leaves`, by SHA-256. */
+export async function* leavesAhead(
+  source: ByteSource,
+  { sha256, ahead = () => Number.POSITIVE_INFINITY, beside, reuse = false }: LeavesOptions
+): AsyncGenerator<Block> {
+  const leafOf = async (bytes: Uint8Array, start: number): Promise<Block> => {
+    const [digest] = await Promise.all([sha256(bytes), beside?.(bytes, start)])
+    return { cid: cidOfDigest(Buffer.from(digest, 'hex'), CODECS.raw), bytes, start }
+  }
+  async function* first(): AsyncGenerator<Block> {
+    const block = await (hashed.shift() as Promise<Block>)
+    yield block
+    if (reuse) blockBuffers.give(block.bytes)
+  }
+  const hashed: Promise<Block>[] = []
+  let start = 0
+  for await (const bytes of chunks(CHUNK_BYTES, blockBuffers.take)(source)) {
+    const leaf = leafOf(bytes, start)
+    leaf.catch(() => {}) // it is awaited below, unless the source fails before
+    hashed.push(leaf)
+    start += bytes.length
+    while (hashed.length >= Math.min(Math.max(AHEAD, 2 * batchBlocks()), ahead())) yield* first()
+  }
+  while (hashed.length > 0) yield* first()
+}

@@ -1,0 +1,114 @@
+/**
+ * The nodes of a tree, asked for before a walk comes to them. A walk learns what is in a directory only when
+ * its turn has come, so each one with others in it would cost a round trip of its own. Here a directory is
+ * looked into as soon as its block is there. What the walk will come to first is asked for first.
+ */
+import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { CODECS, type GetBlock, isInlined, keyOf } from '../dag/cid.ts'
+import { cidOfLink, readNode } from '../dag/unixfs.ts'
+
+/** Nodes on their way at once. More are asked for when half have come, so that they share requests. */
+export const ASKED_MAX = 64
+/** No more are asked for while so many, or so many bytes, have come and wait for the walk. */
+export const HELD_MAX = 1_024
+const HELD_BYTES_MAX = 8 * 1024 * 1024
+/** Nodes that are known and not asked for yet. Of more, the furthest are left to the walk. */
+const KNOWN_MAX = 4_096
+
+interface Ahead {
+  readonly key: string
+  readonly cid: CID
+  /** Which link leads to it in each directory above. The walk goes in the order of these. */
+  readonly way: readonly number[]
+  bytes: Promise<Uint8Array> | undefined
+}
+
+export interface NodePrefetch {
+  getBlock: GetBlock
+  /** The walk is over: no more is asked for. */
+  end(): void
+}
+
+export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
+  /** What the walk has not asked for yet. */
+  const ahead = new Map<string, Ahead>()
+  /** Those of them that nobody was asked for, the nearest first. */
+  const known: Ahead[] = []
+  const held = { count: 0, bytes: 0 }
+  let asked = 0
+  let isOver = false
+
+  const ask = async ({ cid, way }: Pick<Ahead, 'cid' | 'way'>): Promise<Uint8Array> => {
+    const bytes = await getBlock(cid)
+    const below: Ahead[] = []
+    for (const [i, one] of nodesBelow(cid, bytes).slice(0, KNOWN_MAX).entries()) {
+      const next = { key: keyOf(one), cid: one, way: [...way, i], bytes: undefined }
+      if (ahead.has(next.key)) continue
+      ahead.set(next.key, next)
+      below.push(next)
+    }
+    const at = below.length === 0 ? 0 : known.findIndex((other) => isBefore(way, other.way))
+    known.splice(at < 0 ? known.length : at, 0, ...below)
+    for (const one of known.splice(KNOWN_MAX)) if (ahead.get(one.key) === one) ahead.delete(one.key)
+    return bytes
+  }
+  const askEarly = async (one: Ahead): Promise<Uint8Array> => {
+    asked++
+    held.count++
+    try {
+      const bytes = await ask(one)
+      held.bytes += bytes.length
+      return bytes
+    } finally {
+      asked--
+      askMore()
+    }
+  }
+  const askMore = (): void => {
+    const room = Math.min(ASKED_MAX - asked, HELD_MAX - held.count)
+    if (isOver || 2 * room < ASKED_MAX || held.bytes > HELD_BYTES_MAX) return
+    for (let left = room; left > 0 && known.length > 0; ) {
+      const one = known.shift() as Ahead
+      if (ahead.get(one.key) !== one) continue
+      left--
+      one.bytes = askEarly(one)
+      one.bytes.catch(() => {}) // the walk gets the error when it comes there
+    }
+  }
+  return {
+    async getBlock(cid) {
+      const found = ahead.get(keyOf(cid))
+      // The same bytes may stand in a tree as a node and as a file.
+      const one = found?.cid.code === cid.code ? found : undefined
+      if (one !== undefined) ahead.delete(one.key)
+      if (one?.bytes !== undefined) held.count--
+      const bytes = await (one?.bytes ?? ask({ cid, way: one?.way ?? [] }))
+      if (one?.bytes !== undefined) held.bytes -= bytes.length
+      askMore()
+      return bytes
+    },
+    end() {
+      isOver = true
+    }
+  }
+}
+
+function isBefore(one: readonly number[], other: readonly number[]): boolean {
+  const at = one.findIndex((link, i) => link !== other[i])
+  return at < 0 || (one[at] as number) < (other[at] ?? -1)
+}
+
+/** What a walk reads of a directory's entries: all but leaves. None if it is broken: the walk says why. */
+function nodesBelow(cid: CID, bytes: Uint8Array): CID[] {
+  try {
+    const node = readNode(cid, bytes)
+    if (node.type !== 'directory' && node.type !== 'shard') return []
+    // The second byte of a CID is its codec. Most links are to leaves, and need not be read further.
+    const links = node.links.filter((link) => link.cid[1] !== CODECS.raw)
+    return links.map(cidOfLink).filter((one) => !isInlined(one))
+  } catch (error) {
+    if (CairnError.is(error)) return []
+    throw error
+  }
+}

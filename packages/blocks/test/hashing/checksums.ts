@@ -1,0 +1,77 @@
+import { hash, randomBytes } from 'node:crypto'
+import fc from 'fast-check'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { paged } from '../../src/hashing/buffers.ts'
+import { createSum, openSum, type SumName } from '../../src/hashing/checksums.ts'
+
+const NAMES: readonly SumName[] = ['md5', 'sha1', 'sha256', 'crc32', 'crc32c', 'crc64nvme']
+const sums = suite('openSum')
+
+/** Bit by bit, as the definition has it. */
+function slowCrc(bytes: Uint8Array, polynomial: bigint, bits: number): string {
+  const all = (1n << BigInt(bits)) - 1n
+  let crc = all
+  for (const byte of bytes) {
+    crc ^= BigInt(byte)
+    for (let bit = 0; bit < 8; bit++) crc = crc & 1n ? (crc >> 1n) ^ polynomial : crc >> 1n
+  }
+  return (crc ^ all).toString(16).padStart(bits / 4, '0')
+}
+
+sums('files side by side have sums of their own, wherever their chunks lie', async () => {
+  const files = Array.from({ length: 5 }, (_, i) =>
+    Array.from({ length: i }, (_, j) => randomBytes(100_000 * i + j))
+  )
+  const found = await Promise.all(
+    files.flatMap((chunks) =>
+      NAMES.map(async (name) => {
+        const sum = openSum(name)
+        for (const [j, chunk] of chunks.entries()) {
+          const shared = paged(chunk.length)
+          shared.set(chunk)
+          await sum.add(j % 2 === 0 ? shared : chunk)
+        }
+        return await sum.end()
+      })
+    )
+  )
+  const expected = files.flatMap((chunks) =>
+    NAMES.map((name) => {
+      const whole = Buffer.concat(chunks)
+      if (name === 'md5' || name === 'sha1' || name === 'sha256') return hash(name, whole)
+      const sum = createSum(name)
+      sum.update(whole)
+      return sum.digest()
+    })
+  )
+  assert.equal(found, expected)
+})
+
+sums('cyclic checksums are as defined, however the bytes are cut', () => {
+  const cut = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 5 })
+  fc.assert(
+    fc.property(cut, (parts) => {
+      for (const [name, polynomial, bits] of [
+        ['crc32', 0xedb88320n, 32],
+        ['crc32c', 0x82f63b78n, 32],
+        ['crc64nvme', 0x9a6c9329ac4bc9b5n, 64]
+      ] as const) {
+        const sum = createSum(name)
+        for (const part of parts) sum.update(part)
+        assert.is(sum.digest(), slowCrc(Buffer.concat(parts), polynomial, bits))
+      }
+    })
+  )
+})
+
+sums('what comes after a file was given up harms no other', async () => {
+  const chunk = randomBytes(100_000)
+  const [lost, whole] = [openSum('sha256'), openSum('sha256')]
+  await Promise.all([lost.add(chunk), whole.add(chunk)])
+  await lost.end()
+  await lost.add(chunk)
+  assert.is(await whole.end(), hash('sha256', chunk))
+})
+
+sums.run()

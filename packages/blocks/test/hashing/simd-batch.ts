@@ -1,0 +1,63 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { IMPATIENT_BATCHES, SimdBatchQueue } from '../../src/hashing/simd-batch.ts'
+
+const gathering = suite('gathering')
+const LONG = { bytes: new Uint8Array(1024 * 1024) }
+
+function open(width: number) {
+  let wake = (): void => {}
+  const waiting = new SimdBatchQueue(width, () => wake())
+  const add = (count: number): void => {
+    for (let i = 0; i < count; i++) waiting.add(LONG)
+  }
+  const givenUp = () =>
+    new Promise<void>((resolve) => {
+      wake = resolve
+    })
+  return { waiting, add, givenUp }
+}
+
+gathering('a whole batch is due at once, and the rest once no more have come', async () => {
+  const { waiting, add, givenUp } = open(8)
+  add(7)
+  assert.not(waiting.isDue)
+  add(6)
+  assert.is(waiting.isDue && waiting.take().length, 8)
+  assert.not(waiting.isDue)
+  await givenUp()
+  assert.is(waiting.isDue && waiting.take().length, 5)
+})
+
+gathering('who hands over one block at a time is waited for once, and again only after many', async () => {
+  const { waiting, add, givenUp } = open(8)
+  add(1)
+  await givenUp()
+  for (let i = 0; i < IMPATIENT_BATCHES; i++) {
+    assert.is(waiting.isDue && waiting.take().length, 1)
+    add(1)
+  }
+  assert.not(waiting.isDue)
+  await givenUp()
+})
+
+gathering('after a whole batch blocks wait again', async () => {
+  const { waiting, add, givenUp } = open(8)
+  add(1)
+  await givenUp()
+  add(7)
+  waiting.take()
+  add(1)
+  assert.not(waiting.isDue)
+  await givenUp()
+})
+
+gathering('a short block ends the wait, and where nothing goes side by side there is none', () => {
+  const [wide, narrow] = [open(8), open(1)]
+  wide.add(2)
+  wide.waiting.add({ bytes: new Uint8Array(100_000) })
+  narrow.add(1)
+  assert.equal([wide.waiting.isDue, narrow.waiting.isDue], [true, true])
+})
+
+gathering.run()

@@ -1,0 +1,74 @@
+import { constants, PerformanceObserver } from 'node:perf_hooks'
+import { getHeapSpaceStatistics } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { noteGarbage, setYoung } from '../../src/index.ts'
+import { growthPercent } from '../../src/memory/v8-tuning.node.ts'
+import { noteGarbage as noteOnWeb } from '../../src/memory/v8-tuning.web.ts'
+
+const MIB = 1024 * 1024
+const young = suite('young')
+
+/** Young collections that were asked for while `act` ran. */
+async function forcedBy(act: () => void): Promise<number> {
+  let forced = 0
+  const observer = new PerformanceObserver((list) => {
+    for (const { detail } of list.getEntries() as { detail?: { kind: number; flags: number } }[]) {
+      const isYoung = detail?.kind === constants.NODE_PERFORMANCE_GC_MINOR
+      if (isYoung && detail.flags === constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) forced++
+    }
+  })
+  observer.observe({ entryTypes: ['gc'] })
+  act()
+  await new Promise((resolve) => setImmediate(resolve)) // when entries are told
+  await new Promise((resolve) => setImmediate(resolve))
+  observer.disconnect()
+  return forced
+}
+
+young('a young collection comes for every 4 MiB, however small the pieces', async () => {
+  noteGarbage(4 * MIB) // V8 may make a full one of the first, after all that was loaded
+  const forced = await forcedBy(() => {
+    for (let i = 0; i < 128; i++) noteGarbage(MIB / 16)
+  })
+  assert.is(forced, 2)
+})
+
+young('the young generation is made as large as it is to be, and stays so whatever survives', () => {
+  const size = () => getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size
+  setYoung(8 * MIB)
+  const made = size() ?? 0
+  assert.ok(made >= 2 * 8 * MIB, `${made} bytes`) // both halves
+  const kept: object[] = []
+  for (let i = 0; i < 1_000_000; i++) kept.push({ i })
+  assert.is(size(), made)
+})
+
+young('what V8 made small while nothing went on grows again with the work', async () => {
+  const size = () =>
+    getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
+  setYoung(4 * MIB)
+  const gc = runInNewContext('gc') as (options: object) => void // `setYoung` has asked V8 for it
+  gc({ type: 'major', flavor: 'last-resort' })
+  assert.ok(size() < 2 * 4 * MIB, `${size()} bytes when idle`)
+  let kept: object[] = []
+  for (const endMs = Date.now() + 20_000; size() < 2 * 4 * MIB; ) {
+    assert.ok(Date.now() < endMs, `${size()} bytes in the end`)
+    kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+})
+
+young('the old generation doubles at most, and grows by less the more lives', () => {
+  assert.equal(
+    [20, 40, 80, 1_000].map((mebibytes) => growthPercent(mebibytes * MIB)),
+    [100, 60, 30, 25]
+  )
+})
+
+young('a browser is left to itself', async () => {
+  assert.is(await forcedBy(() => noteOnWeb(100 * MIB)), 0)
+})
+
+young.run()

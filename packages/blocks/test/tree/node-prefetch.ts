@@ -1,0 +1,78 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type GetBlock, type TreeEntry, treeBlocks, walk } from '../../src/index.ts'
+import { ASKED_MAX, HELD_MAX } from '../../src/tree/node-prefetch.ts'
+import { collect, listed } from '../support/dag.ts'
+
+const ahead = suite('nodes ahead')
+
+/** Directories with so many in each, level by level, and a file of its own in each. */
+function* nested(counts: readonly number[], path: readonly string[] = []): Generator<TreeEntry> {
+  const [count = 0, ...rest] = counts
+  yield { type: 'directory', path }
+  yield { type: 'file', path: [...path, 'a'], content: [Buffer.from(`/${path.join('/')}`)] }
+  for (let i = 0; i < count; i++) yield* nested(rest, [...path, `d${`${i}`.padStart(4, '0')}`])
+}
+
+/** A far node: it answers all that was asked, once the walk can do nothing more without. */
+function far(get: GetBlock) {
+  const seen = { roundTrips: 0, asked: [] as string[] }
+  let trip: Promise<void> | undefined
+  const getBlock: GetBlock = async (cid) => {
+    seen.asked.push(`${cid}`)
+    trip ??= turn().then(() => {
+      trip = undefined
+      seen.roundTrips++
+    })
+    await trip
+    return await get(cid)
+  }
+  return { getBlock, seen }
+}
+
+ahead('directories in directories share round trips, and each is asked for once', async () => {
+  const tree = [...nested([5, 5, 5, 5, 3])]
+  const { root, blocks } = await collect(treeBlocks(tree))
+  const { getBlock, seen } = far(blocks.get)
+  const found = await listed(walk(root.cid, getBlock))
+  assert.equal(
+    found.map(({ path }) => path),
+    tree.map(({ path }) => path)
+  )
+  assert.is(seen.asked.length, tree.length / 2)
+  assert.ok(seen.roundTrips < 100, `${seen.roundTrips} for 781 directories with others in them`)
+})
+
+ahead('a walk that stands still holds a bounded number, and one that was left asks for no more', async () => {
+  const { root, blocks } = await collect(treeBlocks(nested([60, 60])))
+  const askedAfter = async (isLeft: boolean): Promise<number> => {
+    const { getBlock, seen } = far(blocks.get)
+    const entries = walk(root.cid, getBlock)
+    await entries.next()
+    if (isLeft) await entries.return()
+    for (let trips = -1; trips < seen.roundTrips; await turn(), await turn()) trips = seen.roundTrips
+    return seen.asked.length
+  }
+  const standing = await askedAfter(false)
+  assert.ok(standing > HELD_MAX / 2 && standing <= HELD_MAX + ASKED_MAX, `${standing}`)
+  assert.ok((await askedAfter(true)) <= 1 + ASKED_MAX)
+})
+
+ahead('a directory that nobody has fails the walk when its turn comes, and not before', async () => {
+  const { root, blocks } = await collect(treeBlocks(nested([3, 3])))
+  const all = await listed(walk(root.cid, blocks.get))
+  const at = all.findLastIndex(({ type }) => type === 'directory')
+  const getBlock: GetBlock = async (cid) => {
+    if (cid.equals(all[at]?.cid)) throw new Error('lost')
+    return await blocks.get(cid)
+  }
+  let given = 0
+  const walked = async () => {
+    for await (const _ of walk(root.cid, getBlock)) given++
+  }
+  assert.is(await walked().catch(({ message }) => message), 'lost')
+  assert.is(given, at)
+})
+
+ahead.run()

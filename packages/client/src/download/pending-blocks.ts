@@ -1,0 +1,102 @@
+/** The blocks that a client waits for, and what is known of those that may give them. */
+import type { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { NodeAt, Nodes } from '../nodes/nodes.ts'
+import type { Direct, Source } from './direct.ts'
+
+export interface PendingBlock {
+  readonly cid: CID
+  /** Undefined: it is not asked of holders straight. */
+  readonly slot: number | undefined
+  readonly ref: string | undefined
+  readonly resolve: (bytes: Uint8Array) => void
+  readonly reject: (error: unknown) => void
+  /** Ends the wait for it. */
+  readonly signal: AbortSignal | undefined
+  /** What was wrong at each node that can't give it. */
+  failures: ReadonlyMap<NodeAt, CairnError>
+  /** Its holders that can be asked straight, as of that version; and those that didn't give it in time. */
+  holders: { version: number; all: readonly Source[] }
+  passed: readonly Source[]
+  busy: number
+  settled: boolean
+  /** Called once nobody waits any more: by an answer, an error or an abort. */
+  onSettled: readonly (() => void)[]
+}
+
+export interface Queue {
+  readonly nodes: Nodes
+  readonly direct: Direct | undefined
+  readonly stallMs: number
+  readonly waiting: PendingBlock[]
+  /** Those that a signal ends, by the signal: thousands share one, which is listened to once. */
+  readonly ending: Map<AbortSignal, Ending>
+  /** Until when a busy node is left alone. */
+  readonly restUntilMs: Map<NodeAt, number>
+  /** Under way: through nodes that were given, and to holders straight. */
+  requests: number
+  straight: number
+  /** Of one through a node while it is being found out who holds blocks. */
+  soonBlocks: number
+  scheduled: boolean
+}
+
+interface Ending {
+  readonly wanted: Set<PendingBlock>
+  stop(): void
+}
+
+export const NOBODY = { version: -1, all: [] }
+/** What most blocks have none of, so that thousands of small ones need not bring it along. */
+const NO_FAILURES: ReadonlyMap<NodeAt, CairnError> = new Map()
+const NONE: readonly never[] = []
+
+/** Somebody waits for a block from now on. */
+export function addPending(
+  queue: Queue,
+  wanted: Pick<PendingBlock, 'cid' | 'slot' | 'ref' | 'signal' | 'resolve' | 'reject'>
+): void {
+  const one: PendingBlock = {
+    ...wanted,
+    failures: NO_FAILURES,
+    holders: NOBODY,
+    passed: NONE,
+    busy: 0,
+    settled: false,
+    onSettled: NONE
+  }
+  queue.waiting.push(one)
+  const { signal } = wanted
+  if (signal === undefined) return
+  const known = queue.ending.get(signal)
+  if (known !== undefined) return void known.wanted.add(one)
+  const all = new Set([one])
+  const end = (): void => {
+    for (const each of all) fail(queue, each, signal.reason)
+  }
+  signal.addEventListener('abort', end, { once: true })
+  queue.ending.set(signal, { wanted: all, stop: () => signal.removeEventListener('abort', end) })
+}
+
+export function give(queue: Queue, wanted: PendingBlock, bytes: Uint8Array): void {
+  settle(queue, wanted)
+  wanted.resolve(bytes)
+}
+
+export function fail(queue: Queue, wanted: PendingBlock, error: unknown): void {
+  settle(queue, wanted)
+  wanted.reject(error)
+}
+
+function settle({ ending }: Queue, wanted: PendingBlock): void {
+  wanted.settled = true
+  const { signal, onSettled } = wanted
+  wanted.onSettled = NONE
+  for (const tell of onSettled) tell()
+  const same = signal && ending.get(signal)
+  if (signal === undefined || same === undefined) return
+  same.wanted.delete(wanted)
+  if (same.wanted.size > 0) return
+  ending.delete(signal)
+  same.stop()
+}

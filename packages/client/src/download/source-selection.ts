@@ -1,0 +1,145 @@
+/**
+ * Which blocks are asked of whom next: of holders straight where that can be, the one first that will likely
+ * give them first, and else of a node that was given.
+ */
+import { allFailed, type NodeAt } from '../nodes/nodes.ts'
+import type { Source } from './direct.ts'
+import { fail, NOBODY, type PendingBlock, type Queue } from './pending-blocks.ts'
+
+/** Blocks of one request: of small ones many must share it, as a request costs a millisecond of both ends. */
+const BATCH_BLOCKS = 64
+/** The same of a holder that is known to give them quickly: those are small, and `BATCH_MS` bounds others. */
+const QUICK_BLOCKS = 256
+/** Requests at once, of one client: through nodes that were given, and to holders straight. */
+const REQUESTS_MAX = 4
+const DIRECT_MAX = 16
+/** To one holder at the least: one is on its way while another is answered. */
+const OF_A_HOLDER = 2
+/** What a holder is asked for at a time takes it so long, ms: who reads in order waits for it meanwhile. */
+const BATCH_MS = 50
+/**
+ * Of a holder that gave none yet; and through a node while it is being found out who holds them, where it is
+ * doubled each time. Who reads in order would wait for all that a slow one was asked for, while others idle.
+ */
+export const FIRST_BLOCKS = 1
+/** Below it what waits is not shared out over more requests, ms: each costs both ends a few. */
+const SPLIT_MS = 25
+
+/** Whom to ask: a node that was given, or a holder straight. */
+export interface Choice {
+  readonly node: NodeAt
+  readonly source: Source | undefined
+}
+
+export interface Batch extends Choice {
+  readonly wanted: PendingBlock[]
+  /** No other node is left for some of it. */
+  readonly last: boolean
+  /** Another holder was asked first, and is late: what this one does not give is that one's still. */
+  readonly second?: true
+}
+
+/** Holders that it may be asked of straight, whether they have room for a question now or not. */
+export function sourcesFor({ direct }: Queue, wanted: PendingBlock, now: number): readonly Source[] {
+  const { slot, passed, holders } = wanted
+  if (direct === undefined || slot === undefined) return NOBODY.all
+  if (holders.version !== direct.version)
+    wanted.holders = { version: direct.version, all: direct.holdersOf(slot) }
+  const { all } = wanted.holders
+  const may = (source: Source): boolean => source.restUntilMs <= now && !passed.includes(source)
+  return all.every(may) ? all : all.filter(may)
+}
+
+/** The first that wait and may be asked of one node, shared out over the requests that may go now. */
+export function takeBatch(queue: Queue): Batch | undefined {
+  drop(queue)
+  const { waiting } = queue
+  const ranked = queue.nodes.ranked()
+  const now = performance.now()
+  const { each, free } = roomOf(queue)
+  const rests = (node: NodeAt): boolean => (queue.restUntilMs.get(node) ?? 0) > now
+  const nodeFor = (wanted: PendingBlock): NodeAt | undefined =>
+    ranked.find((node) => !wanted.failures.has(node) && !rests(node))
+  const choose = (wanted: PendingBlock): Choice | undefined => {
+    const sources = sourcesFor(queue, wanted, now)
+    if (sources.length > 0) return free > 0 ? soonest(sources, each) : undefined
+    // until it is known who else can be asked, a little goes through one node, and the rest waits
+    const most = wanted.slot !== undefined && queue.direct?.soon ? 1 : REQUESTS_MAX
+    const node = queue.requests < most ? nodeFor(wanted) : undefined
+    return node === undefined ? undefined : { node, source: undefined }
+  }
+  let chosen: Choice | undefined
+  const at = waiting.findIndex((wanted) => {
+    chosen = choose(wanted)
+    return chosen !== undefined
+  })
+  if (chosen === undefined) return undefined
+  const { node, source } = chosen
+  const goesToo = (wanted: PendingBlock): boolean => {
+    const sources = sourcesFor(queue, wanted, now)
+    return source === undefined ? sources.length === 0 && nodeFor(wanted) === node : sources.includes(source)
+  }
+  const first = waiting[at] as PendingBlock
+  const requests = source === undefined ? REQUESTS_MAX - queue.requests : free
+  const { least, most } = source === undefined ? ofNode(queue, first) : ofHolder(source)
+  const size = Math.min(most, Math.max(least, Math.ceil(waiting.length / requests)))
+  const { ref } = first
+  const wanted = [first]
+  let end = at
+  for (let i = at + 1; i < waiting.length; i++) {
+    const next = waiting[i] as PendingBlock
+    if (wanted.length < size && next.ref === ref && goesToo(next)) wanted.push(next)
+    else waiting[end++] = next
+  }
+  waiting.length = end
+  const last = wanted.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
+  return { node, source, wanted, last }
+}
+
+/** Blocks of one request to a node that was given. */
+function ofNode(queue: Queue, { slot }: PendingBlock): { least: number; most: number } {
+  if (slot === undefined || !queue.direct?.soon) return { least: 1, most: BATCH_BLOCKS }
+  const most = queue.soonBlocks
+  queue.soonBlocks = Math.min(BATCH_BLOCKS, 2 * most)
+  return { least: 1, most }
+}
+
+/** Blocks of one request to a holder. */
+function ofHolder({ msPerBlock }: Source): { least: number; most: number } {
+  if (msPerBlock === undefined) return { least: 1, most: FIRST_BLOCKS }
+  const within = (ms: number): number => Math.min(QUICK_BLOCKS, Math.max(1, Math.floor(ms / msPerBlock)))
+  return { least: within(SPLIT_MS), most: within(BATCH_MS) }
+}
+
+/** Requests to each holder, and how many more there may be now. */
+function roomOf({ direct, straight }: Queue): { each: number; free: number } {
+  if (direct === undefined || direct.size === 0) return { each: 0, free: 0 }
+  const each = Math.max(OF_A_HOLDER, Math.ceil(REQUESTS_MAX / direct.size))
+  return { each, free: Math.min(DIRECT_MAX, each * direct.size) - straight }
+}
+
+/** The one that will have given a block first, by what is asked of it and what it took lately. */
+export function soonest(sources: readonly Source[], each: number): Choice | undefined {
+  const dueMs = ({ blocks, msPerBlock = 1 }: Source): number => (blocks + 1) * msPerBlock
+  let best: Source | undefined
+  for (const source of sources) {
+    if (source.requests < each && (best === undefined || dueMs(source) < dueMs(best))) best = source
+  }
+  return best === undefined ? undefined : { node: best.node, source: best }
+}
+
+/** Takes out those that nobody waits for any more, and those that no node is left for. */
+function drop(queue: Queue): void {
+  const { waiting } = queue
+  let end = 0
+  for (let i = 0; i < waiting.length; i++) {
+    const wanted = waiting[i] as PendingBlock
+    const hopeless = wanted.failures.size === queue.nodes.all.length
+    if (hopeless && !wanted.settled) {
+      const failures = [...wanted.failures].map(([node, error]) => ({ node, error }))
+      fail(queue, wanted, allFailed(failures, `no node gave the block ${wanted.cid}`))
+    }
+    if (!wanted.settled) waiting[end++] = wanted
+  }
+  waiting.length = end
+}

@@ -1,0 +1,108 @@
+/** Reading that does not mind whether something is encrypted, as long as a secret opens it. */
+import {
+  accessTo,
+  CODECS,
+  createOpener,
+  folderOf,
+  isEncrypted,
+  type Opener,
+  openPart,
+  parseCid
+} from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { FetchBlock, FetchOptions } from '../download/fetch-blocks.ts'
+import { locate, walkFrom } from '../download/get.ts'
+import { receiveBuffers } from '../nodes/receive-buffers.ts'
+import type { Pin } from '../nodes/types.ts'
+
+export interface Reading {
+  /** A plain block, whether it is kept so or encrypted. @throws CairnError WRONG_SECRET */
+  fetchBlock: FetchBlock
+  /**
+   * The CID of what is in an encrypted tree or bucket, all of it or below a path; undefined for what is
+   * plain.
+   */
+  inside(where: CID | string, signal?: AbortSignal): Promise<CID | undefined>
+  /** The files of an encrypted tree by their plain CIDs, as they can be read; undefined for what is plain. */
+  files(root: CID, signal?: AbortSignal): Promise<ReadonlyMap<string, CID> | undefined>
+  /**
+   * Where digests are looked for: in the record of an encrypted root, which it holds itself; else in those of
+   * all that is kept, encrypted or not.
+   */
+  records(kept: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
+  /**
+   * What is kept under `CID/path`: of an encrypted tree there is nothing but all of it.
+   *
+   * @throws CairnError BAD_REQUEST for a part of one
+   */
+  stored(where: CID | string, signal?: AbortSignal): Promise<CID>
+}
+
+/** Browsers have no memory that is not cleared first: using it again saves nothing there. */
+const FRESH = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
+
+export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Array[]): Reading {
+  const opener = createOpener<FetchOptions>(
+    fetchBlock,
+    secrets,
+    globalThis.Buffer === undefined ? FRESH : receiveBuffers
+  )
+  return {
+    fetchBlock: opener.fetch,
+    async inside(where, signal) {
+      const cid = await locate(opener.fetch, where, signal)
+      if (isEncrypted(cid)) return cid
+      const root = folderOf(cid)?.bucket ?? cid
+      if (root.code !== CODECS['dag-pb']) return undefined
+      const part = await openPart(secrets, root, await fetchBlock(root, { signal }))
+      return part === undefined ? (await opener.head(root, { signal }))?.root.cid : cid
+    },
+    async files(root, signal) {
+      if (secrets.length === 0 || (await opener.head(root, { signal })) === undefined) return undefined
+      const files = new Map<string, CID>()
+      for await (const { type, cid } of walkFrom(opener.fetch, root, signal))
+        if (type === 'file') files.set(`${cid}`, cid)
+      return files
+    },
+    async *records(kept, root, options) {
+      const head = root && (await opener.head(root, options))
+      if (root !== undefined && head !== undefined) return yield pinOf(root, head.digests?.cid)
+      const inAll = root === undefined && secrets.length > 0
+      for await (const pin of kept()) yield inAll ? await withDigests(opener, pin, options) : pin
+    },
+    async stored(where, signal) {
+      if (typeof where !== 'string') return checked(parseCid(where))
+      return checked(await locate(opener.fetch, where, signal))
+    }
+  }
+}
+
+/** A pin of an encrypted tree that can be opened has its record inside. */
+async function withDigests(opener: Opener<FetchOptions>, pin: Pin, options?: FetchOptions): Promise<Pin> {
+  if (pin.digests !== undefined) return pin
+  try {
+    const digests = (await opener.head(pin.root, options))?.digests?.cid
+    return digests === undefined ? pin : { ...pin, digests }
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_SECRET') || CairnError.is(error, 'NO_PROVIDER')) return pin
+    throw error
+  }
+}
+
+function pinOf(root: CID, digests: CID | undefined): Pin {
+  const facts = { root, upload: '', replicas: 0, lifetimeMs: 0, blocks: 0, bytes: 0, createdMs: 0 }
+  return digests === undefined ? facts : { ...facts, digests }
+}
+
+/** Whether members keep a block under this CID: not so what is in an encrypted tree. */
+export function isStored(cid: CID): boolean {
+  return accessTo(cid) === undefined
+}
+
+function checked(cid: CID): CID {
+  if (isStored(cid)) return cid
+  throw new CairnError('BAD_REQUEST', 'a part of an encrypted tree is not kept by itself', {
+    hint: 'say the name or the CID of the whole tree, without a path'
+  })
+}

@@ -1,0 +1,50 @@
+/** What is put, encrypted on its way: nodes are given blocks that they can't read. */
+import { type Block, CODECS, createSealer, type Sealer, sealLabel } from '@cairn/blocks'
+import { CID } from 'multiformats/cid'
+import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
+import { below, type Sealing } from './subtree.ts'
+
+/** Files that were not read, because they are kept encrypted already. */
+export interface Unread extends Pick<Sealing, 'reading' | 'signal'> {
+  files: ReadonlyMap<string, CID>
+}
+
+export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unread?: Unread): UploadBlocks {
+  const sealer = createSealer(secret)
+  try {
+    let next = await blocks.next()
+    for (; next.done !== true; next = await blocks.next()) {
+      const { cid, bytes, beside } = next.value
+      if (unread !== undefined && cid.code !== CODECS.raw) yield* unreadBelow(bytes, sealer, unread)
+      const isOfFile = beside !== true && cid.code === CODECS.raw
+      yield* counted(sealer.seal(next.value), isOfFile ? bytes.length : 0)
+    }
+    const { size, digests } = next.value
+    const root = yield* counted(sealer.end(next.value, digests), 0)
+    return { ...root, encrypted: { size, label: (name) => sealLabel(secret, root.cid, name) } }
+  } finally {
+    await blocks.return(undefined as never) // the source is closed even if the reader stops early
+  }
+}
+
+/** The blocks that a node links to and that were not put with it. */
+export async function* unreadBelow(
+  node: Uint8Array,
+  sealer: Sealer,
+  { files, ...how }: Unread
+): AsyncGenerator<UploadBlock, void> {
+  for (const { cid, size } of sealer.missing(node)) {
+    const file = files.get(`${CID.decode(cid)}`)
+    if (file === undefined) throw new RangeError(`${CID.decode(cid)} is linked to, and was not put`)
+    for await (const block of below({ sealer, ...how }, { cid: file, start: 0, bytes: size }))
+      yield { ...block, fileBytes: 0 }
+  }
+}
+
+/** Progress is counted in bytes of the files, which go with the first of the blocks. */
+async function* counted<T>(blocks: AsyncGenerator<Block, T>, bytes: number): AsyncGenerator<UploadBlock, T> {
+  let next = await blocks.next()
+  for (let fileBytes = bytes; next.done !== true; next = await blocks.next(), fileBytes = 0)
+    yield { ...next.value, fileBytes }
+  return next.value
+}

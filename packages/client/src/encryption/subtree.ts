@@ -1,0 +1,44 @@
+/** What is kept encrypted already, for another tree: its leaves are neither read nor encrypted again. */
+import { accessTo, CODECS, cidOfLink, readNode, type Sealer } from '@cairn/blocks'
+import type { CID } from 'multiformats/cid'
+import type { UploadBlock } from '../nodes/upload-blocks.ts'
+import type { Reading } from './decrypting-reader.ts'
+
+export interface Sealing {
+  reading: Reading
+  sealer: Sealer
+  signal: AbortSignal | undefined
+}
+
+export interface Part {
+  cid: CID
+  start: number
+  bytes: number
+}
+
+/**
+ * What is new below a part; returns the bytes of its files. Nodes are encrypted again, to the same blocks.
+ */
+export async function* below(
+  sealing: Sealing,
+  { cid, start, bytes }: Part
+): AsyncGenerator<UploadBlock, number> {
+  const { reading, sealer, signal } = sealing
+  if (cid.code === CODECS.raw) {
+    yield* sealer.keep({ cid, access: accessTo(cid) as Uint8Array, start, bytes })
+    return bytes
+  }
+  const block = await reading.fetchBlock(cid, { signal })
+  const node = readNode(cid, block)
+  const links = node.type === 'symlink' ? [] : node.links
+  let size = 0
+  for (const [i, link] of links.entries()) {
+    const part =
+      node.type === 'file'
+        ? { start: start + size, bytes: node.sizes[i] as number }
+        : { start: 0, bytes: link.size }
+    size += yield* below(sealing, { cid: cidOfLink(link), ...part })
+  }
+  yield* sealer.seal({ cid, bytes: block })
+  return size
+}

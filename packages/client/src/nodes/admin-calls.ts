@@ -1,0 +1,38 @@
+/** What the owner of a node asks it, and nobody else: what it gives, how others see it, what it refuses. */
+import { type LendingStatus, type Outlook, parseCid } from '@cairn/blocks'
+import type { CID } from 'multiformats/cid'
+import type { NodeAt, Nodes } from './nodes.ts'
+import type { Signalled } from './types.ts'
+
+export interface AdminCalls {
+  /** What the first node gives to other members, and how much its owner lets it. */
+  lending(options?: Signalled): Promise<LendingStatus>
+  /** How other members see the first node. */
+  outlook(options?: Signalled): Promise<Outlook>
+  /** What the first node serves to nobody. */
+  refused: {
+    list(options?: Signalled): Promise<CID[]>
+    add(cids: readonly (CID | string)[], options?: Signalled): Promise<void>
+    rm(cids: readonly (CID | string)[], options?: Signalled): Promise<void>
+  }
+}
+
+export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls {
+  const change = async (cids: readonly (CID | string)[], undo: boolean, { signal }: Signalled) => {
+    const body = JSON.stringify({ cids: cids.map(String), undo })
+    await nodes.json(node, { method: 'POST', path: '/v1/refused', body, type: 'application/json', signal })
+  }
+  return {
+    lending: async ({ signal } = {}) =>
+      (await nodes.json(node, { path: '/v1/lending', signal })) as LendingStatus,
+    outlook: async ({ signal } = {}) => (await nodes.json(node, { path: '/v1/outlook', signal })) as Outlook,
+    refused: {
+      async list({ signal } = {}) {
+        const { cids } = (await nodes.json(node, { path: '/v1/refused', signal })) as { cids: string[] }
+        return cids.map(parseCid)
+      },
+      add: (cids, options = {}) => change(cids, false, options),
+      rm: (cids, options = {}) => change(cids, true, options)
+    }
+  }
+}

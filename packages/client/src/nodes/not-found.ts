@@ -1,0 +1,12 @@
+/** A call whose answer may be that there is nothing. */
+import { CairnError } from '@cairn/core'
+
+/** Undefined if the call fails with NOT_FOUND. */
+export async function undefinedIfNotFound<T>(asked: Promise<T>): Promise<T | undefined> {
+  try {
+    return await asked
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND')) return undefined
+    throw error
+  }
+}

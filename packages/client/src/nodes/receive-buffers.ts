@@ -1,0 +1,54 @@
+/**
+ * Memory that long answers are read into. Their blocks stay there, as parts of it. Once all of them were
+ * given back, as when a file was written to disk, the next answer is read into it. Otherwise it becomes
+ * garbage.
+ */
+import { type Buffers, createBuffers } from '@cairn/blocks'
+
+const MIB = 1024 * 1024
+/** Beside blocks an answer has their CIDs, and each encrypted one is a page longer than what is in it. */
+const SLACK_BYTES = 192 * 1024
+
+/** Shorter answers are not worth memory of their own, and longer ones would take too much at once. */
+export const RECEIVE_BUFFER_BYTES_MIN = 256 * 1024
+export const RECEIVE_BUFFER_BYTES_MAX = 32 * MIB + SLACK_BYTES
+
+const how = {
+  sizes: [1, 2, 4, 8, 16, 32].map((mebibytes) => mebibytes * MIB + SLACK_BYTES),
+  bytesMin: RECEIVE_BUFFER_BYTES_MIN,
+  keptBytesMax: 64 * MIB
+}
+const own = createBuffers({ ...how, make: (length) => Buffer.allocUnsafeSlow(length) })
+
+/** Bytes of shared memory that there are, also of what is garbage and was not collected yet. */
+let sharedBytes = 0
+const collected = new FinalizationRegistry<number>((length) => {
+  sharedBytes -= length
+})
+/** Threads see it, and hash blocks where they lie. */
+const shared = createBuffers({
+  ...how,
+  make(length) {
+    // V8 does not count it, and would let it pile up
+    if (sharedBytes + length > how.keptBytesMax) return Buffer.allocUnsafeSlow(length)
+    const memory = new SharedArrayBuffer(length, { maxByteLength: length })
+    sharedBytes += length
+    collected.register(memory, length)
+    return Buffer.from(memory, 0, length)
+  }
+})
+
+export const receiveBuffers: Buffers & { takeShared: Buffers['take'] } = {
+  take: own.take,
+  /** In shared memory, as long as there is not too much of that. */
+  takeShared: shared.take,
+  give(bytes) {
+    own.give(bytes)
+    shared.give(bytes)
+  },
+  share(bytes) {
+    own.share(bytes)
+    shared.share(bytes)
+  },
+  has: (bytes) => own.has(bytes) || shared.has(bytes)
+}

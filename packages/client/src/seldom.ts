@@ -1,7 +1,0 @@
-/** What few programs use, loaded by the first call that does: no page need wait for it. */
-
-export { digestsByCid, findByDigest, withDigests } from './download/stored.ts'
-export { createMirrors } from './names/mirrors.ts'
-export { safetyWithout, whatIf } from './names/what-if.ts'
-export { eventsOf, leave, proveDag, scrub, scrubNetwork } from './nodes/lines.ts'
-export { share } from './upload/share.ts'

@@ -1,0 +1,70 @@
+/** Which node an upload works with: the next one once it fails, and how long all are tried again. */
+import { CairnError } from '@cairn/core'
+import { allFailed, elsewhere, type NodeAt } from '../nodes/nodes.ts'
+import { waitAfter } from '../nodes/responses.ts'
+import { wait } from '../nodes/wait.ts'
+import type { Upload } from './state.ts'
+
+/** How long an upload holds out while a node that it needs can't be reached, ms: a restart, and some. */
+export const FAILOVER_MS = 30_000
+/** How long between two rounds over all nodes, ms. It is doubled each time. */
+const ROUND_MS = 250
+const ROUND_MS_MAX = 4_000
+/** How often a busy node is waited for before another is taken, if there is one. */
+const BUSY_WAITS_MAX = 5
+/** How long a batch is held back by nodes that are busy and nothing worse, ms: they do work for others. */
+const BUSY_HOLD_OUT_MS = 600_000
+
+/**
+ * Does `work` with the upload's node; when that fails for a reason of its own, with the next one. While one
+ * of those needed can't be reached all are tried again and again, for a while; busy ones for longer.
+ */
+export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
+  const startedMs = performance.now()
+  let lifeMs = startedMs // a node that says that it is busy lives
+  const failures = new Map<NodeAt, CairnError>()
+  let busy = 0
+  for (let round = 0; ; ) {
+    const { node } = up
+    try {
+      return await work(node)
+    } catch (error) {
+      up.signal.throwIfAborted()
+      if (!CairnError.is(error) || !elsewhere(error)) throw error
+      if (error.code === 'BUSY') {
+        lifeMs = performance.now()
+        if (lifeMs - startedMs > BUSY_HOLD_OUT_MS) throw error
+        if (up.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
+          await wait(waitAfter(error), up.signal)
+          continue
+        }
+      }
+      failures.set(node, error)
+      leave(up, node)
+      if (failures.size < up.nodes.all.length) continue
+      const all = [...failures].map(([node, error]) => ({ node, error }))
+      if (performance.now() - lifeMs > patienceMs(up, all)) throw allFailed(all, 'no node takes the blocks')
+      failures.clear()
+      busy = 0
+      await wait(Math.min(ROUND_MS * 2 ** round++, ROUND_MS_MAX), up.signal)
+    }
+  }
+}
+
+/** How long it may take until one of these nodes is back, ms. One that never was there is not waited for. */
+function patienceMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; error: CairnError }[]): number {
+  const passing = failed.filter(({ error }) => error.code === 'UNREACHABLE' || error.code === 'BUSY')
+  if (passing.length === 0) return 0
+  const wasThere = passing.some(({ node, error }) => node.hasAnswered || error.code === 'BUSY')
+  return holdOutMs ?? (wasThere ? FAILOVER_MS : 0)
+}
+
+/** Takes the next node, unless another batch has done so already. */
+function leave(up: Upload, node: NodeAt): void {
+  up.nodes.avoid(node)
+  if (up.node !== node) return
+  const next = up.nodes.ranked()[0] as NodeAt
+  if (next === node) return
+  up.node = next
+  up.changes++
+}

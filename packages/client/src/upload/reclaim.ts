@@ -1,0 +1,65 @@
+/** What was sent by way of a node that was lost since: the node that ends the upload must keep it, too. */
+import { CairnError } from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import type { NodeAt } from '../nodes/nodes.ts'
+import { addBlock, BATCH_BLOCKS, carBody, createBuffers, isFull, newBatch } from './batch.ts'
+import { addShort, checkCopies } from './outcome.ts'
+import { keep, sendCar } from './requests.ts'
+import type { Upload } from './state.ts'
+
+/**
+ * Makes the node keep what was sent by way of others, before it makes a pin of it. Receipts of a lost node
+ * may be worth nothing: blocks that could have been on lost nodes alone are fetched from where they are, and
+ * sent again; of the others a copy is left, and the network repairs.
+ */
+export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
+  for (const sent of up.sent) {
+    if (sent.node === node) continue
+    const { absent } = await keep(up, node, cidsOf(sent.cids))
+    if (absent.length > 0 && sent.replicas <= up.changes) await sendAgain(up, node, absent)
+    else if (absent.length > 0) countLost(up, absent, sent.replicas - up.changes)
+    sent.node = node
+  }
+}
+
+/** Of blocks that were confirmed, some copies went with the nodes that were lost. */
+function countLost(up: Upload, cids: readonly CID[], replicas: number): void {
+  const { tally } = up
+  tally.replicas = Math.min(tally.replicas, replicas)
+  const reason = 'a node was lost during the put; the others repair it'
+  addShort(
+    tally,
+    cids.map((cid) => ({ cid, replicas, reason }))
+  )
+  checkCopies(up, tally)
+}
+
+async function sendAgain(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<void> {
+  const buffers = createBuffers()
+  let batch = await newBatch(buffers)
+  for (const cid of cids) {
+    const bytes = await up.fetchBlock(cid, { signal: up.signal }).catch((cause) => {
+      up.signal.throwIfAborted()
+      throw new CairnError('TOO_FEW_REPLICAS', `a node was lost, and the block ${cid} with it`, {
+        cause,
+        hint: 'run the same put again: it sends what is missing'
+      })
+    })
+    addBlock(batch, { cid, bytes })
+    if (!isFull(batch)) continue
+    await sendCar(up, node, carBody(batch))
+    buffers.give(batch.buffer)
+    batch = await newBatch(buffers)
+  }
+  if (batch.cids.length > 0) await sendCar(up, node, carBody(batch))
+}
+
+function cidsOf(bytes: Uint8Array): CID[] {
+  const cids: CID[] = []
+  for (let rest = bytes; rest.length > 0 && cids.length < BATCH_BLOCKS; ) {
+    const [cid, more] = CID.decodeFirst(rest)
+    cids.push(cid)
+    rest = more
+  }
+  return cids
+}

@@ -1,0 +1,29 @@
+/** What an upload asks of one node: to keep what it has, and to take what it has not. */
+import type { CID } from 'multiformats/cid'
+import { toOutcome } from '../nodes/json.ts'
+import type { NodeAt } from '../nodes/nodes.ts'
+import type { Outcome } from '../nodes/types.ts'
+import type { Upload } from './state.ts'
+
+/** All that an upload asks for may be asked for twice: it is done under the upload's id. */
+export const POST = { method: 'POST', repeatable: true } as const
+
+export async function sendCar(up: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
+  const path = `/v1/uploads/${up.id}/blocks${up.query}`
+  const { signal } = up
+  const asked = { path, type: 'application/vnd.ipld.car', body, signal } as const
+  return told(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+}
+
+export async function keep(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
+  const path = `/v1/uploads/${up.id}/keep${up.query}`
+  const body = JSON.stringify({ cids: cids.map(String) })
+  const { signal } = up
+  const asked = { path, type: 'application/json', body, signal } as const
+  return told(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+}
+
+function told(up: Upload, outcome: Outcome): Outcome {
+  for (const receipt of outcome.receipts ?? []) up.onReceipt?.(receipt)
+  return outcome
+}

@@ -1,0 +1,46 @@
+import { keyOf, treeBlocks } from '@cairn/blocks'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { asWritten } from '../../src/download/write-order.ts'
+
+const paths = suite('paths as a tree has them')
+const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // the same to whoever reads it
+const file = (path: string[]) => ({ type: 'file', path, content: [new Uint8Array(3)] }) as const
+
+async function treeOf(...files: string[][]) {
+  const blocks = new Map<string, Uint8Array>()
+  const source = treeBlocks(files.map(file))
+  let next = await source.next()
+  for (; next.done !== true; next = await source.next())
+    blocks.set(keyOf(next.value.cid), new Uint8Array(next.value.bytes))
+  const { cid } = next.value
+  const asked: string[] = []
+  return {
+    asked,
+    look: (...path: string[]) =>
+      asWritten(cid, path, async (of) => {
+        asked.push(keyOf(of))
+        return blocks.get(keyOf(of)) ?? (assert.unreachable(`${of}`) as never)
+      })
+  }
+}
+
+paths('a name is found however its accents are composed, at each depth', async () => {
+  const { look } = await treeOf([two, `${one}.jpg`], [two, 'a'])
+  assert.equal(await look(one, `${two}.jpg`), [two, `${one}.jpg`])
+  assert.is(await look(two, `${one}.jpg`), undefined)
+})
+
+paths('where there are both, what was typed is meant', async () => {
+  const { look } = await treeOf([one], [two])
+  assert.equal([await look(one), await look(two)], [undefined, undefined])
+})
+
+paths('what is nowhere stays as it was typed, and plain names ask for no block', async () => {
+  const { look, asked } = await treeOf([two, 'a'])
+  assert.is(await look('a', 'b'), undefined)
+  assert.equal(asked, [])
+  assert.is(await look(one, 'x'), undefined)
+})
+
+paths.run()

@@ -1,0 +1,34 @@
+import { spawnSync } from 'node:child_process'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+
+const aside = suite('aside')
+
+/** So much that threads do the rest. */
+const GOOD = 20
+const TESTED = JSON.stringify(new URL('../src/nodes/hashing.node.ts', import.meta.url))
+const PROGRAM = `
+  const { cidOf } = await import('@cairn/blocks')
+  const { verifySoon } = await import(${TESTED})
+  const bytes = new Uint8Array(1024 * 1024).fill(7)
+  const cid = cidOf(bytes)
+  let asked = 0
+  for (let i = 0; i < ${GOOD}; i++) if (verifySoon(cid, bytes) !== undefined) asked++
+  const bad = Uint8Array.from(bytes)
+  bad[5] = 8
+  const code = await (async () => verifySoon(cid, bad))().then(() => 'good', (error) => error.code)
+  console.log(JSON.stringify({ asked, code }))
+`
+
+aside('without SHA instructions blocks are verified on threads, and a wrong one is told as such', () => {
+  // where OpenSSL does not know the variable, this is what it would be anyway
+  const env = { ...process.env, OPENSSL_ia32cap: ':~0x20000000' }
+  const flags = [...process.execArgv, '--input-type=module', '--eval', PROGRAM]
+  const { stdout, stderr } = spawnSync(process.execPath, flags, { cwd: import.meta.dirname, env })
+  assert.is(`${stderr}`, '')
+  const { asked, code } = JSON.parse(`${stdout}`)
+  assert.is(code, 'BLOCK_CORRUPT')
+  if (process.arch === 'x64') assert.ok(asked > 0, 'none went to a thread')
+})
+
+aside.run()

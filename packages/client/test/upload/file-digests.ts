@@ -1,0 +1,43 @@
+import { createHash, randomBytes } from 'node:crypto'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { DigestName } from '@cairn/blocks'
+import { walkPath } from '@cairn/blocks/fs'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { digestedBlocks } from '../../src/upload/file-digests.ts'
+
+const digested = suite('digestedBlocks')
+const NAMES: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'sha512']
+
+digested('each file has its own digests, however it is read and however many share a piece', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'digested-'))
+  try {
+    // more than is hashed without threads, and more than the threads are given at once
+    const lengths = [0, 1, 65_536, 65_537, 3_000_000, ...new Array<number>(900).fill(12_345), 0, 2_000_000]
+    const sums = new Map<string, object>()
+    for (const [i, length] of lengths.entries()) {
+      const bytes = randomBytes(length)
+      await writeFile(join(folder, `${i}`), bytes)
+      sums.set(
+        `${i}`,
+        Object.fromEntries(NAMES.map((name) => [name, createHash(name).update(bytes).digest('hex')]))
+      )
+    }
+    for (const atOnce of [true, false]) {
+      const told = new Map<string, object>()
+      const blocks = digestedBlocks(walkPath(folder, { atOnce, reuse: true }), {
+        names: NAMES,
+        rootName: '-',
+        onFile: (path, _, digests) => void told.set(path.join('/'), digests)
+      })
+      while ((await blocks.next()).done !== true) {}
+      assert.equal([...told].sort(), [...sums].sort())
+    }
+  } finally {
+    await rm(folder, { recursive: true })
+  }
+})
+
+digested.run()

@@ -1,0 +1,136 @@
+/**
+ * Takes groups from segments into the index: after a crash those since the last batch, in a rebuild all of
+ * them. The order of groups does not matter. Claims merge, the later copy of a block counts, and a deletion
+ * takes what lies before the position that it names. So a rebuild brings back nothing that was deleted.
+ */
+import { crc32 } from 'node:zlib'
+import type { BlockKey } from '@cairn/core'
+import { replaceClaims, supersedes, withinLimit } from '../contract/claims.ts'
+import type { GroupRecord, Position } from '../segments/record.ts'
+import type { ScannedGroup } from '../segments/scan.ts'
+import type { Catalog, SegmentRow } from './catalog.ts'
+import { type Row, type RowClaim, without } from './row.ts'
+import { CLAIM_WEIGHT_BYTES, count, DELETION_WEIGHT_BYTES, type Totals, weigh } from './space-accounting.ts'
+
+/** Rows changed in memory before they go to the index as one batch. */
+const BATCH_ROWS = 4096
+
+export interface ReplayTarget {
+  catalog: Catalog
+  /** Hex. */
+  nonce: string
+  segments: Map<number, SegmentRow>
+  totals: Totals
+  /** Up to here the index has everything already. */
+  applied: Position
+  /** The time now. Ended claims count from it, unless the index has an earlier time. */
+  nowS: number
+}
+
+export class Replay {
+  readonly #catalog: Catalog
+  readonly #nonce: string
+  readonly #segments: Map<number, SegmentRow>
+  readonly #totals: Totals
+  readonly #rows = new Map<BlockKey, Row | undefined>()
+  readonly #nowS: number
+  #applied: Position
+  /** There may be rows with claims and no block. Their block comes later, or is lost. */
+  orphans = false
+
+  constructor({ catalog, nonce, segments, totals, applied, nowS }: ReplayTarget) {
+    this.#catalog = catalog
+    this.#nonce = nonce
+    this.#segments = segments
+    this.#totals = totals
+    this.#applied = applied
+    this.#nowS = nowS
+  }
+
+  /** Takes in a group, but only those of its blocks that `good` accepts. */
+  async take({ record, section }: ScannedGroup, good: (block: number) => boolean): Promise<void> {
+    const at = { segment: record.segment, offset: record.offset }
+    const unknown = record.keys.filter((key) => !this.#rows.has(key))
+    const found = await this.#catalog.rows(unknown)
+    unknown.forEach((key, i) => {
+      this.#rows.set(key, found[i])
+    })
+    const claims = placedClaims(record, section, this.#nowS)
+    const changed = changedRows({ record, claims }, good, (key) => this.#rows.get(key))
+    for (const [key, after] of changed) {
+      const before = this.#rows.get(key)
+      weigh({ key, before, after }, at, (segment, weight) => this.#add(segment, weight))
+      count({ key, before, after }, this.#totals)
+      if (after !== undefined && after.block === undefined) this.orphans = true
+      this.#rows.set(key, after)
+    }
+    this.#add(at.segment, record.deletions.length * DELETION_WEIGHT_BYTES)
+    const row = this.#segments.get(at.segment)
+    if (row !== undefined) row.deletions = (row.deletions ?? 0) + record.deletions.length
+    this.reached({ segment: at.segment, offset: at.offset + record.length })
+    if (this.#rows.size >= BATCH_ROWS) await this.flush(false)
+  }
+
+  #add(segment: number, weight: number): void {
+    const row = this.#segments.get(segment)
+    if (row !== undefined) row.live += weight
+  }
+
+  /** Everything before the position is taken in. */
+  reached(position: Position): void {
+    this.#applied = position
+  }
+
+  async flush(sync: boolean): Promise<void> {
+    const state = { nonce: this.#nonce, applied: this.#applied, ...this.#totals }
+    await this.#catalog.apply({ rows: this.#rows, segments: this.#segments, state }, sync)
+    this.#rows.clear()
+  }
+}
+
+function changedRows(
+  { record, claims }: { record: GroupRecord; claims: readonly RowClaim[] },
+  good: (block: number) => boolean,
+  rowOf: (key: BlockKey) => Row | undefined
+): Map<BlockKey, Row | undefined> {
+  const changed = new Map<BlockKey, Row | undefined>()
+  const change = (index: number, update: (row: Row | undefined) => Row | undefined): void => {
+    const key = record.keys[index] as BlockKey
+    changed.set(key, update(changed.has(key) ? changed.get(key) : rowOf(key)))
+  }
+  for (const { key, before } of record.deletions) change(key, (row) => without(row, before))
+  record.blocks.forEach(({ key, size, offset }, i) => {
+    if (!good(i)) return
+    const block = { segment: record.segment, offset: record.offset + offset, size }
+    change(key, (row) => ({ block, claims: row?.claims ?? [] }))
+  })
+  record.claims.forEach(({ key }, i) => {
+    change(key, (row) => withClaim(row, claims[i] as RowClaim))
+  })
+  return changed
+}
+
+/** A claim replaces an older one, and also itself if it was written again, because its segment stays. */
+function withClaim(row: Row | undefined, claim: RowClaim): Row {
+  const held = row?.claims.find(({ claimant }) => claimant === claim.claimant)
+  const claims = row?.claims ?? []
+  if (supersedes(claim, held))
+    return { block: row?.block, claims: withinLimit(replaceClaims(claims, [claim])) }
+  if (held?.sequence !== claim.sequence || held.live !== claim.live) return { block: row?.block, claims }
+  const { endedAtS } = held
+  const again = endedAtS === undefined ? claim : { ...claim, endedAtS }
+  return { block: row?.block, claims: replaceClaims(claims, [again]) }
+}
+
+function placedClaims(record: GroupRecord, section: Buffer, nowS: number): RowClaim[] {
+  const sharers = new Array<number>(record.proofs.length).fill(0)
+  for (const { proof } of record.claims) sharers[proof] = (sharers[proof] ?? 0) + 1
+  return record.claims.map(({ claimant, sequence, live, replicas, proof }) => {
+    const { offset, length } = record.proofs[proof] as GroupRecord['proofs'][number]
+    const crc = crc32(section.subarray(offset, offset + length))
+    const weight = CLAIM_WEIGHT_BYTES + Math.ceil(length / (sharers[proof] as number))
+    const at = { segment: record.segment, offset: record.offset + offset }
+    const since = live ? {} : { endedAtS: nowS }
+    return { claimant, sequence, live, replicas, ...at, length, crc, weight, ...since }
+  })
+}

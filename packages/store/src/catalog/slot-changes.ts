@@ -1,0 +1,259 @@
+/**
+ * Which pairs of slot and N have changed since they were last asked for, and a summary of their blocks. There
+ * is a bit for each pair. What is not known of a slot (`slot-listing.ts`) is read to sum it up.
+ */
+import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
+import type { EndedTotal, SlotSummary } from '../contract/store.ts'
+import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
+import { Contents } from './slot-listing.ts'
+import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed-counts.ts'
+
+export type { Fingerprinted } from './slot-digest.ts'
+
+/** Where the blocks are read from. */
+export interface SlotSource {
+  /** The blocks of these slots, in ascending order; within a slot in the order of their keys. */
+  slots(slots: readonly number[], take: (slot: number, block: Fingerprinted) => void): Promise<void>
+  /** The blocks of all slots from `slot` on up to `end`. */
+  run(slot: number): Promise<Run>
+}
+
+export interface Run {
+  /** Only slots with blocks, in ascending order. Undefined for a slot with too many to read ahead. */
+  slots: Map<number, Fingerprinted[] | undefined>
+  end: number
+}
+
+export interface EndedSlots extends UnclaimedSlots {
+  /** The unclaimed blocks of those slots that are known, and the slots of all others. */
+  read: Fingerprinted[]
+  unread: number[]
+}
+
+export class SlotChanges {
+  /** Bit N - 1 of a slot is set if that slot changed for this N since it was last returned. */
+  readonly #changed = new Uint32Array(SLOTS)
+  /** Bit N - 1 of a slot is set if that slot was last returned with blocks of this N. */
+  readonly #reported = new Uint32Array(SLOTS)
+  /** No slot below it has a changed bit. */
+  #next = SLOTS
+  /** Slots that were there at the opening are returned one by one. This is the next one to be read. */
+  #sweep: number
+  /** Slots that were read ahead and not returned yet. */
+  #ahead: number[] = []
+  /** The blocks of these slots, unless they changed since. */
+  readonly #blocks = new Map<number, readonly Fingerprinted[]>()
+  #reading: Promise<void> | undefined
+  /** The slots that are being summed up, for each call of `take`. */
+  readonly #summing = new Set<ReadonlyMap<number, Sum>>()
+  /** Reads of slots that are under way, and what has changed since the first of them began. */
+  #reads = 0
+  readonly #changedWhileReading = new Set<number>()
+  readonly #contents: Contents
+  readonly #unclaimed = new Unclaimed()
+
+  /** @param remembered how many blocks need not be read when their slots change */
+  constructor({ sweep, remembered }: { sweep: boolean; remembered?: number }) {
+    this.#sweep = sweep ? 0 : SLOTS
+    this.#contents = new Contents(remembered)
+  }
+
+  /** Something in the slot changed for this N. */
+  mark(slot: number, replicas: number): void {
+    this.#note(slot, replicas)
+    this.#contents.forget(slot)
+  }
+
+  /** A block that was like `before` is like `after` now. Undefined: it is not held. */
+  changed(key: BlockKey, before: Fingerprinted | undefined, after: Fingerprinted | undefined): void {
+    const slot = slotOf(key)
+    const isCounted = before !== undefined && after === undefined && this.#collected(slot, before)
+    if (!isCounted) {
+      for (const one of [before, after]) if (one !== undefined) this.#note(slot, one.replicas)
+    }
+    this.#contents.set(slot, key, after)
+  }
+
+  #note(slot: number, replicas: number): void {
+    this.#markBits(slot, bit(replicas))
+    this.#blocks.delete(slot)
+    if (this.#reads > 0) this.#changedWhileReading.add(slot)
+  }
+
+  /**
+   * A block was deleted. If nobody claimed it, it was in no summary, and there is only one less to count: the
+   * slot is not summed up again. Returns false if it has to be.
+   */
+  #collected(slot: number, { size, claims, mirrored }: Fingerprinted): boolean {
+    const isCounted =
+      this.#unclaimed.blocksIn(slot) > 0 && this.#reading === undefined && this.#isSummedUp(slot)
+    if (!isCounted || mirrored === true || !isEnded(claims)) return false
+    this.#unclaimed.collected(slot, size)
+    return true
+  }
+
+  /** What was last noted of the slot still holds. */
+  #isSummedUp(slot: number): boolean {
+    if (this.#changed[slot] !== 0 || this.#blocks.has(slot)) return false
+    return this.#summing.size === 0 || ![...this.#summing].some((slots) => slots.has(slot))
+  }
+
+  /** Marks everything that was ever returned as changed. */
+  markAll(): void {
+    for (let slot = 0; slot < SLOTS; slot++) {
+      const bits = this.#reported[slot] as number
+      if (bits !== 0) this.#markBits(slot, bits)
+      if (this.#unclaimed.blocksIn(slot) > 0) this.mark(slot, 1)
+    }
+    this.#blocks.clear()
+    this.#contents.forgetAll()
+    this.#ahead = []
+    this.#sweep = SLOTS
+  }
+
+  /** All unclaimed blocks that are held. */
+  get endedTotal(): EndedTotal {
+    return this.#unclaimed.total
+  }
+
+  /** The next slots with unclaimed blocks, and these as far as they need not be read. */
+  endedSlots(options: EndedSlotsOptions): EndedSlots {
+    const page: EndedSlots = { ...this.#unclaimed.slots(options), read: [], unread: [] }
+    for (const slot of page.slots) {
+      if (this.#unclaimed.blocksIn(slot) === 0) continue
+      if (!this.#contents.listEnded(slot, page.read)) page.unread.push(slot)
+    }
+    return page
+  }
+
+  #markBits(slot: number, bits: number): void {
+    this.#changed[slot] = (this.#changed[slot] as number) | bits
+    this.#next = Math.min(this.#next, slot)
+  }
+
+  /** Summaries of what changed, at most `limit`. */
+  async take(limit: number, source: SlotSource): Promise<SlotSummary[]> {
+    const taken: SlotSummary[] = []
+    while (taken.length < limit) {
+      const sums = this.#takeChanged(limit - taken.length)
+      if (sums.size === 0) {
+        if (!(await this.#sweepOne(source))) break
+        continue
+      }
+      this.#summing.add(sums)
+      try {
+        await this.#sumUp(sums, source)
+      } finally {
+        this.#summing.delete(sums)
+      }
+      for (const sum of sums.values()) {
+        this.#unclaimed.note(sum.slot, sum.ended)
+        taken.push(...this.#report(sum, limit - taken.length))
+      }
+    }
+    return taken
+  }
+
+  /** Adds up all blocks of these slots, and reads those that are not known. */
+  async #sumUp(sums: ReadonlyMap<number, Sum>, source: SlotSource): Promise<void> {
+    const read = new Map<number, Fingerprinted[]>()
+    for (const [slot, sum] of sums) {
+      const ahead = this.#blocks.get(slot)
+      if (ahead !== undefined) {
+        for (const block of ahead) sum.add(block)
+        this.#contents.learn(slot, ahead)
+        this.#blocks.delete(slot)
+      } else if (this.#contents.isKnown(slot)) {
+        for (const block of this.#contents.blocks(slot)) sum.addSummed(block)
+      } else read.set(slot, [])
+    }
+    if (read.size === 0) return
+    // Room that is made while it is read would come too late for the first blocks.
+    const learns = !this.#contents.isFull
+    this.#reads++
+    try {
+      await source.slots([...read.keys()], (slot, block) => {
+        sums.get(slot)?.add(block)
+        if (learns) read.get(slot)?.push(block)
+      })
+      if (learns) this.#learn(read)
+    } catch (cause) {
+      for (const { slot, bits } of sums.values()) this.#markBits(slot, bits)
+      throw cause
+    } finally {
+      this.#readEnded()
+    }
+  }
+
+  /** Remembers what was read of slots that have not changed meanwhile. */
+  #learn(read: ReadonlyMap<number, readonly Fingerprinted[]>): void {
+    for (const [slot, blocks] of read) {
+      if (!this.#changedWhileReading.has(slot)) this.#contents.learn(slot, blocks)
+    }
+  }
+
+  #readEnded(): void {
+    if (--this.#reads === 0) this.#changedWhileReading.clear()
+  }
+
+  /** Takes the next slots that changed, in ascending order. Another change marks them again. */
+  #takeChanged(limit: number): Map<number, Sum> {
+    const sums = new Map<number, Sum>()
+    for (; this.#next < SLOTS && sums.size < limit; this.#next++) {
+      const bits = this.#changed[this.#next] as number
+      if (bits === 0) continue
+      this.#changed[this.#next] = 0
+      sums.set(this.#next, new Sum(this.#next, bits))
+    }
+    return sums
+  }
+
+  /** Marks the next slot that the sweep has yet to return. Returns false if there is none. */
+  async #sweepOne(source: SlotSource): Promise<boolean> {
+    if (this.#ahead.length === 0) {
+      if (this.#sweep >= SLOTS) return false
+      this.#reading ??= this.#readAhead(source)
+      await this.#reading
+    }
+    const slot = this.#ahead.shift()
+    // A slot that was returned since the opening is marked if it has changed again.
+    if (slot !== undefined) this.#markBits(slot, ~(this.#reported[slot] as number))
+    return true
+  }
+
+  async #readAhead(source: SlotSource): Promise<void> {
+    this.#reads++
+    try {
+      const { slots, end } = await source.run(this.#sweep)
+      for (let slot = this.#sweep; slot < end; slot++) {
+        if (this.#changedWhileReading.has(slot)) continue
+        const blocks = slots.has(slot) ? slots.get(slot) : []
+        if (blocks?.length === 0) this.#contents.learn(slot, blocks)
+        else if (blocks !== undefined) this.#blocks.set(slot, blocks)
+      }
+      this.#sweep = end
+      this.#ahead = [...slots.keys()]
+    } finally {
+      this.#reading = undefined
+      this.#readEnded()
+    }
+  }
+
+  /** Leaves out summaries that are empty and never had blocks. Those without room stay marked. */
+  #report(sum: Sum, room: number): SlotSummary[] {
+    const { slot } = sum
+    const returned: SlotSummary[] = []
+    for (const summary of sum.summaries()) {
+      const own = bit(summary.replicas)
+      const before = this.#reported[slot] as number
+      if (summary.blocks === 0 && (before & own) === 0) continue
+      if (returned.length === room) {
+        this.#markBits(slot, own)
+        continue
+      }
+      this.#reported[slot] = summary.blocks > 0 ? before | own : before & ~own
+      returned.push(summary)
+    }
+    return returned
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * What sums and collecting need of each block that is held, in memory. A long put changes a slot here and
+ * there, again and again, and to read these slots reads most of the index each time. There is room for as
+ * many small blocks as a node of a few machines has. Beyond that slots are read as they change.
+ */
+import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
+import { digestOf, type Fingerprinted, type Summed } from './slot-digest.ts'
+import { TombstoneAges } from './tombstone-ages.ts'
+
+/** Blocks that are remembered: some 10 MB. */
+const BLOCKS_MAX = 131_072
+/** Room is made for so many blocks at a time. */
+const CHUNK_BLOCKS = 2_048
+/** A slot with more blocks is read: a change looks at each block before its own. */
+const SLOT_BLOCKS_MAX = 32
+
+/** Of SHA-256 and BLAKE3. A slot with a longer multihash is read. */
+const MULTIHASH_BYTES = 34
+/** Of its claims. An unclaimed block has the number of its ending there. */
+const DIGEST_BYTES = 32
+const SIZE_AT = MULTIHASH_BYTES + DIGEST_BYTES
+const REPLICAS_AT = SIZE_AT + 4
+const RECORD_BYTES = REPLICAS_AT + 1
+
+/** In the place of a record's number: the slot is not known, or there is no further block in it. */
+const UNKNOWN = 0
+const END = 1
+
+const NO_PART = Buffer.alloc(0)
+
+/** Where a block is in its slot, or would be. */
+interface Place {
+  before: number
+  at: number
+  isThere: boolean
+  /** How many blocks come before it. */
+  passed: number
+}
+
+export class Contents {
+  readonly #most: number
+  /** The first record of each slot. */
+  readonly #first = new Uint32Array(SLOTS)
+  /** The record after each, in the order of keys. */
+  #next = new Uint32Array(2)
+  readonly #chunks: Buffer[] = []
+  readonly #endings = new TombstoneAges()
+  #free = END
+  /** Records from here on were never used. */
+  #unused = 2
+  readonly #key = Buffer.alloc(MULTIHASH_BYTES)
+
+  /** @param most how many blocks there is room for */
+  constructor(most = BLOCKS_MAX) {
+    this.#most = most
+  }
+
+  /** There is no room for another block. */
+  get isFull(): boolean {
+    return this.#free === END && this.#unused === this.#most + 2
+  }
+
+  isKnown(slot: number): boolean {
+    return this.#first[slot] !== UNKNOWN
+  }
+
+  /** These are all blocks of the slot. */
+  learn(slot: number, blocks: readonly Fingerprinted[]): void {
+    this.forget(slot)
+    if (blocks.length > SLOT_BLOCKS_MAX) return
+    this.#first[slot] = END
+    for (const block of blocks) this.set(slot, block.key, block)
+  }
+
+  forget(slot: number): void {
+    let at = this.#first[slot] as number
+    this.#first[slot] = UNKNOWN
+    while (at > END) {
+      const next = this.#next[at] as number
+      this.#next[at] = this.#free
+      this.#free = at
+      at = next
+    }
+  }
+
+  forgetAll(): void {
+    this.#first.fill(UNKNOWN)
+    this.#free = END
+    this.#unused = 2
+  }
+
+  /** A block of a known slot is like this now, or not held any more. */
+  set(slot: number, key: BlockKey, block: Fingerprinted | undefined): void {
+    if (!this.isKnown(slot)) return
+    if (key.length !== 2 * MULTIHASH_BYTES) {
+      this.forget(slot)
+      return
+    }
+    const place = this.#find(slot, key)
+    // What is kept for a mirror alone is in no sum.
+    if (block === undefined || (isEnded(block.claims) && block.mirrored === true)) this.#drop(slot, place)
+    else if (place.isThere) this.#write(place.at, block)
+    else this.#add(slot, place, block)
+  }
+
+  #find(slot: number, key: BlockKey): Place {
+    this.#key.write(key, 'hex')
+    let before = UNKNOWN
+    let passed = 0
+    for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
+      const order = this.#compare(this.#chunkOf(at), offsetOf(at))
+      if (order <= 0) return { before, at, isThere: order === 0, passed }
+      before = at
+      passed++
+    }
+    return { before, at: END, isThere: false, passed }
+  }
+
+  /** Whether the key that is looked for comes before this one, or after. Most differ in their fifth byte. */
+  #compare(chunk: Buffer, from: number): number {
+    for (let i = 0; i < MULTIHASH_BYTES; i++) {
+      const order = (this.#key[i] as number) - (chunk[from + i] as number)
+      if (order !== 0) return order
+    }
+    return 0
+  }
+
+  /** Adds the unclaimed blocks of a slot to the list. Returns false, and adds none, if it has to be read. */
+  listEnded(slot: number, list: Fingerprinted[]): boolean {
+    const before = list.length
+    for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
+      const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
+      if (chunk[from + REPLICAS_AT] !== 0) continue
+      const ending = this.#endings.of(chunk.readDoubleLE(from + MULTIHASH_BYTES))
+      if (ending === undefined) {
+        list.length = before
+        return false
+      }
+      const key = chunk.toString('hex', from, from + MULTIHASH_BYTES) as BlockKey
+      list.push({
+        key,
+        size: chunk.readUInt32LE(from + SIZE_AT),
+        replicas: ending.replicas,
+        claims: ending.claims
+      })
+    }
+    return this.isKnown(slot)
+  }
+
+  /** All blocks of a known slot, in the order of their keys. */
+  *blocks(slot: number): Generator<Summed, void> {
+    for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
+      const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
+      const [size, replicas] = [chunk.readUInt32LE(from + SIZE_AT), chunk[from + REPLICAS_AT] as number]
+      const part = replicas === 0 ? NO_PART : Buffer.allocUnsafe(SIZE_AT)
+      if (replicas > 0) chunk.copy(part, 0, from, from + SIZE_AT)
+      yield { part, size, replicas }
+    }
+  }
+
+  #link(slot: number, before: number, at: number): void {
+    if (before === UNKNOWN) this.#first[slot] = at
+    else this.#next[before] = at
+  }
+
+  #drop(slot: number, { before, at, isThere }: Place): void {
+    if (!isThere) return
+    this.#link(slot, before, this.#next[at] as number)
+    this.#next[at] = this.#free
+    this.#free = at
+  }
+
+  /** Adds the block whose key was looked for last. Without room for it the slot is not known any more. */
+  #add(slot: number, { before, at, passed }: Place, block: Fingerprinted): void {
+    const added = passed < SLOT_BLOCKS_MAX ? this.#take() : undefined
+    if (added === undefined) {
+      this.forget(slot)
+      return
+    }
+    this.#next[added] = at
+    this.#link(slot, before, added)
+    this.#key.copy(this.#chunkOf(added), offsetOf(added))
+    this.#write(added, block)
+  }
+
+  #write(at: number, { size, replicas, claims }: Fingerprinted): void {
+    const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
+    const ended = isEnded(claims)
+    if (ended) chunk.writeDoubleLE(this.#endings.numberOf({ replicas, claims }), from + MULTIHASH_BYTES)
+    else chunk.set(digestOf(claims), from + MULTIHASH_BYTES)
+    chunk.writeUInt32LE(size, from + SIZE_AT)
+    chunk[from + REPLICAS_AT] = ended ? 0 : replicas
+  }
+
+  #chunkOf(record: number): Buffer {
+    return this.#chunks[Math.floor((record - 2) / CHUNK_BLOCKS)] as Buffer
+  }
+
+  /** A record that is not in use; undefined if there is no room for another. */
+  #take(): number | undefined {
+    const free = this.#free
+    if (free !== END) {
+      this.#free = this.#next[free] as number
+      return free
+    }
+    if (this.isFull) return undefined
+    if (this.#unused === this.#next.length) this.#grow()
+    return this.#unused++
+  }
+
+  #grow(): void {
+    this.#chunks.push(Buffer.allocUnsafeSlow(CHUNK_BLOCKS * RECORD_BYTES))
+    const next = new Uint32Array(CHUNK_BLOCKS * this.#chunks.length + 2)
+    next.set(this.#next)
+    this.#next = next
+  }
+}
+
+/** Where a record begins in its chunk. */
+function offsetOf(record: number): number {
+  return ((record - 2) % CHUNK_BLOCKS) * RECORD_BYTES
+}

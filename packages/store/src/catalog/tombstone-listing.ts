@@ -1,0 +1,77 @@
+/**
+ * Unclaimed blocks, read from the index alone: proofs are only read when a block goes. Blocks that are held
+ * are found through the slots that are known to have some. Collected ones are searched row by row, a stretch
+ * at a time. The same search finds blocks with a live claim and many old ended ones.
+ */
+import { type BlockKey, isEnded, isMirrorClaim, isMirrorsOnly, SLOTS, sharedClaims } from '@cairn/core'
+import { type Aged, replicasOf } from '../contract/claims.ts'
+import { type EndedOptions, type EndedPage, SPENT_LEAST, SPENT_PAGE } from '../contract/store.ts'
+import type { Catalog } from './catalog.ts'
+import type { Row, RowClaim } from './row.ts'
+import type { EndedSlots } from './slot-changes.ts'
+
+export interface EndedIn {
+  catalog: Catalog
+  /** How long ago a claim is known to have ended, ms. */
+  endedForMs: (claim: Aged) => number
+}
+
+/** Unclaimed blocks that are held in these slots, in one walk over the index. */
+export async function endedPage(
+  where: EndedIn,
+  { slots, read, unread, next, version }: EndedSlots
+): Promise<EndedPage> {
+  const blocks: EndedPage['blocks'] = read.map(({ key, replicas, size, claims }) => {
+    return { key, replicas, size, claims, forMs: ageOf(where, claims) }
+  })
+  await where.catalog.slots(unread, (_slot, key, row) => {
+    if (row.block !== undefined) blocks.push(...endedCopy(where, key, row))
+    return true
+  })
+  return { blocks, spent: [], next, slots, version }
+}
+
+/** Collected blocks, and old ended claims beside live ones, slot by slot until there are enough. */
+export async function collectedPage(where: EndedIn, options: EndedOptions): Promise<EndedPage> {
+  const { fromSlot, limit, spentAfterMs = Number.POSITIVE_INFINITY } = options
+  const { slots, end } = await where.catalog.run(fromSlot)
+  const page: EndedPage = { blocks: [], spent: [], next: undefined }
+  const take = (key: BlockKey, row: Row): void => {
+    if (row.block === undefined) page.blocks.push(...endedCopy(where, key, row))
+    page.spent.push(...spentCopy(where, key, row, spentAfterMs))
+  }
+  for (const [slot, rows] of slots) {
+    if (page.blocks.length >= limit || page.spent.length >= SPENT_PAGE) return { ...page, next: slot }
+    if (rows !== undefined) for (const [key, row] of rows) take(key, row)
+    // a slot with too many rows to read ahead
+    else for await (const [key, row] of where.catalog.slot(slot)) take(key, row)
+  }
+  return { ...page, next: end < SLOTS ? end : undefined }
+}
+
+/** For how long at least all of these claims have ended, ms. */
+function ageOf({ endedForMs }: EndedIn, claims: readonly Aged[]): number {
+  return claims.reduce((least, claim) => Math.min(least, endedForMs(claim)), Number.POSITIVE_INFINITY)
+}
+
+/** Ended claims of mirrors are left out: their mirrors remove them. */
+function endedCopy(where: EndedIn, key: BlockKey, { block, claims: all }: Row): EndedPage['blocks'] {
+  if (!isEnded(all) || isMirrorsOnly(all)) return []
+  const claims = sharedClaims(all) as readonly RowClaim[]
+  const forMs = ageOf(where, claims)
+  return [{ key, replicas: replicasOf(claims), size: block?.size ?? 0, claims, forMs }]
+}
+
+function spentCopy(
+  { endedForMs }: EndedIn,
+  key: BlockKey,
+  { block, claims: all }: Row,
+  spentAfterMs: number
+): EndedPage['spent'] {
+  if (all.length <= SPENT_LEAST || isEnded(all)) return []
+  const shared = sharedClaims(all) as readonly RowClaim[]
+  const old = all.filter((claim) => !claim.live && !isMirrorClaim(claim) && endedForMs(claim) >= spentAfterMs)
+  if (old.length < SPENT_LEAST || !shared.some(({ live }) => live)) return []
+  const forMs = Math.min(...old.map(endedForMs))
+  return [{ key, replicas: replicasOf(shared), size: block?.size ?? 0, claims: old, forMs }]
+}

@@ -1,0 +1,102 @@
+/** Claims are kept with their blocks, and the latest of each claimant counts. */
+import assert from 'node:assert/strict'
+import type { BlockKey, HeldClaim } from '@cairn/core'
+import { type Facts, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
+
+export const claimChecks: Facts = {
+  'claims are kept with their proofs, sorted by claimant': async ({ store, reopen }) => {
+    const { key, bytes } = sampleBlock(1)
+    await store.put([{ key, bytes, claims: [TWO, ONE] }])
+    for await (const again of nowAndReopened(store, reopen)) {
+      assert.deepEqual(await again.stat(key), {
+        key,
+        size: bytes.length,
+        replicas: 5,
+        claims: [ONE, TWO]
+      })
+    }
+  },
+  'claims without bytes join a block that is held, durably': async ({ store, reopen }) => {
+    const { key, bytes } = sampleBlock(1)
+    await store.put([{ key, bytes, claims: [ONE] }])
+    await store.put([{ key, claims: [TWO] }])
+    const again = (await reopen?.()) ?? store
+    assert.deepEqual((await again.stat(key))?.claims, [ONE, TWO])
+    assert.deepEqual(await again.get(key), bytes)
+  },
+  'claims without bytes for a block not held are NOT_FOUND': async ({ store }) => {
+    await failure(store.put([{ key: sampleBlock(1).key, claims: [ONE] }]), 'NOT_FOUND')
+    assert.equal(store.usage().blocks, 0)
+  },
+  'claims for blocks that are not held are left out where the caller wants to hear of them': async ({
+    store
+  }) => {
+    const [held, other] = [sampleBlock(1), sampleBlock(2)]
+    await store.put([{ ...held, claims: [ONE] }])
+    const absent = new Set<BlockKey>()
+    const ended = { ...TWO, live: false }
+    await store.put(
+      [held, other].map(({ key }) => ({ key, claims: [ended] })),
+      absent
+    )
+    assert.deepEqual([...absent], [other.key])
+    assert.deepEqual((await store.stat(held.key))?.claims, [ONE, ended])
+    assert.equal(await store.known(other.key), undefined)
+  },
+  'of many claims in one call none is kept when one is refused': async ({ store }) => {
+    const blocks = Array.from({ length: 200 }, (_, i) => sampleBlock(i + 1))
+    await store.put(blocks.slice(0, -1).map((block) => ({ ...block, claims: [ONE] })))
+    await failure(store.put(blocks.map(({ key }) => ({ key, claims: [TWO] }))), 'NOT_FOUND')
+    for (const { key } of blocks.slice(0, -1)) assert.deepEqual((await store.stat(key))?.claims, [ONE])
+  },
+  'one call may bring the bytes and the claims of a block apart': async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    await store.put([
+      { key, claims: [ONE] },
+      { key, bytes, claims: [TWO] }
+    ])
+    assert.deepEqual((await store.stat(key))?.claims, [ONE, TWO])
+  },
+  'the highest sequence wins, whatever the order': async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    const late = sampleClaim('01', { sequence: 7, replicas: 2 })
+    await store.put([{ key, bytes, claims: [late] }])
+    await store.put([{ key, claims: [sampleClaim('01', { sequence: 6, live: false })] }])
+    assert.deepEqual((await store.stat(key))?.claims, [late])
+    const later = sampleClaim('01', { sequence: 8, live: false })
+    await store.put([{ key, bytes, claims: [later, late] }])
+    assert.deepEqual((await store.stat(key))?.claims, [later])
+  },
+  'of two claims with one sequence the ended one wins': async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    const ended = { ...ONE, live: false }
+    await store.put([{ key, bytes, claims: [ONE] }])
+    await store.put([{ key, claims: [ended] }])
+    await store.put([{ key, claims: [ONE] }])
+    assert.deepEqual((await store.stat(key))?.claims, [ended])
+  },
+  'N is the most that a live claim wants, else the most that an ended one did': async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    await store.put([{ key, bytes, claims: [ONE, TWO] }])
+    await store.put([{ key, claims: [{ ...TWO, live: false }] }])
+    assert.equal((await store.stat(key))?.replicas, 3)
+    await store.put([{ key, claims: [{ ...ONE, live: false }] }])
+    assert.equal((await store.stat(key))?.replicas, 5)
+  },
+  "a malformed claim is the caller's bug": async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    const wrong: Partial<HeldClaim>[] = [
+      { claimant: '' },
+      { claimant: 'AB' },
+      { claimant: '00'.repeat(34) },
+      { sequence: -1 },
+      { sequence: 0.5 },
+      { replicas: 0 },
+      { replicas: 33 },
+      { proof: new Uint8Array(4097) }
+    ]
+    for (const claim of wrong) {
+      await assert.rejects(store.put([{ key, bytes, claims: [{ ...ONE, ...claim }] }]), RangeError)
+    }
+  }
+}

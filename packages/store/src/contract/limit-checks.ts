@@ -1,0 +1,50 @@
+/** A full store goes on serving, and a closed one refuses. */
+import assert from 'node:assert/strict'
+import { CairnError } from '@cairn/core'
+import { ENDED, type Facts, ONE, ROOMY_BYTES, type Sample, sampleBlock } from './samples.ts'
+
+export const limitChecks: Facts = {
+  'a full store refuses with FULL, reads, deletes, and takes again once there is room': async ({ store }) => {
+    const held: Sample[] = []
+    let refused: Sample | undefined
+    let seed = 0
+    for (const size of [1024 * 1024, 32 * 1024, 1024]) {
+      for (refused = undefined; refused === undefined && seed < ROOMY_BYTES / 1024; ) {
+        const block = sampleBlock(++seed, size)
+        try {
+          await store.put([{ ...block, claims: [ONE] }])
+          held.push(block)
+        } catch (error) {
+          assert.ok(CairnError.is(error, 'FULL'), String(error))
+          refused = block
+        }
+        assert.ok(store.usage().diskBytes <= store.usage().capacity, 'never above capacity')
+      }
+    }
+    assert.ok(refused !== undefined && held.length > 0)
+    assert.equal(store.usage().full, true)
+    for (const { key, bytes } of held) assert.deepEqual(await store.get(key), bytes)
+    assert.equal(await store.get(refused.key), undefined)
+    const over = held.map(({ key }) => ({ key, claims: [ENDED] }))
+    await store.put(over) // this is what leads to room
+    await store.collect(over)
+    await until('there is room again', () => !store.usage().full)
+    await store.put([{ ...refused, claims: [ONE] }])
+    assert.deepEqual(await store.get(refused.key), refused.bytes)
+  },
+  'a closed store takes no calls': async ({ store }) => {
+    await store.close()
+    await assert.rejects(store.get(sampleBlock(1).key), RangeError)
+    await assert.rejects(store.put([{ ...sampleBlock(1), claims: [ONE] }]), RangeError)
+    await store.close()
+  }
+}
+
+/** Waits, at most ten seconds, for what a store does in its own time, such as compaction. */
+async function until(what: string, condition: () => boolean): Promise<void> {
+  for (let i = 0; i < 1000; i++) {
+    if (condition()) return
+    await new Promise((resolve) => setTimeout(resolve, 10))
+  }
+  assert.fail(`not within ten seconds: ${what}`)
+}

@@ -1,0 +1,159 @@
+/** Blocks whose claims have ended are collected, and in time forgotten. */
+import assert from 'node:assert/strict'
+import { CairnError, slotOf, toHex } from '@cairn/core'
+import {
+  ENDED,
+  type Facts,
+  MIRRORS,
+  nowAndReopened,
+  ONE,
+  type Sample,
+  sampleBlock,
+  sampleClaim,
+  TWO
+} from './samples.ts'
+import { SPENT_LEAST } from './store.ts'
+
+export const collectChecks: Facts = {
+  'a block whose claims have all ended is told apart, and in no slot': async ({ store, reopen }) => {
+    const [ended, mixed, bare] = [1, 2, 3].map((seed) => sampleBlock(seed)) as [Sample, Sample, Sample]
+    await store.put([
+      { ...ended, claims: [ENDED] },
+      { ...mixed, claims: [ENDED, TWO] },
+      { ...bare, claims: [] }
+    ])
+    let latest = store
+    for await (const again of nowAndReopened(store, reopen)) {
+      const summaries = await again.changes(100)
+      assert.deepEqual(
+        new Set(summaries.map(({ slot }) => slot)),
+        new Set([mixed, bare].map(({ key }) => slotOf(key)))
+      )
+      const { blocks, next } = await again.ended({ collected: false, fromSlot: 0, limit: 10 })
+      assert.deepEqual([blocks.map(({ key }) => key), next], [[ended.key], undefined])
+      assert.deepEqual(
+        (await again.ended({ collected: false, fromSlot: slotOf(ended.key) + 1, limit: 10 })).blocks,
+        []
+      )
+      assert.ok(await again.get(ended.key), 'it is there until it is collected')
+      latest = again
+    }
+    await latest.put([{ key: ended.key, claims: [TWO] }])
+    await latest.changes(100)
+    assert.deepEqual(
+      (await latest.ended({ collected: false, fromSlot: 0, limit: 10 })).blocks,
+      [],
+      'claimed again'
+    )
+  },
+  'a collected block is gone, its claims are kept, and it can be put again': async ({ store, reopen }) => {
+    const [one, two] = [sampleBlock(1), sampleBlock(2)]
+    await store.put([one, two].map((block) => ({ ...block, claims: [ENDED] })))
+    await store.collect([
+      { key: one.key, claims: [ENDED] },
+      { key: two.key, claims: [ENDED, TWO] }
+    ])
+    assert.ok(await store.get(two.key), 'under other claims than those named it stays')
+    for await (const again of nowAndReopened(store, reopen)) {
+      assert.equal(await again.get(one.key), undefined)
+      assert.equal(await again.stat(one.key), undefined)
+      const gone = { key: one.key, held: false, replicas: 3, claims: [ENDED] }
+      assert.deepEqual(await again.known(one.key), gone)
+      const all = await again.knownMany([two.key, sampleBlock(3).key, one.key])
+      assert.deepEqual(all, [await again.known(two.key), undefined, gone])
+      const { blocks } = await again.ended({ collected: true, fromSlot: 0, limit: 10 })
+      assert.deepEqual(
+        blocks.map(({ key }) => key),
+        [one.key]
+      )
+      assert.deepEqual([again.usage().blocks, again.usage().bytes], [1, two.bytes.length])
+      await again.put([{ key: one.key, claims: [{ ...TWO, live: false }] }])
+      assert.equal((await again.known(one.key))?.claims.length, 2, 'ended claims are added')
+      await assert.rejects(again.put([{ key: one.key, claims: [TWO] }]), (error) =>
+        CairnError.is(error, 'NOT_FOUND')
+      )
+      await again.put([{ ...one, claims: [sampleClaim('04')] }])
+      assert.deepEqual(await again.get(one.key), one.bytes)
+      assert.equal((await again.stat(one.key))?.claims.length, 3, 'and what had ended is not forgotten')
+      await again.delete([one.key])
+      assert.equal(await again.known(one.key), undefined)
+      await again.put([{ ...one, claims: [ENDED] }])
+      await again.collect([{ key: one.key, claims: [ENDED] }])
+    }
+  },
+  'what is claimed while it is collected stays': async ({ store }) => {
+    const { key, bytes } = sampleBlock(1)
+    await store.put([{ key, bytes, claims: [ENDED] }])
+    const claim = store.put([{ key, claims: [TWO] }])
+    await Promise.all([claim, store.collect([{ key, claims: [ENDED] }])])
+    assert.deepEqual(await store.get(key), bytes)
+    await store.collect([{ key, claims: [ENDED, TWO] }])
+    assert.deepEqual(await store.get(key), bytes, 'a live claim is never collected')
+  }
+}
+
+/** How long ago the claims of these tests ended, ms. */
+const OLD_MS = 1_000_000
+const OLD = Array.from({ length: SPENT_LEAST }, (_, i) => ({
+  ...ENDED,
+  claimant: toHex(Uint8Array.of(16 + i))
+}))
+
+const page = { collected: true, fromSlot: 0, limit: 10, spentAfterMs: OLD_MS - 1_000 }
+
+export const forgetChecks: Facts = {
+  'what was collected is told with its age, and forgotten once that is enough': async ({ store, reopen }) => {
+    const [old, fresh] = [sampleBlock(1), sampleBlock(2)]
+    await store.put([{ key: old.key, claims: [ENDED], endedForMs: OLD_MS }])
+    await store.put([{ ...fresh, claims: [ENDED], endedForMs: OLD_MS }])
+    await store.put([{ key: fresh.key, claims: [{ ...TWO, live: false }] }])
+    await store.collect([{ key: fresh.key, claims: [ENDED, { ...TWO, live: false }] }])
+    let latest = store
+    for await (const again of nowAndReopened(store, reopen)) {
+      const { blocks } = await again.ended(page)
+      const ages = new Map(blocks.map(({ key, forMs }) => [key, forMs]))
+      assert.equal(ages.size, 2)
+      assert.ok((ages.get(old.key) ?? 0) >= OLD_MS - 1_000)
+      assert.ok((ages.get(fresh.key) ?? OLD_MS) < OLD_MS / 2, 'as old as its youngest claim')
+      latest = again
+    }
+    await latest.forget([
+      { key: old.key, claims: [ENDED] },
+      { key: fresh.key, claims: [ENDED] }
+    ])
+    assert.equal(await latest.known(old.key), undefined)
+    assert.equal((await latest.known(fresh.key))?.claims.length, 2, 'what has changed stays')
+    await latest.put([{ ...old, claims: [ONE] }])
+    assert.deepEqual((await latest.stat(old.key))?.claims, [ONE])
+  },
+  'claims that ended long ago can be dropped where others live, and no more': async ({ store, reopen }) => {
+    const [many, few] = [sampleBlock(1), sampleBlock(2)]
+    const fresh = { ...ENDED, claimant: 'f0' }
+    for (const block of [many, few]) await store.put([{ ...block, claims: [ONE, MIRRORS] }])
+    const before = await store.changes(10)
+    await store.put([{ key: many.key, claims: OLD, endedForMs: OLD_MS }])
+    await store.put([{ key: few.key, claims: OLD.slice(1), endedForMs: OLD_MS }])
+    await store.put([many, few].map(({ key }) => ({ key, claims: [fresh] })))
+    assert.deepEqual(await store.changes(10), before, 'what ended beside a live claim is not compared')
+    assert.deepEqual((await store.ended({ ...page, collected: false })).spent, [])
+    const { blocks, spent } = await store.ended(page)
+    assert.deepEqual(blocks, [])
+    assert.deepEqual(
+      spent.map(({ key, claims }) => [key, claims.map(({ claimant }) => claimant)]),
+      [[many.key, OLD.map(({ claimant }) => claimant)]]
+    )
+    await store.forget([
+      { key: many.key, claims: OLD.map((claim) => ({ ...claim, sequence: 1 })) },
+      { key: few.key, claims: [ONE, ...OLD.slice(1), fresh] }
+    ])
+    assert.equal((await store.stat(many.key))?.claims.length, 2 + OLD.length, 'other claims than those')
+    assert.equal((await store.stat(few.key))?.claims.length, 1 + OLD.length, 'never all')
+    await store.forget(spent)
+    for await (const again of nowAndReopened(store, reopen)) {
+      assert.deepEqual((await again.stat(many.key))?.claims, [ONE, fresh])
+      assert.deepEqual(await again.get(many.key), many.bytes)
+      assert.equal((await again.heads([many.key]))[0]?.mirrored, true)
+      assert.deepEqual((await again.ended(page)).spent, [])
+    }
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Mends what a disk has lost while the store ran: the file of a segment is gone, cut, or another one. Every
+ * row that the index has there is looked at. What an open file or the rest of it still gives is written
+ * again. The rest is lost: it no longer counts, and other members are asked for it.
+ */
+import type { BlockKey } from '@cairn/core'
+import { CairnError, counted } from '@cairn/core'
+import type { Op } from '../blocks/operations.ts'
+import type { SegmentRow } from '../catalog/catalog.ts'
+import { partsOf, type Row } from '../catalog/row.ts'
+import type { Files } from '../segments/files.ts'
+import type { Change } from '../segments/presence.ts'
+import type { Position } from '../segments/record.ts'
+import type { Room } from '../segments/room.ts'
+import { dropSegment } from './compact.ts'
+import type { ScrubContext } from './scrub.ts'
+
+/** Rows that are looked at and written in one go. */
+const MEND_ROWS = 256
+const MEND_BYTES = 8 * 1024 * 1024
+
+export interface SegmentLoss {
+  segment: number
+  change: Change
+  /** The first byte that is missing or can't be trusted. */
+  from: number
+}
+
+export interface SalvageContext extends ScrubContext {
+  room: Room
+  /** A block that was about to be lost was written again. */
+  onSaved: (key: BlockKey) => void
+}
+
+export interface Salvaged {
+  saved: BlockKey[]
+  lost: BlockKey[]
+}
+
+/** Compares the files of all segments with what the index says of them. */
+export async function findLosses(
+  files: Files,
+  segments: ReadonlyMap<number, SegmentRow>
+): Promise<SegmentLoss[]> {
+  const losses: SegmentLoss[] = []
+  for (const [segment, row] of [...segments]) {
+    const found = await files.look(segment, row)
+    // Compaction may have removed it meanwhile.
+    if (found === undefined || row.doomed || !segments.has(segment)) continue
+    losses.push({ segment, change: found.change, from: found.change === 'shorter' ? found.size : 0 })
+  }
+  return losses
+}
+
+/** Saves what can be saved of these segments, and deletes the rest. Compaction must not run meanwhile. */
+export async function salvage(context: SalvageContext, losses: readonly SegmentLoss[]): Promise<Salvaged> {
+  const { catalog, writer, segments, room } = context
+  const mended: Salvaged = { saved: [], lost: [] }
+  if (losses.some(({ segment }) => segment === writer.segment)) await writer.seal()
+  const from = new Map(losses.map((loss) => [loss.segment, loss.from]))
+  const isLost = (at: Position & { size?: number; length?: number }): boolean =>
+    at.offset + (at.size ?? at.length ?? 0) > (from.get(at.segment) ?? Number.POSITIVE_INFINITY)
+  let rows: [BlockKey, Row][] = []
+  let bytes = 0
+  for await (const [key, row] of catalog.all()) {
+    if (!partsOf(row).some(isLost)) continue
+    rows.push([key, row])
+    bytes += row.block?.size ?? 0
+    if (rows.length < MEND_ROWS && bytes < MEND_BYTES) continue
+    await mendRows(context, rows, { isLost, mended })
+    rows = []
+    bytes = 0
+  }
+  await mendRows(context, rows, { isLost, mended })
+  for (const { segment, change, from } of losses) {
+    const row = segments.get(segment)
+    if (row === undefined) continue
+    if (change !== 'shorter') await dropSegment(context, segment)
+    else {
+      room.segments -= row.size - from
+      await writer.setSegment(segment, { size: from, scrubbedAtMs: 0 }) // the rest is verified soon
+    }
+  }
+  return mended
+}
+
+async function mendRows(
+  { reader, writer, catalog, onSaved }: SalvageContext,
+  rows: readonly [BlockKey, Row][],
+  { isLost, mended }: { isLost: (at: Position) => boolean; mended: Salvaged }
+): Promise<void> {
+  const ops = await Promise.all(rows.map(([key, row]) => reader.moved(key, row, isLost)))
+  await Promise.all(
+    ops.map(async (op, i) => {
+      const [key, { block }] = rows[i] as [BlockKey, Row]
+      if (op !== undefined) await written(writer.submit([op], true), () => block && reader.lose(key, block))
+    })
+  )
+  const held = await catalog.rows(rows.map(([key]) => key))
+  rows.forEach(([key, { block }], i) => {
+    if (block === undefined) return
+    if (held[i]?.block === undefined) mended.lost.push(key)
+    else if (isSaved(ops[i])) {
+      mended.saved.push(key)
+      onSaved(key)
+    }
+  })
+}
+
+const isSaved = (op: Op | undefined): boolean => op?.type === 'move' && op.bytes !== undefined
+
+/** If there is no room for a block that is to be saved, it is lost. */
+async function written(writing: Promise<void>, lose: () => Promise<void> | undefined): Promise<void> {
+  try {
+    await writing
+  } catch (cause) {
+    if (!CairnError.is(cause, 'FULL')) throw cause
+    await lose()
+  }
+}
+
+const SAID: Record<Change, string> = {
+  gone: 'is gone',
+  replaced: 'is another file than was written',
+  shorter: 'was cut',
+  written: 'was written to by somebody else'
+}
+
+/** The error that the owner of the store is told. */
+export function lossError(
+  files: Files,
+  losses: readonly SegmentLoss[],
+  { saved, lost }: Salvaged
+): CairnError {
+  const [first] = losses as [SegmentLoss]
+  const more = losses.length === 1 ? '' : `, and ${losses.length - 1} more changed`
+  const what = `the disk lost data: ${files.path(first.segment)} ${SAID[first.change]}${more}`
+  const kept = saved.length === 0 ? '' : `; saved from it: ${counted(saved.length, 'block')}`
+  const fetched =
+    lost.length === 0 ? '' : `; fetched again from the other members: ${counted(lost.length, 'block')}`
+  return new CairnError('DISK_FAILED', `${what}${kept}${fetched}`, {
+    hint: 'look at the system log for errors of the disk, and whether something else writes to this folder'
+  })
+}

@@ -1,0 +1,45 @@
+import { hash } from 'node:crypto'
+import { FINGERPRINT_BYTES, multihashOf, toHex } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Fingerprinted, Sum } from '../../src/catalog/slot-digest.ts'
+import { claimsDigest } from '../../src/contract/claims.ts'
+import { ENDED, ONE, sampleBlock, TWO } from '../../src/contract/samples.ts'
+
+const sum = suite('Sum')
+
+function summed(blocks: readonly Fingerprinted[], replicas: number): ReturnType<Sum['summaries']> {
+  const all = new Sum(7, 1 << (replicas - 1))
+  for (const block of blocks) all.add(block)
+  return all.summaries()
+}
+
+for (const count of [1, 127, 128, 300]) {
+  sum(`the fingerprint of ${count} blocks is one hash over their keys and claims`, () => {
+    const blocks = Array.from({ length: count }, (_, i): Fingerprinted => {
+      const claims = i % 3 === 0 ? [ONE, TWO] : [ONE]
+      return { key: sampleBlock(i).key, size: 10, replicas: 3, claims }
+    })
+    const parts = blocks.flatMap(({ key, claims }) => [multihashOf(key), claimsDigest(claims)])
+    const digest = hash('sha256', Buffer.concat(parts), 'buffer').subarray(0, FINGERPRINT_BYTES)
+    const expected = { slot: 7, replicas: 3, blocks: count, bytes: 10 * count, fingerprint: toHex(digest) }
+    assert.equal(summed(blocks, 3), [expected])
+  })
+}
+
+sum('what has ended, or wants another number of copies, is in no fingerprint', () => {
+  const { key } = sampleBlock(1)
+  const others = [
+    { key, size: 10, replicas: 3, claims: [ENDED] },
+    { key, size: 10, replicas: 5, claims: [ONE] }
+  ]
+  assert.equal(summed(others, 3), [{ slot: 7, replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }])
+})
+
+sum('what has ended is counted', () => {
+  const one = new Sum(7, 1)
+  for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [ENDED] })
+  assert.equal(one.ended, { blocks: 2, bytes: 20 })
+})
+
+sum.run()

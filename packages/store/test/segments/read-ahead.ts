@@ -1,0 +1,45 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { CACHED_MS, ReadAhead, STRETCH_BYTES } from '../../src/segments/read-ahead.ts'
+
+const stretches = suite('Stretches')
+
+function open(read: () => Promise<void> = async () => {}) {
+  const seen = { nowMs: 0, reads: [] as number[] }
+  const all = new ReadAhead(() => seen.nowMs)
+  const fetch = (offset: number, segment = 1) =>
+    all.fetch({ segment, offset }, (from) => {
+      seen.reads.push(from)
+      return read()
+    })
+  return { seen, fetch }
+}
+
+stretches('the second block that is wanted of a stretch has it read, once for all that follow', async () => {
+  const { seen, fetch } = open()
+  const offsets = [5_000, 0, 9_000, STRETCH_BYTES - 1].map((offset) => STRETCH_BYTES + offset)
+  assert.equal(await Promise.all(offsets.map((offset) => fetch(offset))), [false, true, true, true])
+  assert.equal(seen.reads, [STRETCH_BYTES])
+})
+
+stretches('blocks that lie far apart, or are wanted long after each other, are read alone', async () => {
+  const { seen, fetch } = open()
+  assert.equal([await fetch(0), await fetch(STRETCH_BYTES), await fetch(0, 2)], [false, false, false])
+  seen.nowMs = CACHED_MS
+  assert.not(await fetch(100))
+  assert.equal(seen.reads, [])
+})
+
+stretches('a stretch is not taken to be in the cache for long, nor if it could not be read', async () => {
+  const { seen, fetch } = open()
+  assert.equal([await fetch(0), await fetch(100)], [false, true])
+  seen.nowMs = CACHED_MS
+  assert.not(await fetch(200))
+  const broken = open(() => Promise.reject(new Error('EIO')))
+  assert.equal(
+    [await broken.fetch(0), await broken.fetch(100), await broken.fetch(200)],
+    [false, false, false]
+  )
+})
+
+stretches.run()
