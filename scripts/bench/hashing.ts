@@ -5,11 +5,13 @@
  * Run: npm run bench -- hashing [--rounds 100]
  */
 import { hash, randomFillSync } from 'node:crypto'
+import { enableV8Tuning } from '@cairn/blocks'
 import { chooseLanes, createLanes, hashBeside, hasShaInstructions, paged } from '@cairn/blocks/hashing'
 import { flagsOf } from './flags.ts'
 import { MIB } from './inputs.ts'
 import { median, timed } from './table.ts'
 
+enableV8Tuning() // as the CLI does
 const { rounds } = flagsOf({ rounds: 100 })
 const startedMs = performance.now()
 const chosen = chooseLanes()

@@ -1,5 +1,6 @@
 /** The process: arguments in, one exit code out. Everything else is in the commands. */
 
+import { enableV8Tuning } from '@cairn/blocks'
 import { describeFailure, EXIT, reportFailure } from './output/failure.ts'
 import { askedOf, buildProgram, CommanderError, commandOf, usageError } from './program.ts'
 import { outputOf, type Program } from './session/session.ts'
@@ -43,6 +44,8 @@ process.stderr.on('error', () => {})
 for (const [name, value] of Object.entries(process.env)) {
   if (name.startsWith('CAIRN_') && value === '') delete process.env[name]
 }
+
+enableV8Tuning() // the CLI owns its process
 
 const exit = await main(process.argv.slice(2))
 await Promise.all([flushed(process.stdout), flushed(process.stderr)])

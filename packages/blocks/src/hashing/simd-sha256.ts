@@ -4,6 +4,7 @@
  */
 import { hash, randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
+import { isV8TuningEnabled } from '../memory/v8-opt-in.ts'
 import { lanesProgram, PLACES, type Places, type Width } from './simd-program.ts'
 
 /** A processor without them reaches half of this, one with them twice as much. MiB a second. */
@@ -61,6 +62,7 @@ export function createLanes(width: Width): Lanes {
 }
 
 function compile(bytes: Uint8Array<ArrayBuffer>): WebAssembly.Module {
+  if (!isV8TuningEnabled()) return new WebAssembly.Module(bytes)
   const set = (on: readonly string[], off: readonly string[]): void =>
     setFlagsFromString([...on.map((flag) => `--${flag}`), ...off.map((flag) => `--no-${flag}`)].join(' '))
   set(WIDE_FLAGS, LATE_FLAGS)
@@ -86,7 +88,7 @@ export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
   const blocks = Array.from({ length: 8 }, () => randomBytes(TRIED_BYTES / 4))
   const aloneMs = leastMs(() => digest('sha256', blocks[0] as Uint8Array))
   let best: (Chosen & { msPerBlock: number }) | undefined
-  for (const width of WIDENS ? ([8, 4] as const) : ([4] as const)) {
+  for (const width of WIDENS && isV8TuningEnabled() ? ([8, 4] as const) : ([4] as const)) {
     const [lanes, some] = [createLanes(width), blocks.slice(0, width)]
     const beside = hashBeside(lanes)
     if (`${beside(some)}` !== `${some.map((bytes) => digest('sha256', bytes))}`) continue

@@ -7,6 +7,7 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { enableV8Tuning, isV8TuningEnabled } from './v8-opt-in.ts'
 
 /** The bytes between two collections. With 8 MiB full collections come half as often, with 16 no less. */
 const BETWEEN_BYTES = 4 * 1024 * 1024
@@ -20,6 +21,7 @@ let wanted = 0
 
 /** Notes that so many bytes came in memory of their own, which is garbage now or soon. */
 export function noteGarbage(length: number): void {
+  if (!isV8TuningEnabled()) return
   bytes += length
   if (bytes < BETWEEN_BYTES) return
   bytes = 0
@@ -56,6 +58,7 @@ const GROWTH_PERCENT_MAX = 100
  * What outlives it is garbage before long, and the old generation is kept from filling up with it.
  */
 export function setYoung(semiSpaceBytes: number): void {
+  enableV8Tuning()
   if (wanted === 0) watchCollections()
   wanted = semiSpaceBytes
   grow()

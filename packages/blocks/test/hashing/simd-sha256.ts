@@ -3,6 +3,9 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { chooseLanes, createLanes, hashBeside } from '../../src/hashing/simd-sha256.ts'
+import { enableV8Tuning } from '../../src/memory/v8-opt-in.ts'
+
+enableV8Tuning()
 
 const lanes = suite('lanes')
 

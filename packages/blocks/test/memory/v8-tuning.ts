@@ -3,7 +3,7 @@ import { getHeapSpaceStatistics } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { noteGarbage, setYoung } from '../../src/index.ts'
+import { enableV8Tuning, noteGarbage, setYoung } from '../../src/index.ts'
 import { growthPercent } from '../../src/memory/v8-tuning.node.ts'
 import { noteGarbage as noteOnWeb } from '../../src/memory/v8-tuning.web.ts'
 
@@ -28,6 +28,7 @@ async function forcedBy(act: () => void): Promise<number> {
 }
 
 young('a young collection comes for every 4 MiB, however small the pieces', async () => {
+  enableV8Tuning()
   noteGarbage(4 * MIB) // V8 may make a full one of the first, after all that was loaded
   const forced = await forcedBy(() => {
     for (let i = 0; i < 128; i++) noteGarbage(MIB / 16)

@@ -1,6 +1,6 @@
 /**
  * The only writer. It takes what callers submit, plans it against the index, writes it in groups and syncs
- * them. Only then the groups go into the index (`index-updater.ts`), and the callers are answered. While one sync
+ * them. Then the groups go into the index (`index-updater.ts`), and the callers are answered. While one sync
  * runs, the next group is written (pipelined group commit), so callers at the same time share syncs. A failed
  * sync is final: the store writes nothing after it, and refuses whatever was not answered by then.
  */

@@ -1,0 +1,36 @@
+/** V8 tuning is opt-in. Each case runs in its own process, since the opt-in cannot be undone. */
+import { execFileSync } from 'node:child_process'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+
+const source = (path: string): string => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
+
+/** The V8 flags that a process sets while it allocates block buffers and hashes. Forcing a GC needs a flag. */
+function flagsSet(optIn: boolean): string {
+  const program = `
+    import { syncBuiltinESMExports } from 'node:module'
+    import v8 from 'node:v8'
+    const set = v8.setFlagsFromString
+    v8.setFlagsFromString = (flags) => (console.log(flags), set(flags))
+    syncBuiltinESMExports()
+    const { enableV8Tuning, noteGarbage } = await import(${source('index.ts')})
+    const { createLanes, hashAside, paged } = await import(${source('hashing.ts')})
+    if (${optIn}) enableV8Tuning()
+    noteGarbage(2 ** 26)
+    createLanes(4)
+    await hashAside('sha256', paged(2 ** 20))`
+  const args = [...process.execArgv, '--input-type=module', '--eval', program]
+  return execFileSync(process.execPath, args, { encoding: 'utf8' })
+}
+
+const optIn = suite('V8 opt-in')
+
+optIn('no V8 flag is set by default', () => {
+  assert.is(flagsSet(false), '')
+})
+
+optIn('enableV8Tuning turns on forced collections and the SIMD compiler flags', () => {
+  assert.match(flagsSet(true), /--expose-gc.*--no-liftoff/s)
+})
+
+optIn.run()
