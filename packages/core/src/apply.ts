@@ -1,45 +1,45 @@
 /** What each event changes, and what follows from it at once. Everything else waits for the next look. */
 
-import { onSummaries, onTaken, reconcileDoubt, uncover } from './anti-entropy/compare.ts'
 import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
-import { noteGone, noteStored } from './audits/answers.ts'
+import { invalidateCoverage, onSummaries, onTaken, reconcileRestart } from './anti-entropy/reconciler.ts'
+import { onAuditListed } from './audits/auditor.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
-import { onAuditListed } from './audits/rounds.ts'
+import { noteGone, noteStored } from './audits/prover.ts'
 import { slotOf } from './base/block.ts'
-import { onStoreAnswer } from './base/questions.ts'
-import { calledFor, isFreeingEvent, onFreeingEvent, onLost } from './gc/freeing.ts'
-import { step as membershipStep } from './membership/members.ts'
-import { doubtMirrors, onMirrorEvent } from './mirrors/mirrors.ts'
-import { mirrorsOf, recordRead } from './mirrors/told.ts'
+import { onStoreAnswer } from './base/store-requests.ts'
+import { cancelDeletion, isGcEvent, onGcEvent, onLost } from './gc/gc.ts'
+import { step as membershipStep } from './membership/swim.ts'
+import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
+import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
 import { placeOf } from './placement/place.ts'
 import { receive } from './receive.ts'
 import { onRefEvent } from './refs/refs.ts'
 import { repairLost } from './repair.ts'
 import { startSurvey } from './safety/survey.ts'
-import { onDropped } from './seats/lapses.ts'
+import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
 import { onFetchEnded, onFetched, unread, unwant, want } from './transfer/fetch.ts'
-import { noteServed } from './transfer/ration.ts'
+import { noteServed } from './transfer/repair-throttle.ts'
 import { cancelPut, onAnswered, onSendEnded, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
-import { refScene, remembered, seatScene, surveyScene, viewOf } from './views.ts'
+import { refScene, restorePersisted, seatScene, surveyScene, viewOf } from './views.ts'
 import { REASON_CHARS_MAX } from './wire.ts'
 
 export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: number): readonly Effect[] {
   const { holders, writes, fetches, reconciler, surveys } = core
-  if (isFreeingEvent(event)) {
+  if (isGcEvent(event)) {
     if (event.type === 'gone' || event.type === 'collected')
       noteGone(core.auditing.holding, event.keys, dataMs)
     if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.lapses, event.keys)
-    return onFreeingEvent(core.freeing, core, event, dataMs)
+    return onGcEvent(core.freeing, core, event, dataMs)
   }
   switch (event.type) {
     case 'message':
       return receive(core, event, nowMs, dataMs)
     case 'put':
       noteServed(fetches.ration, dataMs)
-      calledFor(
+      cancelDeletion(
         core.freeing,
         event.entries.map(({ key }) => key)
       )
@@ -64,7 +64,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       onFetchEnded(fetches, event, dataMs)
       return []
     case 'stored':
-      calledFor(core.freeing, event.keys)
+      cancelDeletion(core.freeing, event.keys)
       noteStored(core.auditing.holding, event.keys)
       return event.keys.flatMap((key) => unwant(fetches, key))
     case 'summaries':
@@ -87,12 +87,12 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
         ...onLookedUp(reconciler.listings, (id) => reconciler.peers.get(id), event, dataMs)
       ]
     case 'lost':
-      calledFor(core.freeing, [event.key])
+      cancelDeletion(core.freeing, [event.key])
       onLost(core.freeing, event.key)
-      uncover(reconciler, placeOf({ slot: slotOf(event.key), replicas: event.replicas }))
+      invalidateCoverage(reconciler, placeOf({ slot: slotOf(event.key), replicas: event.replicas }))
       repairLost(fetches, holders, event, dataMs)
       noteGone(core.auditing.holding, [event.key], dataMs)
-      doubtMirrors(core.mirrors)
+      recheckMirrors(core.mirrors)
       return []
     case 'reached':
       if (core.rounds !== undefined) onReached(core.rounds, seatScene(core), event, dataMs)
@@ -100,9 +100,13 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'owned':
       return core.rounds === undefined ? [] : onOwnedListed(core.rounds, seatScene(core), event, dataMs)
     case 'remember':
-      return membershipStep(core.membership, { ...event, members: remembered(core, event, dataMs) }, nowMs)
+      return membershipStep(
+        core.membership,
+        { ...event, members: restorePersisted(core, event, dataMs) },
+        nowMs
+      )
     case 'disconnected':
-      reconcileDoubt(reconciler, event.peer)
+      reconcileRestart(reconciler, event.peer)
       return membershipStep(core.membership, event, nowMs)
     case 'survey':
     case 'inquire':

@@ -4,18 +4,23 @@
  * that has finished comes back as an event, and `deadline` says when a tick is wanted.
  */
 
-import { reconcileDeadline, reconcileDoubt, reconcileForget, reconcileTick } from './anti-entropy/compare.ts'
 import type { CompareAction } from './anti-entropy/messages.ts'
+import {
+  reconcileDeadline,
+  reconcileForget,
+  reconcileRestart,
+  reconcileTick
+} from './anti-entropy/reconciler.ts'
 import { apply } from './apply.ts'
-import { noteAsked } from './audits/answers.ts'
 import { auditDeadline, auditMember, auditTick } from './audits/audits.ts'
+import { noteAsked } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
-import { freeingDeadline, freeingForget, freeingTick, isBeingLetGo, onDiffering } from './gc/freeing.ts'
+import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
 import { isLiving, type Member } from './membership/member.ts'
-import { members, deadline as membershipDeadline, step as membershipStep } from './membership/members.ts'
 import { ownMember } from './membership/state.ts'
-import { isLook, lookOf, mirrorsDeadline, mirrorsTick, onMirrorLooked } from './mirrors/mirrors.ts'
-import { tellRefs } from './mirrors/told.ts'
+import { members, deadline as membershipDeadline, step as membershipStep } from './membership/swim.ts'
+import { directoryTick } from './mirrors/discovery.ts'
+import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { placeMember, vacancyDeadline, vacatePlaces } from './placement/holders.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { livingCarriers } from './refs/table.ts'
@@ -23,7 +28,7 @@ import { type Missing, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
 import type { Count } from './safety/replica-count.ts'
 import { surveysDeadline, surveysTick } from './safety/survey.ts'
-import { isDropped } from './seats/lapses.ts'
+import { isDropped } from './seats/lease-expiry.ts'
 import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
 import { fetchDeadline, fetchForget, fetchTick, hasRepairRoom } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
@@ -41,7 +46,7 @@ function restDeadline(core: Core): number {
     vacancyDeadline(core.holders),
     writesDeadline(core.writes),
     fetchDeadline(core.fetches),
-    freeingDeadline(core.freeing, core),
+    gcDeadline(core.freeing, core),
     surveysDeadline(core.surveys),
     refsDeadline(core.refs),
     mirrorsDeadline(core.mirrors),
@@ -56,16 +61,17 @@ function restDeadline(core: Core): number {
 export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreAction[] {
   const actions: CoreAction[] = []
   const dataMs = dataTime(core, nowMs)
-  const touched = touches(core, event)
+  const touched = scopeOf(core, event)
   const emit = (more: readonly Effect[]): void => {
     for (const action of more) {
       if (action.type === 'fetch-blocks') emit(noteAsked(core.auditing.holding, action, dataMs))
-      if (action.type === 'missing') repairMissing(core.fetches, core.holders, wantedOf(core, action), dataMs)
+      if (action.type === 'missing')
+        repairMissing(core.fetches, core.holders, withoutExpired(core, action), dataMs)
       else if (action.type === 'differing') onDiffering(core.freeing, action.from, action.blocks)
       else if (action.type === 'mirror-look')
-        emit(onRefEvent(core.refs, refScene(core, dataMs), lookOf(core.mirrors, action.id)))
-      else if (action.type === 'ref-read-over' && isLook(action.request))
-        onMirrorLooked(core.mirrors, action, dataMs)
+        emit(onRefEvent(core.refs, refScene(core, dataMs), pollRequest(core.mirrors, action.id)))
+      else if (action.type === 'ref-read-over' && isPoll(action.request))
+        onMirrorPolled(core.mirrors, action, dataMs)
       else actions.push(action.type === 'keep' ? withSeats(core, action, dataMs) : action)
       if (action.type === 'member') emit(memberChanged(core, action.member, dataMs))
       if (action.type === 'forget' && core.rounds !== undefined) forgetMember(core.rounds, action.id)
@@ -90,13 +96,13 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   vacatePlaces(core.holders, dataMs)
   emit(writesTick(core.writes, core.holders, dataMs))
   emit(compareTick(core, dataMs))
-  emit(freeingTick(core.freeing, core, dataMs, membersKnown(core, dataMs)))
+  emit(gcTick(core.freeing, core, dataMs, membersKnown(core, dataMs)))
   emit(fetchTick(core.fetches, core.holders, dataMs))
   emit(surveysTick(core.surveys, dataMs))
   emit(refsTick(core.refs, refScene(core, dataMs)))
   emit(mirrorsTick(core.mirrors, mirrorScene(core, dataMs), dataMs))
   const carriersOf = (id: string) => livingCarriers(core.refs.table, core.holders, id)
-  emit(tellRefs(core.refsTold, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs }))
+  emit(directoryTick(core.refsTold, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs }))
   core.passVersion = core.holders.version
   emit(auditTick(core.auditing, core.reconciler, viewOf(core, dataMs)))
   core.restDueMs = restDeadline(core)
@@ -105,7 +111,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
 }
 
 /** What is missing here, without what was let go of a moment ago because its owner is long gone. */
-function wantedOf({ rounds }: Core, missing: Missing): Missing {
+function withoutExpired({ rounds }: Core, missing: Missing): Missing {
   if (rounds === undefined || rounds.lapses.dropped.size === 0) return missing
   return { ...missing, entries: missing.entries.filter((entry) => !isDropped(rounds.lapses, entry)) }
 }
@@ -122,7 +128,7 @@ function compareTick(core: Core, dataMs: number): CompareAction[] {
  * Which part of the data an event can change, and so what must be looked at. Most events are messages between
  * members, which change nothing, or comparisons that find no difference.
  */
-function touches(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' {
+function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' {
   if (event.type === 'tick' || event.type === 'served') return 'nothing'
   if (event.type !== 'message') return 'all'
   if (isGossip(event.message)) return 'nothing'
@@ -152,14 +158,14 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   placeMember(core.holders, member, dataMs)
   const audit = auditMember(core.auditing, member.id, isLiving(member.state))
   if (isLiving(member.state)) {
-    if (core.lives.get(member.id) !== member.incarnation) reconcileDoubt(core.reconciler, member.id)
+    if (core.lives.get(member.id) !== member.incarnation) reconcileRestart(core.reconciler, member.id)
     core.lives.set(member.id, member.incarnation)
     return audit
   }
   core.lives.delete(member.id)
   core.reconciler.lostMs = dataMs
   reconcileForget(core.reconciler, member.id)
-  freeingForget(core.freeing, member.id)
+  gcForget(core.freeing, member.id)
   return [
     ...audit,
     ...writesForget(core.writes, core.holders, member.id, dataMs),
@@ -195,6 +201,6 @@ export function leftToHandOver(core: Core): Count {
 }
 
 /** Whether a copy is being deleted, so that nothing that arrives for it may be acknowledged. */
-export function isLettingGo({ freeing, rounds }: Core, key: BlockKey): boolean {
-  return isBeingLetGo(freeing, key) || rounds?.lapses.going.has(key) === true
+export function isDeleting({ freeing, rounds }: Core, key: BlockKey): boolean {
+  return isBeingReleased(freeing, key) || rounds?.lapses.going.has(key) === true
 }

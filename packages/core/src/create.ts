@@ -1,15 +1,15 @@
 /** A new core: the state of all rooms, put together. */
 
-import { createReconciler } from './anti-entropy/compare.ts'
+import { createReconciler } from './anti-entropy/reconciler.ts'
 import { createAuditing } from './audits/audits.ts'
 import type { PeerId } from './base/block.ts'
 import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
-import { createFreeing } from './gc/freeing.ts'
-import { createMembership } from './membership/members.ts'
+import { createGc } from './gc/gc.ts'
 import { ownMember } from './membership/state.ts'
+import { createMembership } from './membership/swim.ts'
+import { createMirrorDirectory } from './mirrors/discovery.ts'
 import { createMirrors } from './mirrors/mirrors.ts'
-import { createRefsTold } from './mirrors/told.ts'
 import { createHolders, placeMember } from './placement/holders.ts'
 import { createRefs } from './refs/refs.ts'
 import { createSurveys } from './safety/survey.ts'
@@ -55,7 +55,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     fetches: createFetches(id, config),
     reconciler,
     surveys: createSurveys(id, tokens),
-    freeing: createFreeing(id, life, config),
+    freeing: createGc(id, life, config),
     refs: createRefs(
       options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] },
       { self: id, crypto, replicas: config.replicas },
@@ -67,7 +67,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     ),
     mirrors: createMirrors(),
     rounds,
-    refsTold: createRefsTold(),
+    refsTold: createMirrorDirectory(),
     shortTold: undefined,
     placed,
     stalledMs: 0,

@@ -1,11 +1,17 @@
 /** Deprecated aliases: the names under which 0.1.0 exported what has since been renamed. */
 
 export {
+  /** @deprecated Use `isDeleting`. */
+  isDeleting as isLettingGo,
   /** @deprecated Use `repairPausedFor`. */
   repairPausedFor as brakedFor
 } from './core.ts'
-
 export type {
   /** @deprecated Use `AtRiskKey`. */
   AtRiskKey as DoomedKey
 } from './safety/at-risk.ts'
+
+export {
+  /** @deprecated Use `isGc`. */
+  isGc as isFreeing
+} from './wire.ts'

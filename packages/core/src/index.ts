@@ -1,11 +1,11 @@
 /** The decisions of a node, pure: nothing here waits, reads a clock or does I/O. `core.ts` is the door. */
 
-export type { KnownClaims, TakeOutcome } from './anti-entropy/claims.ts'
+export type { KnownClaims, TakeOutcome } from './anti-entropy/claim-sync.ts'
 export type { Listed } from './anti-entropy/messages.ts'
+export type { Asked, AuditRecord } from './audits/auditor.ts'
 export type { AuditEvent } from './audits/audits.ts'
 export { isWatched } from './audits/faults.ts'
 export type { AuditAction, Fault, Proven } from './audits/messages.ts'
-export type { Asked, AuditRecord } from './audits/rounds.ts'
 export {
   type FaultKind,
   NONCE_BYTES,
@@ -18,39 +18,39 @@ export * from './base/block.ts'
 export * from './base/bytes.ts'
 export * from './base/codec.ts'
 export * from './base/config.ts'
-export { counted, grouped, sized } from './base/counted.ts'
 export * from './base/crypto.ts'
 export * from './base/errors.ts'
-export { type Given, given } from './base/given.ts'
+export { counted, grouped, sized } from './base/format.ts'
 export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'
 export * from './base/merkle.ts'
-export { nearest } from './base/nearest.ts'
-export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/queue.ts'
+export { type Given, given } from './base/omit-undefined.ts'
 export * from './base/random.ts'
+export { nearest } from './base/spelling.ts'
+export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'
 export {
   coreDeadline,
   coreStep,
-  isLettingGo,
+  isDeleting,
   leftToHandOver,
   mayLeave,
   repairPausedFor
 } from './core.ts'
 export { createCore } from './create.ts'
 export * from './deprecated.ts'
-export type { EndedCopy } from './gc/ended.ts'
 export type { Copy } from './gc/release.ts'
+export type { EndedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
 export * from './membership/member.ts'
-export * from './membership/members.ts'
 export * from './membership/messages.ts'
-export { BEHIND_ROUTER } from './membership/reach.ts'
+export { BEHIND_ROUTER } from './membership/reachability.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
-export { factsStatement, hasSigned, signFacts } from './membership/signed.ts'
+export { factsStatement, hasSigned, signFacts } from './membership/signed-facts.ts'
 export type { KeptMember, Looking, Membership, MembershipAction } from './membership/state.ts'
+export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
 export {
   type KeptMirror,
@@ -74,7 +74,7 @@ export {
   vacatePlaces
 } from './placement/holders.ts'
 export * from './placement/placement.ts'
-export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/score.ts'
+export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
 export { bestRef, type RefOptions } from './refs/refs.ts'
 export {
@@ -140,7 +140,6 @@ export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
 export type { SurveyMessage } from './safety/survey.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
-export { seatingOf } from './seats/places.ts'
 export { chargeOf, overQuota, type QuotaScene, quotaOf } from './seats/quota.ts'
 export { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from './seats/rules.ts'
 export {
@@ -154,6 +153,7 @@ export {
   type Vouched,
   vouchFor
 } from './seats/seats.ts'
+export { seatingOf } from './seats/weights.ts'
 export {
   answeredAfter,
   askedOnce,
@@ -163,9 +163,9 @@ export {
   hedgeAfter
 } from './transfer/hedge.ts'
 export type { FetchPurpose } from './transfer/transfers.ts'
-export { type Ack, FULL_MARK } from './transfer/wanting.ts'
-export type { FetchOutcome, Tried } from './transfer/wants.ts'
+export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'
+export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
 export type { Core, CoreAction, CoreEvent, CoreOptions } from './types.ts'
 export { leaseHereMs } from './views.ts'
 export * from './wire.ts'

@@ -3,28 +3,28 @@
  * come from living members, and each member may ask a limited number of questions.
  */
 
-import { onCompareMessage } from './anti-entropy/compare.ts'
+import { onCompareMessage } from './anti-entropy/reconciler.ts'
 import { onAuditMessage } from './audits/audits.ts'
 import { faultsHeard } from './audits/faults.ts'
 import type { PeerId } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
-import { onFreeingMessage } from './gc/freeing.ts'
+import { onGcMessage } from './gc/gc.ts'
 import { isLiving } from './membership/member.ts'
-import { step as membershipStep } from './membership/members.ts'
 import { ownMember } from './membership/state.ts'
-import { onRefsTold, passOnTold } from './mirrors/told.ts'
+import { step as membershipStep } from './membership/swim.ts'
+import { onDirectoryMessage, shareDirectory } from './mirrors/discovery.ts'
 import { onRefMessage } from './refs/refs.ts'
 import type { AtRiskMessage } from './safety/at-risk.ts'
 import { onScrubMessage } from './safety/scrub.ts'
 import { onSurveyMessage, type SurveyAction, type SurveyMessage } from './safety/survey.ts'
-import { onSeatMessage } from './seats/told.ts'
+import { onSeatMessage } from './seats/receive.ts'
 import { hasRepairRoom } from './transfer/fetch.ts'
 import type { Core, CoreEvent, Effect } from './types.ts'
 import { refScene, surveyScene, viewOf } from './views.ts'
 import {
   isAudit,
   isCompare,
-  isFreeing,
+  isGc,
   isGossip,
   isHeat,
   isMirror,
@@ -45,24 +45,24 @@ export function receive(
   if (isGossip(message)) {
     return membershipStep(core.membership, { type: 'message', from, message }, nowMs)
   }
-  if (!mayAsk(core, from, message, nowMs)) return []
+  if (!admit(core, from, message, nowMs)) return []
   if (isSeat(message)) {
     return core.rounds === undefined ? [] : onSeatMessage(core.rounds, from, message, dataMs)
   }
   if (isMirror(message) || isHeat(message)) {
-    onRefsTold(core.refsTold, from, message, dataMs)
+    onDirectoryMessage(core.refsTold, from, message, dataMs)
     return []
   }
   if (isRef(message)) {
     const answers = onRefMessage(core.refs, refScene(core, dataMs), from, message)
     if (message.type !== 'ref-ask') return answers
     const asked = { ref: message.id, self: core.self, to: from }
-    return [...passOnTold(core.refsTold, core.mirrors, asked, dataMs), ...answers]
+    return [...shareDirectory(core.refsTold, core.mirrors, asked, dataMs), ...answers]
   }
   if (message.type === 'bad-copy') {
     return [{ type: 'check-copy', key: message.key, from, reason: message.reason }]
   }
-  if (isFreeing(message)) return onFreeingMessage(core.freeing, core, from, message, dataMs)
+  if (isGc(message)) return onGcMessage(core.freeing, core, from, message, dataMs)
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
   if (!isCompare(message)) return surveyed(core, from, message, dataMs)
@@ -71,7 +71,7 @@ export function receive(
 }
 
 /** Messages that give this member work that it did not ask for. */
-const QUESTIONS: readonly Message['type'][] = [
+const RATE_LIMITED: readonly Message['type'][] = [
   ...([
     'compare',
     'offer',
@@ -99,10 +99,10 @@ const QUESTIONS: readonly Message['type'][] = [
   ] as const)
 ]
 
-function mayAsk(core: Core, from: PeerId, { type }: Message, nowMs: number): boolean {
+function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): boolean {
   const member = core.membership.table.known.get(from)?.member
   if (from === core.self || member === undefined || !isLiving(member.state)) return false
-  if (!QUESTIONS.includes(type)) return true
+  if (!RATE_LIMITED.includes(type)) return true
   const second = Math.floor(nowMs / 1_000)
   if (second !== core.askedSecond) core.asked.clear()
   core.askedSecond = second

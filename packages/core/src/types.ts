@@ -8,12 +8,12 @@ import type { BlockKey, PeerId } from './base/block.ts'
 import type { Config } from './base/config.ts'
 import type { Crypto } from './base/crypto.ts'
 import type { SlotSummary } from './claims/fingerprint.ts'
-import type { Freeing, FreeingAction, FreeingEvent } from './gc/freeing.ts'
+import type { Gc, GcAction, GcEvent } from './gc/gc.ts'
 import type { Member } from './membership/member.ts'
-import type { MembershipEvent, MembershipOptions } from './membership/members.ts'
 import type { Membership, MembershipAction } from './membership/state.ts'
+import type { MembershipEvent, MembershipOptions } from './membership/swim.ts'
+import type { MirrorDirectory } from './mirrors/discovery.ts'
 import type { MirrorAction, MirrorEvent, Mirrors } from './mirrors/mirrors.ts'
-import type { RefsTold } from './mirrors/told.ts'
 import type { Holders } from './placement/holders.ts'
 import type { RefOptions } from './refs/refs.ts'
 import type { RefAction, RefEvent, Refs } from './refs/state.ts'
@@ -24,12 +24,12 @@ import type { SeatAction, SeatEvent } from './seats/messages.ts'
 import type { SeatRules } from './seats/rules.ts'
 import type { Rounds } from './seats/state.ts'
 import type { FetchAction, Fetches } from './transfer/fetch.ts'
-import type { FetchOutcome } from './transfer/wants.ts'
+import type { FetchOutcome } from './transfer/want-list.ts'
 import type { PutRequest, SendOutcome, WriteAction, Writes } from './transfer/write.ts'
 import type { Message } from './wire.ts'
 
 export type CoreEvent =
-  | FreeingEvent
+  | GcEvent
   | Exclude<MembershipEvent, { type: 'message' }>
   | AuditEvent
   | { type: 'message'; from: PeerId; message: Message }
@@ -72,7 +72,7 @@ export type CoreAction =
   /** Read our copy again, because this member got wrong bytes of us. If it is damaged, answer with `lost`. */
   | { type: 'check-copy'; key: BlockKey; from: PeerId; reason: string }
   | Exclude<
-      | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | FreeingAction)
+      | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | GcAction)
       | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction),
       { type: 'send' } | { type: 'mirror-look' } | { type: 'missing' } | { type: 'differing' }
     >
@@ -99,14 +99,14 @@ export interface Core {
   readonly fetches: Fetches
   readonly reconciler: Reconciler
   readonly surveys: Surveys
-  readonly freeing: Freeing
+  readonly freeing: Gc
   readonly refs: Refs
   readonly auditing: Auditing
   readonly mirrors: Mirrors
   /** This member's part in giving seats to strangers. Undefined where every member counts. */
   readonly rounds: Rounds | undefined
   /** Who mirrors which refs, and how much each is read, as others have told. */
-  readonly refsTold: RefsTold
+  readonly refsTold: MirrorDirectory
   /** What we last reported of our slots, if some were short, and by which version of the holders. */
   shortTold: { tally: Tally; atMs: number; view: number } | undefined
   /** Our own member as placement last saw it. */

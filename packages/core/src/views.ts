@@ -1,20 +1,20 @@
 /** What each part of the core can see of the others. The parts do not know each other. */
 import type { PeerId } from './base/block.ts'
 import { isLiving } from './membership/member.ts'
-import { members } from './membership/members.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import type { KeptMember } from './membership/state.ts'
+import { members } from './membership/swim.ts'
+import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorScene } from './mirrors/mirrors.ts'
-import { isWorthMirroring } from './mirrors/told.ts'
 import { livingMembers } from './placement/holders.ts'
 import type { RefScene } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
 import { atRiskPlaces, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyScene } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
+import { keptSeats, restoreSeats } from './seats/receive.ts'
 import { ownLeaseMs } from './seats/rounds.ts'
 import type { SeatScene } from './seats/state.ts'
-import { keptSeats, restoreSeats } from './seats/told.ts'
 import type { Core, CoreAction, CoreEvent } from './types.ts'
 
 /** How long after a start this node waits for members that it knows only by address, ms: as a join takes. */
@@ -56,13 +56,13 @@ export function viewOf({ holders, membership }: Core, nowMs: number) {
  * While something is short, this member's report is given again for this long, ms. Making one takes 130 ms
  * for 65,536 slots that differ, and during a repair everybody asks.
  */
-const SHORT_TOLD_MS = 1_000
+const TALLY_CACHE_MS = 1_000
 
 /** How safe our own data is. With `without`, as if these members were gone. */
 function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): Tally {
   const { shortTold, holders } = core
   if (without.length > 0) return tally(core, { nowMs, without: new Set(without) })
-  if (shortTold?.view === holders.version && nowMs < shortTold.atMs + SHORT_TOLD_MS) return shortTold.tally
+  if (shortTold?.view === holders.version && nowMs < shortTold.atMs + TALLY_CACHE_MS) return shortTold.tally
   const own = tally(core, { nowMs })
   // Only if something is short: an old report without that could make data look safe that is not.
   core.shortTold = own.short.length > 0 ? { tally: own, atMs: nowMs, view: holders.version } : undefined
@@ -119,7 +119,7 @@ export function withSeats(
 }
 
 /** Takes the seats that were kept, and returns the other members. */
-export function remembered(
+export function restorePersisted(
   { rounds, self }: Core,
   { members }: CoreEvent & { type: 'remember' },
   nowMs: number

@@ -3,15 +3,15 @@
  * they arrive, and nothing after it checks their form again.
  */
 
-import { CLAIMING_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'
+import { CLAIM_SYNC_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'
 import { AUDIT_MESSAGES, type AuditMessage } from './audits/messages.ts'
 import { blockKeyCodec } from './base/block.ts'
 import { type Codec, decode, encode, type Tagged, tagged, tagsOf, text, union } from './base/codec.ts'
-import type { FreeingMessage } from './gc/freeing.ts'
+import type { GcMessage } from './gc/gc.ts'
 import { COLLECT_MESSAGES } from './gc/messages.ts'
 import { RELEASE_MESSAGES } from './gc/release.ts'
 import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
-import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/told.ts'
+import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/discovery.ts'
 import { REF_MESSAGES, type RefMessage } from './refs/messages.ts'
 import { AT_RISK_MESSAGES, type AtRiskMessage } from './safety/at-risk.ts'
 import { SCRUB_MESSAGES, type ScrubMessage } from './safety/scrub.ts'
@@ -42,13 +42,13 @@ export type CopyMessage = Tagged<typeof COPY_MESSAGES>
 
 export type Message =
   | (Gossip | CompareMessage | SurveyMessage | AtRiskMessage | CopyMessage)
-  | (FreeingMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
+  | (GcMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
   | SeatMessage
 
-const FREEING_MESSAGES = { ...RELEASE_MESSAGES, ...CLAIMING_MESSAGES, ...COLLECT_MESSAGES }
+const GC_MESSAGES = { ...RELEASE_MESSAGES, ...CLAIM_SYNC_MESSAGES, ...COLLECT_MESSAGES }
 
 const MESSAGES = {
-  ...{ ...COMPARE_MESSAGES, ...SURVEY_MESSAGES, ...COPY_MESSAGES, ...FREEING_MESSAGES, ...REF_MESSAGES },
+  ...{ ...COMPARE_MESSAGES, ...SURVEY_MESSAGES, ...COPY_MESSAGES, ...GC_MESSAGES, ...REF_MESSAGES },
   ...{ ...AUDIT_MESSAGES, ...SCRUB_MESSAGES, ...MIRROR_MESSAGES, ...HEAT_MESSAGES, ...AT_RISK_MESSAGES },
   ...SEAT_MESSAGES
 }
@@ -74,7 +74,7 @@ const among =
 
 export const isGossip = among<Gossip>(GOSSIP_CASES)
 export const isCompare = among<CompareMessage>(COMPARE_MESSAGES)
-export const isFreeing = among<FreeingMessage>(FREEING_MESSAGES)
+export const isGc = among<GcMessage>(GC_MESSAGES)
 export const isRef = among<RefMessage>(REF_MESSAGES)
 export const isScrub = among<ScrubMessage>(SCRUB_MESSAGES)
 export const isAudit = among<AuditMessage>(AUDIT_MESSAGES)

@@ -7,9 +7,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { CairnError } from '@cairn/core'
 import { PLANNED, quietNetwork, tryAttack } from './experiments/attacks.ts'
-import { playAll, threadsOf } from './mutants/crew.ts'
 import { MUTANTS } from './mutants/mutants.ts'
-import { biteAll, draw } from './mutants/teeth.ts'
+import { draw, testMutants } from './mutants/mutation-testing.ts'
+import { playAll, threadsOf } from './mutants/worker-pool.ts'
 import { type Outcome, play } from './scenario/play.ts'
 import { drawScenario, type Scenario } from './scenario/scenario.ts'
 import { shrink } from './scenario/shrink.ts'
@@ -95,12 +95,12 @@ function seconds(): number {
   return Math.round(performance.now() / 1_000)
 }
 
-function say(values: Values, result: object, text: string): void {
+function print(values: Values, result: object, text: string): void {
   progress('')
   process.stdout.write(`${values.json ? JSON.stringify(result) : text}\n`)
 }
 
-function told({ seed, hash, broken, lost, acknowledged, repaired, atMs }: Outcome): string {
+function formatOutcome({ seed, hash, broken, lost, acknowledged, repaired, atMs }: Outcome): string {
   const verdict = broken === undefined ? 'holds' : `BROKEN: ${broken}`
   const counts = `${acknowledged} acknowledged, ${lost} lost, ${repaired} repaired`
   return `seed ${seed}  ${hash}  ${Math.round(atMs / 60_000)} min  ${counts}  ${verdict}`
@@ -138,44 +138,44 @@ async function playSeeds(values: Values, settings: Settings, scenarios: Iterator
     else if (isGiven && outcome.lost > 0) losses++
     if (values.json || isGiven || outcome.broken !== undefined || settings.seeds <= 20) {
       const { log, ...rest } = outcome
-      say(values, rest, told(outcome))
+      print(values, rest, formatOutcome(outcome))
     }
     return false
   })
   const lost = isGiven ? `, ${losses} with losses` : ''
-  if (!values.json) say(values, {}, `${done} seeds, ${failed.length} broken${lost}, after ${seconds()} s`)
+  if (!values.json) print(values, {}, `${done} seeds, ${failed.length} broken${lost}, after ${seconds()} s`)
   if (failed[0] !== undefined) explain(values, settings, failed[0])
   return failed.length + losses
 }
 
 /** However few seeds CI plays, so many may be needed to find a planted bug. */
-const TEETH_SEEDS = 500
+const MUTANT_SEEDS = 500
 
 /** @returns how many planted bugs were not found, and how many seeds break without one */
-async function playTeeth(values: Values, settings: Settings): Promise<number> {
+async function playMutants(values: Values, settings: Settings): Promise<number> {
   let [done, missed] = [0, 0]
   const unsound = new Set<number>()
-  const seeds = values.ci ? Math.max(settings.seeds, TEETH_SEEDS) : settings.seeds
-  await biteAll(MUTANTS, { ...settings, seeds, minutes: Math.min(settings.minutes, 3) }, (found) => {
+  const seeds = values.ci ? Math.max(settings.seeds, MUTANT_SEEDS) : settings.seeds
+  await testMutants(MUTANTS, { ...settings, seeds, minutes: Math.min(settings.minutes, 3) }, (found) => {
     progress(`${++done} of ${MUTANTS.length} planted bugs`)
     if (found.seed === undefined) missed++
     for (const seed of found.unsound) unsound.add(seed)
     const how = found.seed === undefined ? 'NOT FOUND' : `found by seed ${found.seed}: ${found.broken}`
-    say(values, found, `${found.name.padEnd(60)} ${how}`)
+    print(values, found, `${found.name.padEnd(60)} ${how}`)
   })
   const alone = unsound.size > 0 ? `; seeds that break without them: ${[...unsound].join()}` : ''
   const told = `${MUTANTS.length - missed} of ${MUTANTS.length} found${alone}, after ${seconds()} s`
-  say(values, { planted: MUTANTS.length, missed, unsound: [...unsound] }, told)
+  print(values, { planted: MUTANTS.length, missed, unsound: [...unsound] }, told)
   return missed + unsound.size
 }
 
 /** @returns how many attacks succeed against all rules, or fail though the rule against them is left out */
-function playStrangers(values: Values, { first }: Settings): number {
+function playAttacks(values: Values, { first }: Settings): number {
   const [days, honest] = [numberOf(values.days, 90, 'days'), numberOf(values.nodes, 300, 'nodes')]
   const size = { seed: first, days, honest, slots: 256 }
   progress('without an attack')
   const quiet = quietNetwork(size)
-  say(values, { name: 'no attack', ...quiet.told }, `no attack: ${JSON.stringify(quiet.told)}`)
+  print(values, { name: 'no attack', ...quiet.told }, `no attack: ${JSON.stringify(quiet.told)}`)
   let missed = 0
   for (const planned of PLANNED) {
     for (const isWhole of [true, false]) {
@@ -183,7 +183,11 @@ function playStrangers(values: Values, { first }: Settings): number {
       const { name, broken, ...told } = tryAttack(planned, size, { quiet, isWhole })
       if ((broken === undefined) !== isWhole) missed++
       const how = isWhole ? name : '  without the rule against it'
-      say(values, { name, isWhole, broken, ...told }, `${how}: ${broken ?? 'holds'} ${JSON.stringify(told)}`)
+      print(
+        values,
+        { name, isWhole, broken, ...told },
+        `${how}: ${broken ?? 'holds'} ${JSON.stringify(told)}`
+      )
     }
   }
   return missed
@@ -193,7 +197,7 @@ function sameTwice(values: Values, { first, nodes, minutes, whole }: Settings): 
   const scenario = drawScenario({ seed: first, nodes, minutes, whole })
   const [one, two] = [play(scenario), play(scenario)]
   if (one.hash === two.hash) return 0
-  say(values, { seed: first, hashes: [one.hash, two.hash] }, `seed ${first} ran otherwise the second time`)
+  print(values, { seed: first, hashes: [one.hash, two.hash] }, `seed ${first} ran otherwise the second time`)
   return 1
 }
 
@@ -225,13 +229,13 @@ async function main(): Promise<void> {
   }
   const settings = settingsOf(values)
   if (values.strangers) {
-    process.exitCode = playStrangers(values, settings) > 0 ? 1 : 0
+    process.exitCode = playAttacks(values, settings) > 0 ? 1 : 0
     return
   }
   let broken = 0
   if (!values.teeth) broken += await playSeeds(values, settings, scenariosOf(values, settings))
   if (values.ci) broken += sameTwice(values, settings)
-  if (values.ci || values.teeth) broken += await playTeeth(values, settings)
+  if (values.ci || values.teeth) broken += await playMutants(values, settings)
   process.exitCode = broken > 0 ? 1 : 0
 }
 

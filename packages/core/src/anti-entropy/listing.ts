@@ -7,7 +7,7 @@
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import { concat, fromHex, toHex } from '../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { createTokens } from '../base/questions.ts'
+import { createTokens } from '../base/store-requests.ts'
 import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
 import { fromPlace, type Place, placeOf } from '../placement/place.ts'
 import type { Claimed } from './messages.ts'
@@ -30,7 +30,7 @@ const LISTING_TIMEOUT_MS = 5_000
  */
 const LISTED_MS = 5_000
 /** A member names the keys that it has only if the other has this many, and it lacks at most half. */
-const BRIEF_MIN = 4
+const DELTA_MIN_KEYS = 4
 /**
  * Where the part of a key that marks are taken from begins, in hex digits: after the hash function, its
  * length and the slot. No digest is shorter than 32 bytes.
@@ -99,7 +99,7 @@ export function askListings(
       const untilMs = nowMs + LISTING_TIMEOUT_MS
       peer.listing.set(place, { offered, missing: false, behind: false, ...none, untilMs })
       const own = mine.get(place)?.blocks ?? 0
-      const isBrief = own > 0 && own < LIMITS.pageKeys && blocks >= BRIEF_MIN && 2 * own >= blocks
+      const isBrief = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
       ;(isBrief ? held : slots).push({ ...fromPlace(place), after: undefined, have: undefined })
     }
     if (slots.length + held.length === 0) return actions
@@ -114,7 +114,7 @@ export function askListings(
 }
 
 /** Our own keys were read. Asks for the keys of these slots except for those. */
-function askBut({ to, slots }: { to: PeerId; slots: readonly Asked[] }, nonce: number, lists: Lists) {
+function requestDelta({ to, slots }: { to: PeerId; slots: readonly Asked[] }, nonce: number, lists: Lists) {
   const messages: Asked[][] = []
   let bytes = Number.POSITIVE_INFINITY
   slots.forEach((slot, i) => {
@@ -184,7 +184,7 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
   const own = listings.own.get(listed.token)
   if (own !== undefined) {
     listings.own.delete(listed.token)
-    return askBut(own, listed.token, listed.lists)
+    return requestDelta(own, listed.token, listed.lists)
   }
   const served = listings.served.get(listed.token)
   if (served === undefined) return []
@@ -199,7 +199,7 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
     // page: its listing has failed.
     const isBlank = asked.after === undefined && entries.length === 0 && next === undefined
     if (isBlank && mine.has(placeOf(asked))) return
-    const rest = next === undefined ? butThose(scene, served, { asked, entries }) : entries
+    const rest = next === undefined ? withoutPeerKeys(scene, served, { asked, entries }) : entries
     if (told + rest.length > LIMITS.keysTold) return
     told += rest.length
     pages.push({ ...asked, entries: rest, next })
@@ -210,7 +210,7 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
 }
 
 /** Leaves out the keys that the asker has. If it has nothing that we lack, we need not ask for its keys. */
-function butThose(
+function withoutPeerKeys(
   { peers }: ListScene,
   { to, nonce }: { to: PeerId; nonce: number },
   { asked, entries }: { asked: Asked; entries: Listed[] }
@@ -321,7 +321,7 @@ export function onLookedUp(
     const place = placeOf(page)
     const listing = peer.listing.get(place)
     if (listing?.token !== result.token) continue
-    const found = seen(peer, page, result.found)
+    const found = diffPage(peer, page, result.found)
     if (found.missing.length > 0) {
       actions.push({ type: 'missing', from: peer.id, ...fromPlace(place), entries: found.missing })
     }
@@ -337,7 +337,7 @@ export function onLookedUp(
       continue
     }
     peer.listing.delete(place)
-    if (page.next === undefined) settled.push(...concluded(peer, place, listing, nowMs))
+    if (page.next === undefined) settled.push(...finishListing(peer, place, listing, nowMs))
   }
   const say = (message: MessageOf<'list' | 'settled'>) => actions.push({ type: 'send', to: peer.id, message })
   if (differing.length > 0) actions.push({ type: 'differing', from: peer.id, blocks: differing })
@@ -353,21 +353,21 @@ export function onLookedUp(
 type Settled = MessageOf<'settled'>['summaries'][number]
 
 /** What a page shows: blocks and claims that are missing here, and claims that the member lacks. */
-function seen(peer: Peer, { entries }: Page, found: ReadonlyMap<BlockKey, { claims: string }>) {
+function diffPage(peer: Peer, { entries }: Page, found: ReadonlyMap<BlockKey, { claims: string }>) {
   const missing = entries.filter(({ key }) => !found.has(key))
   const differing: Claimed[] = []
   const behind: Claimed[] = []
   for (const { key, claims } of entries) {
     const own = found.get(key)?.claims
     if (own === undefined || own === claims) continue
-    if (isNews(peer, { key, claims })) differing.push({ key, claims })
+    if (hasUnmergedClaims(peer, { key, claims })) differing.push({ key, claims })
     else behind.push({ key, claims: own })
   }
   return { missing, differing, behind }
 }
 
 /** Whether a member has claims on a block that we have not taken from it. */
-function isNews({ claims }: Peer, theirs: Claimed): boolean {
+function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
   const known = claims.get(theirs.key)
   if (known?.digest === theirs.claims) return !known.taken
   if (claims.size >= LIMITS.claimsPerMember) claims.clear() // each of them is then transferred once more
@@ -376,7 +376,7 @@ function isNews({ claims }: Peer, theirs: Claimed): boolean {
 }
 
 /** The last page of a slot was seen. */
-function concluded(peer: Peer, place: Place, listing: Listing, nowMs: number): Settled[] {
+function finishListing(peer: Peer, place: Place, listing: Listing, nowMs: number): Settled[] {
   const { missing, behind, fingerprint, offered } = listing
   if (fingerprint === undefined) return []
   if (missing) {

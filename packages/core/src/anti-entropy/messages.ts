@@ -135,7 +135,7 @@ export type CompareAction =
   /** See which of these the store has; answer with `looked-up`. */
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /** This member has blocks that are missing here. Repair decides about them. */
-  | { type: 'send'; to: PeerId; message: ClaimingMessage }
+  | { type: 'send'; to: PeerId; message: ClaimSyncMessage }
   /** This member has other claims on these blocks than we have. */
   | { type: 'differing'; from: PeerId; blocks: Claimed[] }
   | { type: 'missing'; from: PeerId; slot: number; replicas: number; entries: Listed[] }
@@ -157,9 +157,9 @@ export const claimed = struct({ key: blockKeyCodec, claims: hex(8) })
 /** A block, and the digest of its claims at a member. */
 export type Claimed = Decoded<typeof claimed>
 
-export const CLAIMING_MESSAGES = {
+export const CLAIM_SYNC_MESSAGES = {
   /** "I know of claims on these blocks that you do not have." */
   'more-claims': tagged(52, { blocks: list(claimed, LIMITS.claimedTold) })
 }
 
-export type ClaimingMessage = Tagged<typeof CLAIMING_MESSAGES>
+export type ClaimSyncMessage = Tagged<typeof CLAIM_SYNC_MESSAGES>

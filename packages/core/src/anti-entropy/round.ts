@@ -10,22 +10,22 @@ import { NO_FINGERPRINT, type SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { fromPlace, type Place, placeOf } from '../placement/place.ts'
 import {
+  areValidSpans,
   cursorAfter,
   differingParts,
   differingSpans,
   digestsWith,
   fitting,
   isSameGroup,
-  isSound,
   markOf,
   partDigests,
   rootOf,
   sharedIn,
   summariesIn
-} from './digests.ts'
-import { noteOther } from './fresh.ts'
+} from './hash-tree.ts'
 import { queueList, wasListed } from './listing.ts'
 import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
+import { notePeerCount } from './recent-writes.ts'
 import type { Peer, Reconciler } from './state.ts'
 
 /** After this, ms, a member is asked again for all differences, even if its root is the same. A guess. */
@@ -82,7 +82,7 @@ export function onParts(scene: RoundScene, message: MessageOf<'parts'>): Compare
     const mine = partDigests(state, holders, sharing(scene, group))
     spans.push(...differingParts(group, { mine, theirs }, i === 0 ? message.from : 0))
   })
-  if (!isSound(spans)) return []
+  if (!areValidSpans(spans)) return []
   answering.awaits = 'slots'
   const isSame = sameSlots(message, spans)
   dropWhere(peer, (place) => isSame(fromPlace(place).slot), answering.touched)
@@ -114,7 +114,7 @@ export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): Compare
   const { state, peer, nowMs } = scene
   const { round } = peer
   if (round === undefined || message.round !== round.id || round.awaits !== 'marks') return []
-  if (!isSound(message.spans)) return []
+  if (!areValidSpans(message.spans)) return []
   round.awaits = 'slots'
   round.untilMs = nowMs + state.config.compareTimeoutMs
   const differ = differingIn(scene, message)
@@ -125,7 +125,7 @@ export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): Compare
   const { wanted } = round
   const isLookedInto = message.all && told.all ? inSpans(wanted.spans) : isTold
   dropWhere(peer, (place) => isLookedInto(fromPlace(place).slot) && !here.has(place), round.touched)
-  moveOn(peer, round, message.all && told.all ? wanted : { spans: told.spans, round: false })
+  advanceCursor(peer, round, message.all && told.all ? wanted : { spans: told.spans, round: false })
   const { spans, summaries } = told
   const slots = {
     type: 'slots',
@@ -152,18 +152,18 @@ function differingIn(scene: RoundScene, { round, spans, marks }: MessageOf<'mark
     }
   }
   for (const place of theirs.keys()) {
-    const value = state.mine.get(place) ?? nothingAt(place)
+    const value = state.mine.get(place) ?? emptySummary(place)
     if (value.blocks === 0 && areActing(holders, value, [state.self, peer.id])) differ.push(value)
   }
   return differ.sort((a, b) => a.slot - b.slot || a.replicas - b.replicas)
 }
 
-function nothingAt(place: Place): SlotSummary {
+function emptySummary(place: Place): SlotSummary {
   return { ...fromPlace(place), fingerprint: NO_FINGERPRINT, blocks: 0, bytes: 0 }
 }
 
 /** Moves the cursor behind what was looked into, and notes whether all differences were seen. */
-function moveOn(
+function advanceCursor(
   peer: Peer,
   round: NonNullable<Peer['round']>,
   done: { spans: Span[]; round: boolean }
@@ -177,11 +177,11 @@ function moveOn(
     if (isRound) sweep.wraps++
     round.whole = isAll || sweep.wraps > 1 || (sweep.wraps === 1 && peer.cursor >= sweep.from)
   }
-  if (isRound) swept(peer)
+  if (isRound) finishSweep(peer)
 }
 
 /** All differences were looked through. If none led to a listing, the next comparison may wait longer. */
-export function swept(peer: Peer): void {
+export function finishSweep(peer: Peer): void {
   peer.fruitless = peer.foundSome ? 0 : peer.fruitless + 1
   peer.foundSome = false
 }
@@ -197,7 +197,7 @@ export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): Compare
   const isAsked = answer
     ? answering?.round === round && answering.awaits === 'slots'
     : peer.round?.id === round && peer.round.awaits === 'slots'
-  if (!isAsked || !isSound(spans)) return undefined
+  if (!isAsked || !areValidSpans(spans)) return undefined
   const isIn = inSpans(spans)
   const there = message.summaries.filter(({ slot }) => isIn(slot))
   const listed = new Set(there.map(placeOf))
@@ -216,7 +216,7 @@ export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): Compare
   peer.comparedMs = nowMs // as good as a round that we began
   const summaries = there
     .filter((value) => areActing(holders, value, [state.self, peer.id]))
-    .map((value) => state.mine.get(placeOf(value)) ?? nothingAt(placeOf(value)))
+    .map((value) => state.mine.get(placeOf(value)) ?? emptySummary(placeOf(value)))
   const slots = { type: 'slots', round, spans, summaries, answer: false, whole: false } as const
   return [{ type: 'send', to: peer.id, message: slots }]
 }
@@ -231,7 +231,7 @@ function compareOne(scene: RoundScene, theirs: SlotSummary): void {
     return
   }
   if (!areActing(holders, theirs, [state.self, peer.id])) return
-  noteOther(state, place, theirs.blocks, scene.nowMs)
+  notePeerCount(state, place, theirs.blocks, scene.nowMs)
   markDiffering(peer, place, theirs.blocks === 0 ? undefined : theirs)
   queueMissing(scene, theirs)
 }
@@ -254,12 +254,12 @@ export function queueMissing({ state, holders, peer, nowMs }: RoundScene, theirs
   if (isEnding || queueList(peer, { place, blocks: theirs.blocks }, false)) peer.foundSome = true
 }
 
-export function noteFewer({ fewer }: Reconciler, place: Place, nowMs: number): void {
+export function noteShrunk({ fewer }: Reconciler, place: Place, nowMs: number): void {
   fewer.delete(place)
   fewer.set(place, nowMs)
 }
 
-export function forgetFewer({ fewer }: Reconciler, nowMs: number): void {
+export function expireShrunk({ fewer }: Reconciler, nowMs: number): void {
   for (const [place, sinceMs] of fewer) {
     if (nowMs < sinceMs + ENDING_MS) return // the oldest are first
     fewer.delete(place)

@@ -3,7 +3,7 @@
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
-import type { Tokens } from '../base/questions.ts'
+import type { Tokens } from '../base/store-requests.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { type Place, placeOf } from '../placement/place.ts'
 import { type Asked, GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type Span } from './messages.ts'
@@ -147,7 +147,7 @@ export interface Reconciler extends Held {
   readonly peers: Map<PeerId, Peer>
   readonly listings: Listings
   /** Places of which this member has spare copies. */
-  readonly strays: Map<Place, Stray>
+  readonly strays: Map<Place, SurplusPlace>
   /** Places that were whole until something new came, the oldest first. */
   readonly fresh: Map<Place, Fresh>
   /** When a member last died or left. */
@@ -192,7 +192,7 @@ export interface Listings {
   readonly tokens: Tokens
 }
 
-export interface Stray {
+export interface SurplusPlace {
   fingerprint: string
   /** Members that said that they hold all of it, and when. */
   settled: Map<PeerId, number>

@@ -1,35 +1,12 @@
 /**
- * The door of this room. What this member says that it holds is in `answers.ts`, its rounds with other
- * members in `rounds.ts`, and what it found of them in `faults.ts`.
+ * The door of this room. What this member says that it holds is in `prover.ts`, its rounds with other
+ * members in `auditor.ts`, and what it found of them in `faults.ts`.
  */
 
 import type { Held } from '../anti-entropy/state.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
-import { onStoreAnswer } from '../base/questions.ts'
-import {
-  type AuditOptions,
-  createHolding,
-  type Holding,
-  holdingTick,
-  onAskHold,
-  onChallenge,
-  onRetracted
-} from './answers.ts'
-import {
-  createFaults,
-  type Faults,
-  faultsDeadline,
-  faultsForget,
-  faultsTick,
-  onAccuse,
-  onRequested,
-  onRetract,
-  onWitness,
-  remind,
-  type View
-} from './faults.ts'
-import type { AuditAction, AuditMessage, FromStore } from './messages.ts'
+import { onStoreAnswer } from '../base/store-requests.ts'
 import {
   type Asked,
   type Audits,
@@ -41,12 +18,35 @@ import {
   onHold,
   onProof,
   startChallenge
-} from './rounds.ts'
+} from './auditor.ts'
+import {
+  createFaults,
+  type Faults,
+  faultsDeadline,
+  faultsForget,
+  faultsTick,
+  onAccuse,
+  onRequested,
+  onRetract,
+  onWitness,
+  resendFaults,
+  type View
+} from './faults.ts'
+import type { AuditAction, AuditMessage, FromStore } from './messages.ts'
+import {
+  type AuditOptions,
+  createProver,
+  onAskHold,
+  onChallenge,
+  onRetracted,
+  type Prover,
+  proverTick
+} from './prover.ts'
 import type { Range } from './statements.ts'
 
 export interface Auditing {
   readonly self: PeerId
-  readonly holding: Holding
+  readonly holding: Prover
   readonly audits: Audits
   readonly faults: Faults
 }
@@ -69,7 +69,7 @@ export function createAuditing(options: AuditOptions & { intervalMs: number }, n
   const { self, network, crypto, tokens } = options
   return {
     self,
-    holding: createHolding(options, nowMs),
+    holding: createProver(options, nowMs),
     audits: createAudits(options, nowMs),
     faults: createFaults(self, network, crypto, tokens)
   }
@@ -139,7 +139,7 @@ export function onAuditStore(auditing: Auditing, said: FromStore, view: View): A
 export function auditTick(auditing: Auditing, held: Held, view: View): AuditAction[] {
   const { audits, holding, faults } = auditing
   return [
-    ...holdingTick(holding, view.nowMs),
+    ...proverTick(holding, view.nowMs),
     ...auditsTick(audits, held, view.holders, view.nowMs),
     ...faultsTick(faults, view)
   ]
@@ -151,7 +151,7 @@ export function auditDeadline({ audits, holding, faults }: Auditing): number {
 
 /** A member came, and is told of the known faults. Or it is gone. */
 export function auditMember(auditing: Auditing, peer: PeerId, living: boolean): AuditAction[] {
-  if (living) return remind(auditing.faults, peer)
+  if (living) return resendFaults(auditing.faults, peer)
   faultsForget(auditing.faults, peer)
   return auditsForget(auditing.audits, peer)
 }

@@ -11,7 +11,12 @@
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import { equalBytes } from '../base/bytes.ts'
 import type { Crypto } from '../base/crypto.ts'
-import { askStore, createQuestions, type Questions, type Tokens } from '../base/questions.ts'
+import {
+  createStoreRequests,
+  requestFromStore,
+  type StoreRequests,
+  type Tokens
+} from '../base/store-requests.ts'
 import { actingHolders, distrust, type Holders } from '../placement/holders.ts'
 import type { AuditAction, Fault, FromStore } from './messages.ts'
 import {
@@ -39,7 +44,7 @@ const SKEW_MS = 60_000
 const WATCHED_MAX = 2_048
 const CASES_MAX = 256
 /** Members that one accuser is believed about without proof, and accusations checked at a time. */
-const BELIEVED_MAX = 4
+const UNPROVEN_MAX = 4
 const CHECKS_MAX = 16
 /** A fault is forgotten after this, ms. A day: an audit finds it again within the hour. A guess. */
 const FAULT_MS = 86_400_000
@@ -50,7 +55,7 @@ interface Watched {
 }
 
 /** What a member told us itself: how long its run lasts, and which statements it took back. */
-interface Teller {
+interface Attester {
   life: number
   upMs: number
   /** When it told us, by our clock. */
@@ -75,10 +80,10 @@ export interface Faults {
   readonly crypto: Crypto
   readonly watched: Map<PeerId, Map<BlockKey, Watched>>
   cases: Case[]
-  readonly tellers: Map<PeerId, Teller>
+  readonly tellers: Map<PeerId, Attester>
   readonly found: Map<PeerId, Fault & { untilMs: number }>
   /** Questions for the blocks by which accusations are checked. */
-  readonly checks: Questions<FromStore, View, AuditAction>
+  readonly checks: StoreRequests<FromStore, View, AuditAction>
 }
 
 /** What the other parts of the core know of members. */
@@ -90,16 +95,16 @@ export interface View {
 
 export function createFaults(self: PeerId, network: string, crypto: Crypto, tokens?: Tokens): Faults {
   const maps = { watched: new Map(), tellers: new Map(), found: new Map() }
-  return { self, network, crypto, ...maps, cases: [], checks: createQuestions(tokens) }
+  return { self, network, crypto, ...maps, cases: [], checks: createStoreRequests(tokens) }
 }
 
 /** What is known of the teller's present run. What it said in an earlier run is void. */
-function tellerOf(
+function attesterOf(
   faults: Faults,
   peer: PeerId,
   { life, upMs }: Pick<Hold, 'life' | 'upMs'>,
   atMs: number
-): Teller {
+): Attester {
   const known = faults.tellers.get(peer)
   if (known?.life === life) {
     known.upMs = upMs
@@ -114,13 +119,13 @@ function tellerOf(
 
 /** A member told us itself which blocks it holds. */
 export function onHeld(faults: Faults, hold: Hold, evidence: Uint8Array, nowMs: number): void {
-  watch(faults, hold, { evidence, teller: tellerOf(faults, hold.holder, hold, nowMs), nowMs })
+  watch(faults, hold, { evidence, teller: attesterOf(faults, hold.holder, hold, nowMs), nowMs })
 }
 
 function watch(
   faults: Faults,
   { holder, upMs, keys }: Hold,
-  { evidence, teller, nowMs }: { evidence: Uint8Array; teller: Teller; nowMs: number }
+  { evidence, teller, nowMs }: { evidence: Uint8Array; teller: Attester; nowMs: number }
 ): void {
   const watched = faults.watched.get(holder) ?? new Map<BlockKey, Watched>()
   faults.watched.set(holder, watched)
@@ -165,7 +170,7 @@ export function onRetract(
   { keys, ...time }: { keys: readonly BlockKey[]; life: number; upMs: number },
   nowMs: number
 ): void {
-  const teller = tellerOf(faults, peer, time, nowMs)
+  const teller = attesterOf(faults, peer, time, nowMs)
   if (teller.retracted.size >= WATCHED_MAX) {
     teller.retracted.clear()
     teller.retractedMs = time.upMs
@@ -244,29 +249,29 @@ function noteFault(
   const fault: Fault = { kind, key, accuser, accusation }
   faults.found.set(accused, { ...fault, untilMs: nowMs + FAULT_MS })
   distrust(holders, accused, true)
-  return [{ type: 'fault', peer: accused, fault }, ...tell(faults, view, accused)]
+  return [{ type: 'fault', peer: accused, fault }, ...broadcastFault(faults, view, accused)]
 }
 
 /**
  * Tells all living members. The finder does so, and each member that believes it does once more. The accused
  * is told too, because all members must agree on which members stand in for it.
  */
-function tell(faults: Faults, { holders }: View, accused: PeerId): AuditAction[] {
+function broadcastFault(faults: Faults, { holders }: View, accused: PeerId): AuditAction[] {
   const fault = faults.found.get(accused)
   if (fault === undefined) return []
   const others = [...holders.standing]
     .filter(([id, { living }]) => living && id !== faults.self)
-    .slice(0, TOLD_MAX)
+    .slice(0, BROADCAST_MAX)
   return others.map(([to]) => {
     return { type: 'send', to, message: { type: 'accuse', signed: fault.accusation } }
   })
 }
 
 /** How many members one member tells of a fault. Those tell others. */
-const TOLD_MAX = 64
+const BROADCAST_MAX = 64
 
 /** Tells a member of all known faults: it may have been away. */
-export function remind(faults: Faults, to: PeerId): AuditAction[] {
+export function resendFaults(faults: Faults, to: PeerId): AuditAction[] {
   return [...faults.found.values()].map(({ accusation }) => {
     return { type: 'send', to, message: { type: 'accuse', signed: accusation } }
   })
@@ -290,7 +295,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
     const believed = [...found.values()].filter(
       (one) => one.accuser === accuser && one.kind === 'asked-for-it'
     )
-    return believed.length >= BELIEVED_MAX ? [] : noteFault(faults, view, accusation, signed)
+    return believed.length >= UNPROVEN_MAX ? [] : noteFault(faults, view, accusation, signed)
   }
   const proof: Proof = readProof(accusation.evidence, network, crypto)
   const item = proof.items.find((one) => one.key === key)
@@ -300,7 +305,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
     return { type: 'prove', token, holder: accused, nonce, items: [item], anywhere: true }
   }
   // Compares the accused's answer with the one that the block itself gives.
-  return askStore(checks, prove, ({ digests }, then) => {
+  return requestFromStore(checks, prove, ({ digests }, then) => {
     const right = digests?.[0]
     if (right === undefined || found.has(accused)) return []
     return equalBytes(right, item.digest as Uint8Array) ? [] : noteFault(faults, then, accusation, signed)

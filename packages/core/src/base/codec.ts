@@ -164,7 +164,7 @@ export function text(max: number): Codec<string> {
 function appendAscii(out: Writer, value: string): boolean {
   const before = out.length
   varint.write(out, value.length)
-  roomFor(out, value.length)
+  reserve(out, value.length)
   const { bytes, length } = out
   for (let i = 0; i < value.length; i++) {
     const code = value.charCodeAt(i)
@@ -298,7 +298,7 @@ const WRITER_BYTES = 4_096
 const WRITER_GROWTH = 4
 const WRITER_KEPT_BYTES_MAX = 256 * 1024
 
-function roomFor(out: Writer, more: number): void {
+function reserve(out: Writer, more: number): void {
   const needed = out.length + more
   if (needed <= out.bytes.length) return
   const larger = new Uint8Array(Math.max(needed, WRITER_GROWTH * out.bytes.length))
@@ -307,13 +307,13 @@ function roomFor(out: Writer, more: number): void {
 }
 
 function put(out: Writer, byte: number): void {
-  if (out.length === out.bytes.length) roomFor(out, 1)
+  if (out.length === out.bytes.length) reserve(out, 1)
   out.bytes[out.length++] = byte
 }
 
 /** Writes bytes as they are. */
 export function append(out: Writer, value: Uint8Array): void {
-  roomFor(out, value.length)
+  reserve(out, value.length)
   out.bytes.set(value, out.length)
   out.length += value.length
 }
@@ -321,7 +321,7 @@ export function append(out: Writer, value: Uint8Array): void {
 /** Writes the bytes that hexadecimal digits stand for. */
 export function appendHex(out: Writer, digits: string): void {
   const length = digits.length / 2
-  roomFor(out, length)
+  reserve(out, length)
   putHex(out.bytes, out.length, digits)
   out.length += length
 }

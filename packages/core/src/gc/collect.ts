@@ -9,26 +9,34 @@
  * a claim from deleting its copy.
  */
 
-import type { Claiming } from '../anti-entropy/claims.ts'
+import type { ClaimSync } from '../anti-entropy/claim-sync.ts'
 import {
-  type ClaimingAction,
+  type ClaimSyncAction,
   claimsDiffer,
   type KnownClaims,
-  tellMore,
+  notifyNewerClaims,
   UNKNOWN_CLAIMS
-} from '../anti-entropy/claims.ts'
-import { bitsOf } from '../base/bits.ts'
+} from '../anti-entropy/claim-sync.ts'
+import { bitsOf } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { covers, isUnchanged, type Register } from '../claims/claim.ts'
 import type { Holders } from '../placement/holders.ts'
-import type { Comparing } from './ended.ts'
-import { agreedIn, copiesIn, createMany, endParts, inParts, type Told, toTry, understands } from './many.ts'
+import {
+  agreedIn,
+  copiesIn,
+  createBatching,
+  endParts,
+  inParts,
+  noteBatchSupport,
+  peersToProbe,
+  type QueriedCopy
+} from './batch.ts'
 import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
 import { type Copy, inMessages } from './release.ts'
-import { type Asking, chosen, type Network } from './round.ts'
+import { type Network, type RoundState, selectRound } from './round.ts'
 import {
   createSweep,
   type Ended,
@@ -42,19 +50,20 @@ import {
   putLast
 } from './sweep.ts'
 import {
+  type Broadcast,
   type CollectedFound,
-  createTelling,
-  isTellingDue,
-  nextTold,
-  noteCollected,
-  type Telling
-} from './telling.ts'
+  createBroadcast,
+  isBroadcastDue,
+  nextBroadcast,
+  noteCollected
+} from './tombstone-broadcast.ts'
+import type { SyncContext } from './tombstones.ts'
 
 /** What another member asks, and on which of the blocks we know already that our claims are the same. */
-interface Question {
+interface Query {
   from: PeerId
   message: MessageOf<'ended' | 'ended-many'>
-  copies: readonly Told[]
+  copies: readonly QueriedCopy[]
   agreed: Set<BlockKey>
 }
 
@@ -77,11 +86,11 @@ export type CollectAction =
   /** Delete each block and keep its claims, if they are still these; answer `collected` with all of them. */
   | { type: 'collect'; copies: Copy[] }
 
-export interface Collecting extends Asking {
+export interface Collector extends RoundState {
   readonly life: string
-  readonly telling: Telling
+  readonly telling: Broadcast
   /** Questions of other members, while the disk is asked. */
-  readonly questions: Map<number, Question>
+  readonly questions: Map<number, Query>
   round: number
   roundUntilMs: number
   /** Questions of this round that were not answered yet. */
@@ -97,9 +106,9 @@ export interface Collecting extends Asking {
   nextToken: number
 }
 
-export function createCollecting(self: PeerId, life: string, config: DataConfig): Collecting {
+export function createCollector(self: PeerId, life: string, config: DataConfig): Collector {
   const maps = { asked: new Map(), questions: new Map() }
-  const parts = { sweep: createSweep(), telling: createTelling(), many: createMany(), ...maps }
+  const parts = { sweep: createSweep(), telling: createBroadcast(), many: createBatching(), ...maps }
   const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, awaited: 0, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
   const hurries = { isHurried: false, hasGained: false }
@@ -107,7 +116,7 @@ export function createCollecting(self: PeerId, life: string, config: DataConfig)
 }
 
 /** A person wants room now: unclaimed blocks get no grace time. `isStuck`: that freed nothing before. */
-export function hurry(state: Collecting, isStuck = false): void {
+export function hurry(state: Collector, isStuck = false): void {
   hurrySweep(state.sweep, isStuck)
   state.isHurried = true
   state.hasGained = true
@@ -115,7 +124,7 @@ export function hurry(state: Collecting, isStuck = false): void {
 }
 
 /** The block is needed or being changed, so this round does not collect it. */
-export function spare(state: Collecting, key: BlockKey): void {
+export function exemptBlock(state: Collector, key: BlockKey): void {
   if (state.asked.get(key)?.going === false) state.asked.delete(key)
   const ended = endedOf(state.sweep, key)
   if (ended !== undefined) ended.isDoubted = true
@@ -123,32 +132,32 @@ export function spare(state: Collecting, key: BlockKey): void {
 
 /** @param members how many there are in all, as far as is known */
 export function collectTick(
-  state: Collecting,
+  state: Collector,
   holders: Holders,
   nowMs: number,
   members = Number.POSITIVE_INFINITY
 ): CollectAction[] {
   const gone = nowMs >= state.readyUntilMs ? takeReady(state) : []
-  const asks = askNext(state, { holders, members }, nowMs)
-  return [...gone, ...tellCollected(state, holders, nowMs), ...asks, ...listNext(state, nowMs)]
+  const asks = beginRound(state, { holders, members }, nowMs)
+  return [...gone, ...broadcastTombstones(state, holders, nowMs), ...asks, ...listNext(state, nowMs)]
 }
 
-function tellCollected(state: Collecting, holders: Holders, nowMs: number): CollectAction[] {
+function broadcastTombstones(state: Collector, holders: Holders, nowMs: number): CollectAction[] {
   const { telling, config } = state
-  if (!isTellingDue(telling, holders, config, nowMs)) return []
-  if (telling.queue.length > 0) return tellNext(state, holders, nowMs)
+  if (!isBroadcastDue(telling, holders, config, nowMs)) return []
+  if (telling.queue.length > 0) return broadcastNext(state, holders, nowMs)
   const token = state.nextToken++
   telling.listing = token
   const { fromSlot } = telling
   return [{ type: 'list-ended', token, collected: true, fromSlot, since: 0, limit: LIMITS.endedListed }]
 }
 
-function tellNext(state: Collecting, holders: Holders, nowMs: number): CollectAction[] {
+function broadcastNext(state: Collector, holders: Holders, nowMs: number): CollectAction[] {
   const { telling, self, config } = state
-  return asking(state, nextTold(telling, { holders, self, config }, nowMs), NO_ROUND)
+  return sendQueries(state, nextBroadcast(telling, { holders, self, config }, nowMs), NO_ROUND)
 }
 
-function listNext(state: Collecting, nowMs: number): CollectAction[] {
+function listNext(state: Collector, nowMs: number): CollectAction[] {
   const { sweep, config } = state
   if (!isPageDue(sweep, config, nowMs)) return []
   const token = state.nextToken++
@@ -157,7 +166,7 @@ function listNext(state: Collecting, nowMs: number): CollectAction[] {
   return [{ type: 'list-ended', token, collected: false, fromSlot, since, limit: LIMITS.endedListed }]
 }
 
-export function collectDeadline(state: Collecting): number {
+export function collectDeadline(state: Collector): number {
   const { sweep, telling, asked, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
   const tellMs = telling.listing === undefined ? telling.nextMs : Number.POSITIVE_INFINITY
   const listMs = sweep.listing === undefined ? sweep.nextMs : Number.POSITIVE_INFINITY
@@ -168,8 +177,8 @@ export function collectDeadline(state: Collecting): number {
 
 /** The disk has listed unclaimed blocks. Notes since when this member knows of each. */
 export function onEnded(
-  state: Collecting,
-  around: Comparing,
+  state: Collector,
+  around: SyncContext,
   listed: EndedFound & CollectedFound,
   nowMs: number
 ): CollectAction[] {
@@ -177,28 +186,30 @@ export function onEnded(
   if (listed.token === sweep.listing) noteFound(sweep, listed, nowMs)
   if (listed.token !== telling.listing) return []
   const outlived = noteCollected(telling, { ...around, config }, listed)
-  const told = tellNext(state, around.holders, nowMs)
+  const told = broadcastNext(state, around.holders, nowMs)
   return outlived.length === 0 ? told : [{ type: 'forget-claims', copies: outlived }, ...told]
 }
 
 /** Asks or tells each member in as few messages as it understands. */
-function asking(
-  state: Collecting,
-  byPeer: ReadonlyMap<PeerId, readonly Told[]>,
+function sendQueries(
+  state: Collector,
+  byPeer: ReadonlyMap<PeerId, readonly QueriedCopy[]>,
   round: number
 ): CollectAction[] {
   const actions: CollectAction[] = []
   for (const [to, copies] of byPeer) {
-    const messages = state.many.by.has(to) ? inMany(state, to, copies, round) : inFew(state, copies, round)
+    const messages = state.many.by.has(to)
+      ? batchQueries(state, to, copies, round)
+      : legacyQueries(state, copies, round)
     actions.push(...messages.map((message) => ({ type: 'send' as const, to, message })))
   }
   return actions
 }
 
-function inMany(
-  { life, many }: Collecting,
+function batchQueries(
+  { life, many }: Collector,
   to: PeerId,
-  copies: readonly Told[],
+  copies: readonly QueriedCopy[],
   round: number
 ): CollectMessage[] {
   return inParts(copies).map((groups) => {
@@ -208,7 +219,7 @@ function inMany(
   })
 }
 
-function inFew({ life }: Collecting, all: readonly Told[], round: number): CollectMessage[] {
+function legacyQueries({ life }: Collector, all: readonly QueriedCopy[], round: number): CollectMessage[] {
   return inMessages(all, LIMITS.collectKeys).map((copies) => {
     const forS = copies.flatMap(({ forMs }) => (forMs === undefined ? [] : [Math.floor(forMs / 1_000)]))
     return { type: 'ended', life, round, copies, forS }
@@ -216,11 +227,11 @@ function inFew({ life }: Collecting, all: readonly Told[], round: number): Colle
 }
 
 /** Begins a round if none is under way. Blocks without enough agreement are asked about again later. */
-function askNext(state: Collecting, network: Network, nowMs: number): CollectAction[] {
+function beginRound(state: Collector, network: Network, nowMs: number): CollectAction[] {
   if (nowMs >= state.roundUntilMs) endRound(state)
   if (nowMs < state.nextRoundMs || state.asked.size > 0) return []
   const { collectIntervalMs, collectHurryMs, collectTimeoutMs } = state.config
-  const { questions, alone } = chosen(state, network, nowMs)
+  const { questions, alone } = selectRound(state, network, nowMs)
   state.isHurried &&= state.hasGained || state.sweep.hurried > 0
   state.hasGained = alone.length > 0
   state.nextRoundMs = nowMs + (state.isHurried ? collectHurryMs : collectIntervalMs)
@@ -228,25 +239,25 @@ function askNext(state: Collecting, network: Network, nowMs: number): CollectAct
   state.roundUntilMs = nowMs + collectTimeoutMs
   state.readyUntilMs = nowMs + collectHurryMs
   endParts(state.many)
-  const actions = asking(state, questions, ++state.round)
+  const actions = sendQueries(state, questions, ++state.round)
   state.awaited = actions.length
   state.isStuck = actions.length > 0
   const { life, round } = state
-  for (const to of toTry(state.many, questions.keys(), nowMs)) {
+  for (const to of peersToProbe(state.many, questions.keys(), nowMs)) {
     actions.push({ type: 'send', to, message: { type: 'ended-many', life, round, part: 0, groups: [] } })
   }
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
 }
 
 /** The blocks that a majority agreed on. */
-function takeReady(state: Collecting): CollectAction[] {
+function takeReady(state: Collector): CollectAction[] {
   const copies = state.ready
   state.ready = []
   return copies.length === 0 ? [] : [{ type: 'collect', copies }]
 }
 
 /** Ends the round. Blocks that are being deleted stay in it until the store is done. */
-function endRound(state: Collecting): void {
+function endRound(state: Collector): void {
   endParts(state.many)
   for (const [key, { going }] of state.asked) {
     if (going) continue
@@ -257,13 +268,13 @@ function endRound(state: Collecting): void {
 }
 
 export function onCollectMessage(
-  state: Collecting,
+  state: Collector,
   from: PeerId,
   message: CollectMessage,
   nowMs: number
 ): CollectAction[] {
   if (message.type === 'ended-too') return onAgreed(state, from, message, nowMs)
-  if (message.type !== 'ended') understands(state.many, from)
+  if (message.type !== 'ended') noteBatchSupport(state.many, from)
   if (message.type === 'ended-same') {
     if (message.life !== state.life || message.round !== state.round) return []
     const keys = agreedIn(state.many, from, message)
@@ -271,9 +282,9 @@ export function onCollectMessage(
   }
   const copies = message.type === 'ended' ? copiesOf(message) : copiesIn(message.groups)
   if (copies.length > LIMITS.collectMany) return []
-  const agreed = alikeIn(state, from, copies, nowMs)
+  const agreed = matchingTombstones(state, from, copies, nowMs)
   const question = { from, message, copies, agreed }
-  if (agreed.size === copies.length) return answering(question)
+  if (agreed.size === copies.length) return replyTo(question)
   const theirs = [...state.questions.values()].filter((one) => one.from === from).length
   if (theirs >= LIMITS.releaseChecksPerMember || state.questions.size >= LIMITS.releaseChecks) return []
   const token = -state.nextToken++ // `claims.ts` asks with positive numbers
@@ -282,7 +293,7 @@ export function onCollectMessage(
   return [{ type: 'know-claims', token, keys }]
 }
 
-function copiesOf({ copies, forS }: MessageOf<'ended'>): Told[] {
+function copiesOf({ copies, forS }: MessageOf<'ended'>): QueriedCopy[] {
   return copies.map((copy, i) => ({ ...copy, forMs: 1_000 * (forS[i] ?? 0) }))
 }
 
@@ -290,8 +301,8 @@ function copiesOf({ copies, forS }: MessageOf<'ended'>): Told[] {
  * Of the blocks that a member asks about, those that have ended here, too, with the same claims, as the disk
  * listed them. Notes that this member agrees: it need not be asked about them.
  */
-function alikeIn(
-  { sweep, config }: Collecting,
+function matchingTombstones(
+  { sweep, config }: Collector,
   from: PeerId,
   copies: readonly Copy[],
   nowMs: number
@@ -306,7 +317,7 @@ function alikeIn(
 }
 
 /** A member that only tells expects no answer. One that asks gets an answer, even if it names no block. */
-function answering({ from: to, message, copies, agreed }: Question): CollectAction[] {
+function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] {
   const { life, round } = message
   if (round === NO_ROUND) return []
   if (message.type === 'ended') {
@@ -318,7 +329,7 @@ function answering({ from: to, message, copies, agreed }: Question): CollectActi
 
 /** What has a majority waits until all have answered, for `collectHurryMs` at most: one write of the disk. */
 function onAgreed(
-  state: Collecting,
+  state: Collector,
   from: PeerId,
   { life, round, keys }: Pick<MessageOf<'ended-too'>, 'life' | 'round' | 'keys'>,
   nowMs: number
@@ -344,15 +355,15 @@ function onAgreed(
  * The disk has told what is known here of the blocks that another member asked about. We agree where the
  * claims are the same, and exchange them where they differ.
  */
-export function onQuestionKnown(
-  state: Collecting,
-  claiming: Claiming,
+export function onQueryLookedUp(
+  state: Collector,
+  claiming: ClaimSync,
   { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> },
   {
     sha256,
     isHolder
   }: { sha256: Crypto['sha256']; isHolder: (block: Pick<Copy, 'key' | 'replicas'>) => boolean }
-): (CollectAction | ClaimingAction)[] {
+): (CollectAction | ClaimSyncAction)[] {
   const question = state.questions.get(token)
   state.questions.delete(token)
   if (question === undefined) return []
@@ -372,11 +383,11 @@ export function onQuestionKnown(
     if (!covers(claims, own.claims)) more.push({ key, claims: own.claims })
     if (!covers(own.claims, claims)) claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS }])
   }
-  return [...answering(question), ...tellMore(from, more, sha256)]
+  return [...replyTo(question), ...notifyNewerClaims(from, more, sha256)]
 }
 
 /** The store has deleted these blocks, or not. Those that are still there are found again later. */
-export function onCollected(state: Collecting, keys: readonly BlockKey[]): void {
+export function onCollected(state: Collector, keys: readonly BlockKey[]): void {
   for (const key of keys) {
     state.asked.delete(key)
     forgetEnded(state.sweep, key)

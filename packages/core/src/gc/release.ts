@@ -10,7 +10,7 @@
  * repeat, so a late promise counts for nothing.
  */
 
-import type { KnownClaims } from '../anti-entropy/claims.ts'
+import type { KnownClaims } from '../anti-entropy/claim-sync.ts'
 import { type BlockKey, blockKeyCodec, type PeerId, slotOf } from '../base/block.ts'
 import { type Decoded, hex, list, struct, type Tagged, tagged, varint } from '../base/codec.ts'
 import type { DataConfig } from '../base/config.ts'
@@ -55,7 +55,7 @@ export type ReleaseAction =
   | { type: 'let-go'; copies: (Copy & { promised: PeerId[] })[] }
 
 /** A copy in one of our attempts. Once it is `going`, the attempt can't be cancelled. */
-interface LettingGo extends Copy {
+interface Releasing extends Copy {
   attempt: number
   asked: readonly PeerId[]
   promised: Set<PeerId>
@@ -73,7 +73,7 @@ export interface Releases {
   readonly config: Pick<DataConfig, 'releaseTimeoutMs'>
   readonly life: string
   /** Copies that are in an attempt. None of them is promised to others. */
-  readonly copies: Map<BlockKey, LettingGo>
+  readonly copies: Map<BlockKey, Releasing>
   /** Open attempts, and when each is given up. */
   readonly attempts: Map<number, number>
   /** Requests of other members whose copies are being verified, and which of those may still be promised. */

@@ -7,7 +7,7 @@ import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import type { Many } from './many.ts'
+import type { Batching } from './batch.ts'
 import type { Copy } from './release.ts'
 import { allEnded, type Ended, putLast, type Sweep } from './sweep.ts'
 
@@ -20,13 +20,13 @@ interface Asked extends Copy {
   going: boolean
 }
 
-export interface Asking {
+export interface RoundState {
   readonly self: PeerId
   readonly config: DataConfig
   readonly sweep: Sweep
   /** Blocks that the present round is about. */
   readonly asked: Map<BlockKey, Asked>
-  readonly many: Many
+  readonly many: Batching
   /**
    * Nobody agreed to anything in the last round, so the next asks about what others should ask about, too.
    */
@@ -54,7 +54,7 @@ export interface Round {
  * does not grow with the blocks that wait. They keep their turn, since the others are about to ask about
  * them, unless they leave a round next to nothing to do.
  */
-export function chosen(state: Asking, network: Network, nowMs: number): Round {
+export function selectRound(state: RoundState, network: Network, nowMs: number): Round {
   const round: Round = { questions: new Map(), full: new Set(), alone: [] }
   const later: Ended[] = []
   const passed: BlockKey[] = []
@@ -79,7 +79,7 @@ const NOBODY: readonly PeerId[] = []
 
 /** Returns whether the round is about the block now. */
 function add(
-  { self, config, asked, many }: Asking,
+  { self, config, asked, many }: RoundState,
   { questions, full, alone }: Round,
   { holders, members }: Network,
   { ended: { key, replicas, claims, alike }, nowMs }: { ended: Ended; nowMs: number }

@@ -32,7 +32,7 @@ export function createJoining(lookDueMs: number): Joining {
 const JOINED_FACTOR = { address: 1, found: 10 }
 
 /** How often a member is dialled that only a stranger told of: for some 15 s. It may be invented. A guess. */
-const TOLD_TRIES = 4
+const REPORTED_TRIES = 4
 
 /** Asks to join through these addresses. If they were asked for before, they are dialled now. */
 export function joinThrough(state: Membership, addresses: readonly string[], nowMs: number): void {
@@ -65,7 +65,7 @@ export function missedMembers({ table, joining }: Membership): KeptMember[] {
  * one with the lowest id asks. So a member that is alone asks, and a large network asks no more often than a
  * small one.
  */
-export function tickLooking(state: Membership, nowMs: number): void {
+export function tickDiscovery(state: Membership, nowMs: number): void {
   const { joining, table, config, self } = state
   if (nowMs < joining.lookDueMs) return
   joining.lookDueMs = nowMs + config.lookAfterMs
@@ -91,14 +91,19 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
 }
 
 /** Of two strangers that hear of each other one dials first, so that there are not two connections, ms. */
-const TOLD_TURN_MS = 2_000
+const DIAL_STAGGER_MS = 2_000
 
 /** Tries a member that a stranger told of. If it answers, it introduces itself. */
-export function tryTold(state: Membership, { id, addresses }: KeptMember, by: PeerId, nowMs: number): void {
+export function tryReported(
+  state: Membership,
+  { id, addresses }: KeptMember,
+  by: PeerId,
+  nowMs: number
+): void {
   let told = 0
   for (const candidate of state.joining.candidates.values()) if (candidate.by === by) told++
   if (told >= LIMITS.candidatesToldByOne) return
-  const turnMs = state.self < id ? 0 : TOLD_TURN_MS
+  const turnMs = state.self < id ? 0 : DIAL_STAGGER_MS
   consider(state, id, { peer: id, addresses, by }, nowMs + turnMs)
 }
 
@@ -153,7 +158,7 @@ function dialDue(state: Membership, nowMs: number): void {
   const given = due.filter(([, { peer }]) => peer === undefined)
   const others = nowMs < joining.pausedUntilMs ? [] : due.filter(([, { peer }]) => peer !== undefined)
   for (const [key, candidate] of [...given, ...others]) {
-    const isGivenUp = candidate.by !== undefined && candidate.tries === TOLD_TRIES
+    const isGivenUp = candidate.by !== undefined && candidate.tries === REPORTED_TRIES
     if (isGivenUp || isDone(state, candidate, joined)) {
       joining.candidates.delete(key)
       continue

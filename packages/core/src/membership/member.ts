@@ -45,7 +45,7 @@ export interface Member extends Facts {
   /** The member raises it whenever its facts change or it is suspected. */
   incarnation: number
   state: MemberState
-  /** Its signature under these facts (`signed.ts`). Nodes up to commit 3422303 sign nothing. */
+  /** Its signature under these facts (`signed-facts.ts`). Nodes up to commit 3422303 sign nothing. */
   signature?: Uint8Array
 }
 

@@ -47,7 +47,7 @@ export type Gossip =
   | { type: 'summary'; bits: number; parts: PartSummary[]; more: boolean }
   /** "You lack these entries or have others. Send me those." `more`: ask again for the rest. */
   | { type: 'entries'; bits: number; entries: TableEntry[]; wants: Want[]; more: boolean }
-  /** "I can't dial `peer`. Tell it, if you are connected to it." This and the rest: `reach.ts`. */
+  /** "I can't dial `peer`. Tell it, if you are connected to it." This and the rest: `reachability.ts`. */
   | { type: 'call'; peer: PeerId }
   /** "`peer` can't dial you: dial it." */
   | { type: 'called'; peer: PeerId }

@@ -17,13 +17,13 @@ const NEIGHBOURS = 32
  * members before it knows how many there are. So it takes the word of others for the size, up to so many
  * times its own.
  */
-const TOLD_MOST = 4
+const REPORTED_SIZE_FACTOR = 4
 
 type Own = Pick<Membership, 'table' | 'self'> & Partial<Pick<Membership, 'exchange'>>
 
 function sizeOf({ table: { living }, exchange }: Own): number {
   const told = ((exchange?.size ?? 0) * 2) / 3 // what is told is a guess: there are so many at least
-  return Math.max(living.length, Math.min(told, TOLD_MOST * living.length))
+  return Math.max(living.length, Math.min(told, REPORTED_SIZE_FACTOR * living.length))
 }
 
 export function neighboursOf(state: Own): PeerId[] {

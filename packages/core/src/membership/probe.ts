@@ -9,10 +9,10 @@
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
-import { accuse, compose, worsen } from './hearsay.ts'
+import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isLiving } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
-import { hasten, livingCount, type Membership, type Probe, type Probing, send } from './state.ts'
+import { livingCount, type Membership, type Probe, type Probing, probeSoon, send } from './state.ts'
 import { digestOf, draw, drawSome } from './table.ts'
 
 export function createProbing(random: Random, nowMs: number): Probing {
@@ -39,7 +39,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
   const { probing, config } = state
   for (const probe of [...probing.probes.values()]) {
     if (nowMs < probe.dueMs) continue
-    if (probe.helpers === undefined && nowMs < probe.endMs) askOthers(state, probe)
+    if (probe.helpers === undefined && nowMs < probe.endMs) probeIndirectly(state, probe)
     else fail(state, probe, nowMs)
   }
   for (const [seq, relay] of probing.relays) {
@@ -61,7 +61,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
 }
 
 /** A member answered a ping, which was our own or on behalf of another member. */
-export function hearAck(state: Membership, from: PeerId, seq: number): void {
+export function onAck(state: Membership, from: PeerId, seq: number): void {
   const { probes, relays } = state.probing
   const relay = relays.get(seq)
   if (relay?.target === from) {
@@ -72,7 +72,7 @@ export function hearAck(state: Membership, from: PeerId, seq: number): void {
   if (probe?.target === from) succeed(state, probe)
 }
 
-export function hearProbed(state: Membership, from: PeerId, answer: { seq: number; heard: boolean }): void {
+export function onProbed(state: Membership, from: PeerId, answer: { seq: number; heard: boolean }): void {
   const probe = state.probing.probes.get(answer.seq)
   if (probe?.helpers === undefined || !probe.helpers.includes(from)) return
   if (answer.heard) succeed(state, probe)
@@ -110,9 +110,9 @@ export function startUrgent(state: Membership, nowMs: number): void {
 }
 
 /** After a stall, answers may be waiting unread, so the probes that are under way prove nothing. */
-export function voidProbes(state: Membership, nowMs: number): void {
+export function discardProbes(state: Membership, nowMs: number): void {
   const { probing, config } = state
-  for (const { target } of probing.probes.values()) hasten(state, target)
+  for (const { target } of probing.probes.values()) probeSoon(state, target)
   probing.probes.clear()
   probing.relays.clear()
   probing.dueMs = nowMs + config.probeTimeoutMs
@@ -130,7 +130,7 @@ function nextSeq(probing: Probing): number {
 
 function ping(state: Membership, to: PeerId, seq: number, introduce = false): void {
   const known = state.table.known.has(to)
-  const rumours = compose(state, to, introduce || !known)
+  const rumours = piggyback(state, to, introduce || !known)
   send(state, to, { type: 'ping', seq, digest: digestOf(state.table), rumours })
 }
 
@@ -178,7 +178,7 @@ function helpersFor({ indirectProbes }: Membership['config'], members: number): 
   return indirectProbes + Math.max(0, Math.ceil(more))
 }
 
-function askOthers(state: Membership, probe: Probe): void {
+function probeIndirectly(state: Membership, probe: Probe): void {
   const { config, random, table } = state
   const { target, seq } = probe
   const fits = (id: PeerId) =>
@@ -199,7 +199,7 @@ function askOthers(state: Membership, probe: Probe): void {
   // We also probe once more ourselves. With 10 % loss that makes false accusations five times rarer.
   ping(state, target, seq)
   for (const helper of probe.helpers) {
-    send(state, helper, { type: 'probe', seq, target, rumours: compose(state, helper) })
+    send(state, helper, { type: 'probe', seq, target, rumours: piggyback(state, helper) })
   }
 }
 
@@ -213,13 +213,13 @@ function fail(state: Membership, probe: Probe, nowMs: number): void {
   // If most helpers are silent, too, the fault is probably here (Lifeguard §4.1). Not if only one is: with
   // 10 % loss one of three is missed in every other round.
   const helpers = probe.helpers?.length ?? 0
-  if (probe.nacks * 2 < helpers || (helpers === 0 && livingCount(state) > 2)) worsen(state)
+  if (probe.nacks * 2 < helpers || (helpers === 0 && livingCount(state) > 2)) lowerLocalHealth(state)
   const member = state.table.known.get(probe.target)?.member
   if (member === undefined || !isLiving(member.state)) return
   accuse(state, { id: member.id, incarnation: member.incarnation, accuser: state.self }, nowMs)
   // It is probed until it refutes or is dead, because an answer brings the refutation. In a large network its
   // neighbours do so in turn: where many died at once, each member would have all of them to probe.
-  if (isSmall(state)) hasten(state, member.id)
+  if (isSmall(state)) probeSoon(state, member.id)
 }
 
 /** Greets a random dead member, so that the halves of a partition find each other again. */

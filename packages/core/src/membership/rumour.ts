@@ -59,11 +59,11 @@ export function spread(rumours: Rumours, rumour: Rumour): void {
   rumours.levels[0] = first
   first.set(keyOf(rumour), { rumour, bytes: encode(rumourCodec, rumour).length })
   rumours.size++
-  if (rumours.size > GOSSIP_LIMITS.rumours) dropMostTold(rumours)
+  if (rumours.size > GOSSIP_LIMITS.rumours) dropMostSent(rumours)
 }
 
 /** Stops telling anything of a member. */
-export function hush(rumours: Rumours, id: PeerId, accusers: readonly PeerId[]): void {
+export function dropRumoursAbout(rumours: Rumours, id: PeerId, accusers: readonly PeerId[]): void {
   drop(rumours, id)
   for (const accuser of accusers) drop(rumours, `${id} ${accuser}`)
 }
@@ -72,7 +72,7 @@ function drop(rumours: Rumours, key: string): void {
   for (const level of rumours.levels) if (level?.delete(key)) rumours.size--
 }
 
-function dropMostTold(rumours: Rumours): void {
+function dropMostSent(rumours: Rumours): void {
   for (let i = rumours.levels.length - 1; i >= 0; i--) {
     for (const key of rumours.levels[i]?.keys() ?? []) {
       drop(rumours, key)
@@ -93,14 +93,14 @@ export function hasFresh({ levels }: Rumours): boolean {
   return false
 }
 
-export function timesToTell(members: number, factor: number): number {
+export function retransmitLimit(members: number, factor: number): number {
   return Math.ceil(factor * Math.log2(members + 1))
 }
 
 /** The rumours for one message: at most `bytes`, facts before accusations, each told `times` at most. */
 export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
   const taken: Rumour[] = []
-  const told: Told[] = []
+  const told: Sent[] = []
   let room = bytes
   for (let i = 0; i < rumours.levels.length && room > 0; i++) {
     for (const [key, item] of rumours.levels[i] ?? []) {
@@ -114,13 +114,13 @@ export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
   return finish(rumours, taken, told, times)
 }
 
-interface Told {
+interface Sent {
   key: string
   item: Item
   level: number
 }
 
-function finish(rumours: Rumours, taken: Rumour[], told: readonly Told[], times: number): Rumour[] {
+function finish(rumours: Rumours, taken: Rumour[], told: readonly Sent[], times: number): Rumour[] {
   for (const { key, item, level } of told) age(rumours, key, item, level + 1, times)
   // An accusation means nothing to a member that does not know the incarnation.
   return taken.sort((a, b) => Number(a.type !== 'facts') - Number(b.type !== 'facts'))

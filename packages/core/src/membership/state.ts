@@ -126,7 +126,7 @@ export interface Probing {
 }
 
 /** Adds a new member to this round at a random place (SWIM §4.3). */
-export function enlist(state: Membership, id: PeerId): void {
+export function addToProbeRing(state: Membership, id: PeerId): void {
   const { ring, next } = state.probing
   // too many members came and left: the next round will have it
   if (ring.length > 2 * livingCount(state)) return
@@ -134,7 +134,7 @@ export function enlist(state: Membership, id: PeerId): void {
 }
 
 /** Has a member probed as soon as there is room. */
-export function hasten(state: Membership, id: PeerId): void {
+export function probeSoon(state: Membership, id: PeerId): void {
   if (state.probing.urgent.size < GOSSIP_LIMITS.urgent) state.probing.urgent.add(id)
 }
 

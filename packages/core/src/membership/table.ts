@@ -68,17 +68,17 @@ export function enterKnown(table: Table, known: Known): void {
   const part = table.parts[known.part] as Known[]
   if (before === undefined) part.push(known)
   else {
-    weigh(table, before, -1)
+    updateDigest(table, before, -1)
     part[part.indexOf(before)] = known
   }
-  weigh(table, known, 1)
+  updateDigest(table, known, 1)
   move(table, id, before?.member.state, known.member.state)
 }
 
 export function remove(table: Table, id: PeerId): void {
   const known = table.known.get(id)
   if (known === undefined) return
-  weigh(table, known, -1)
+  updateDigest(table, known, -1)
   const part = table.parts[known.part] as Known[]
   part.splice(part.indexOf(known), 1)
   table.known.delete(id)
@@ -86,7 +86,7 @@ export function remove(table: Table, id: PeerId): void {
 }
 
 /** Leaves a member out of comparisons from now on. */
-export function quieten(table: Table, known: Known): void {
+export function excludeFromSync(table: Table, known: Known): void {
   enterKnown(table, { ...known, quiet: true })
 }
 
@@ -175,7 +175,7 @@ function sum(sums: Uint32Array, start: number, width: number): Digest {
 }
 
 /** Adds a member to its part's sum (1), or takes it out (-1). */
-function weigh(table: Table, known: Known, sign: 1 | -1): void {
+function updateDigest(table: Table, known: Known, sign: 1 | -1): void {
   if (known.quiet) return
   const { a, b } = versions(known)
   const at = 2 * known.part

@@ -16,11 +16,11 @@ export const MIRRORS_MAX = 64
 /** How far behind a mirror may be unless another lag is asked for, ms. */
 export const MIRROR_LAG_MS = 5_000
 /** How often a mirror asks for its ref within its lag, so that most of that is left for fetching. */
-const LOOKS_PER_LAG = 4
-const LOOK_MS_MIN = 250
-const LOOK_MS_MAX = 15_000
+const POLLS_PER_LAG = 4
+const POLL_MS_MIN = 250
+const POLL_MS_MAX = 15_000
 /** A question about the ref that has no answer after this is asked again, ms. Above a read of a ref. */
-const LOOK_LOST_MS = 10_000
+const POLL_TIMEOUT_MS = 10_000
 /** A root that could not be fetched is tried again after this, then after twice this, up to the other, ms. */
 const RETRY_MS = 1_000
 const RETRY_MS_MAX = 60_000
@@ -120,21 +120,21 @@ export interface Mirrors {
 }
 
 /** Questions of mirrors have numbers from here on. Lower ones are those of callers. */
-const LOOKS_FROM = 2 ** 40
+const POLL_IDS_FROM = 2 ** 40
 
 export function createMirrors(): Mirrors {
-  return { byId: new Map(), looks: new Map(), nextLook: LOOKS_FROM }
+  return { byId: new Map(), looks: new Map(), nextLook: POLL_IDS_FROM }
 }
 
 /** The question about a ref by which a mirror finds updates. */
-export function lookOf(mirrors: Mirrors, id: string) {
+export function pollRequest(mirrors: Mirrors, id: string) {
   const request = mirrors.nextLook++
   mirrors.looks.set(request, id)
   return { type: 'ref-read', request, id, latest: true } as const
 }
 
-export function isLook(request: number): boolean {
-  return request >= LOOKS_FROM
+export function isPoll(request: number): boolean {
+  return request >= POLL_IDS_FROM
 }
 
 export function onMirrorEvent(mirrors: Mirrors, event: MirrorEvent, nowMs: number): MirrorAction[] {
@@ -212,7 +212,7 @@ export function mirrorsTick({ byId }: Mirrors, scene: MirrorScene, nowMs: number
       mirror.leasedUntilMs = nowMs + mirror.leaseMs
     }
     if (nowMs >= mirror.lookAtMs) {
-      mirror.lookAtMs = nowMs + LOOK_LOST_MS
+      mirror.lookAtMs = nowMs + POLL_TIMEOUT_MS
       actions.push({ type: 'mirror-look', id: mirror.id })
     }
     actions.push(...advance(mirror, nowMs))
@@ -230,7 +230,7 @@ export function mirrorsDeadline({ byId }: Mirrors): number {
 }
 
 /** A question about a ref was answered. `quorum`: by a majority of its voters. */
-export function onMirrorLooked(
+export function onMirrorPolled(
   { byId, looks }: Mirrors,
   { request, quorum, entry }: { request: number; quorum: boolean; entry: Pick<RefEntry, 'best'> },
   nowMs: number
@@ -240,11 +240,11 @@ export function onMirrorLooked(
   if (mirror === undefined) return
   see(mirror, entry.best?.record, nowMs)
   if (quorum) mirror.heardMs = nowMs
-  mirror.lookAtMs = nowMs + Math.min(LOOK_MS_MAX, Math.max(LOOK_MS_MIN, mirror.lagMs / LOOKS_PER_LAG))
+  mirror.lookAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, mirror.lagMs / POLLS_PER_LAG))
 }
 
 /** A damaged copy was put aside. It may have been a mirror's, so each mirror checks its blocks again. */
-export function doubtMirrors({ byId }: Mirrors): void {
+export function recheckMirrors({ byId }: Mirrors): void {
   for (const mirror of byId.values()) {
     if (mirror.phase === 'fetching') mirror.doubted = true
     else mirror.checked = mirror.whole === undefined
@@ -269,7 +269,7 @@ function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
   const isRested = phase === 'resting' && nowMs >= mirror.retryAtMs
   const isFree = phase === 'following' || phase === 'waiting' || isRested
   if (!isFree || mirror.held) return []
-  if (mirror.leaseMs !== undefined && nowMs >= mirror.leasedUntilMs) return lapse(mirror)
+  if (mirror.leaseMs !== undefined && nowMs >= mirror.leasedUntilMs) return expireLease(mirror)
   if (phase === 'waiting') mirror.seen = best === undefined ? [] : [{ record: best, atMs: nowMs }]
   mirror.lapsed = false
   mirror.phase = 'following'
@@ -284,7 +284,7 @@ function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
 }
 
 /** The lease has ended. First the disk notes that no root is whole, then all blocks go. */
-function lapse(mirror: Mirror): MirrorAction[] {
+function expireLease(mirror: Mirror): MirrorAction[] {
   if (mirror.phase === 'waiting') return []
   mirror.lapsed = true
   mirror.generation++
@@ -325,14 +325,14 @@ function fetched(
   }
   const why = mirror.held ? 'it is being promoted' : 'a copy here was damaged meanwhile'
   const reason = outcome.type === 'whole' ? why : outcome.reason
-  rest(mirror, reason, nowMs)
+  backOff(mirror, reason, nowMs)
   // A block that nobody has does not come back, but the newer root may be there in full.
   const isNewer = mirror.best !== undefined && compareRefs(mirror.best, target) > 0
   if (outcome.type === 'lost' && isNewer) mirror.retryAtMs = nowMs
   return advance(mirror, nowMs)
 }
 
-function rest(mirror: Mirror, reason: string, nowMs: number): void {
+function backOff(mirror: Mirror, reason: string, nowMs: number): void {
   mirror.phase = 'resting'
   mirror.reason = reason
   mirror.target = undefined
@@ -356,7 +356,7 @@ function kept(
 ): MirrorAction[] {
   if (mirror.phase !== 'keeping' || mirror.generation !== generation) return []
   if (failed !== undefined) {
-    rest(mirror, failed, nowMs)
+    backOff(mirror, failed, nowMs)
     mirror.checked = false
     return []
   }

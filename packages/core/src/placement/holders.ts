@@ -7,9 +7,9 @@ import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import { isLiving, type Member } from '../membership/member.ts'
-import { type Brake, createBrake, noteBack, noteGone } from './brake.ts'
+import { type CircuitBreaker, createCircuitBreaker, noteBack, noteGone } from './circuit-breaker.ts'
 import { createPlacement, type Placement } from './placement.ts'
-import { type PlacedMember, WEIGHT_QUANTUM_BYTES, weightOf } from './score.ts'
+import { type PlacedMember, WEIGHT_QUANTUM_BYTES, weightOf } from './rendezvous.ts'
 import { eldersFirst, type Seating, wouldHold } from './seating.ts'
 
 interface Standing {
@@ -29,7 +29,7 @@ export interface Holders {
   /** Members that hold copies which are not counted, until they have a seat. */
   readonly newcomers: Placement
   readonly standing: Map<PeerId, Standing>
-  readonly brake: Brake
+  readonly brake: CircuitBreaker
   /** Members that lied about what they hold. They still act as holders, but their copies are not counted. */
   readonly distrusted: Set<PeerId>
   /** Rises whenever an answer of the functions below may change. */
@@ -50,7 +50,15 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
   const placement = createPlacement({ depth: DEPTH })
   const none = { standing: new Map(), distrusted: new Set<PeerId>(), cache: new Map(), living: undefined }
   const newcomers = createPlacement({ depth: 1 })
-  const holders = { repairDelayMs, placement, seating, newcomers, brake: createBrake(), version: 0, ...none }
+  const holders = {
+    repairDelayMs,
+    placement,
+    seating,
+    newcomers,
+    brake: createCircuitBreaker(),
+    version: 0,
+    ...none
+  }
   if (seating === undefined) return holders
   const leads = (id: PeerId) => holders.seating?.elders.has(id) === true && isAble(holders, id)
   return Object.assign(holders, { placement: eldersFirst(placement, leads) })

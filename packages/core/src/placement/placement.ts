@@ -9,8 +9,8 @@
 
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from './prefix.ts'
+import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from './rendezvous.ts'
 import { emptyRoster, enter, indexIn, leave, type Roster } from './roster.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from './score.ts'
 
 /**
  * All members in a slot's order, best first: weighted rendezvous hashing, zones spread over first.

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { costOf, hashId, type PlacedMember } from './score.ts'
+import { costOf, hashId, type PlacedMember } from './rendezvous.ts'
 
 /** Stands for no member, and for the zone of a member that has none. */
 export const NONE = -1

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Placement } from './placement.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_QUANTUM_BYTES } from './score.ts'
+import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_QUANTUM_BYTES } from './rendezvous.ts'
 
 export interface Seating {
   /** The members that have a seat, with the weight and the address range that count. The oldest first. */

@@ -5,8 +5,8 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { livingMembers } from '../placement/holders.ts'
-import { nearness, raiseLatency, recordLatency } from '../transfer/load.ts'
-import { patienceMs, recordGap } from '../transfer/pace.ts'
+import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
+import { recordGap, rtoMs } from '../transfer/rto.ts'
 import type { RefMessage } from './messages.ts'
 import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
@@ -99,7 +99,7 @@ function gather(
     againAtMs: nowMs + ASK_AGAIN_MS,
     startedMs: nowMs,
     untilMs: nowMs + GATHER_MS,
-    widenAtMs: ask.latest ? nowMs + patienceMs(refs.pace, LATE_MS, ASK_AGAIN_MS) : undefined
+    widenAtMs: ask.latest ? nowMs + rtoMs(refs.pace, LATE_MS, ASK_AGAIN_MS) : undefined
   }
   const open: Gather = { ...ask, asked: new Map(), heard: new Set(own), ...times }
   refs.gathers.set(ask.request, open)
@@ -137,7 +137,7 @@ function fewest(
   const missing = Math.max(0, majorityOf(group) - sure)
   const voters = others.filter((peer) => group.includes(peer))
   if (voters.length < missing) return undefined
-  return voters.sort((a, b) => nearness(refs.loads, a) - nearness(refs.loads, b)).slice(0, missing)
+  return voters.sort((a, b) => latencyScore(refs.loads, a) - latencyScore(refs.loads, b)).slice(0, missing)
 }
 
 /** Those who vote on the ref's next record, as far as is known. */

@@ -6,8 +6,8 @@
 
 import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
-import { forgetLoad } from '../transfer/load.ts'
-import { createPace } from '../transfer/pace.ts'
+import { forgetLoad } from '../transfer/peer-load.ts'
+import { createRtoEstimator } from '../transfer/rto.ts'
 import type { RefMessage } from './messages.ts'
 import { draft, gatherTick, onTold, read } from './reading.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
@@ -75,7 +75,7 @@ export function createRefs(
     updates: new Map(),
     gathers: new Map(),
     loads: new Map(),
-    pace: createPace(),
+    pace: createRtoEstimator(),
     proofs: new Map(),
     kept: new Map(),
     unkept: new Map(),

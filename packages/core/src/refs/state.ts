@@ -6,8 +6,8 @@
 
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
-import type { Loads } from '../transfer/load.ts'
-import type { Pace } from '../transfer/pace.ts'
+import type { Loads } from '../transfer/peer-load.ts'
+import type { RtoEstimator } from '../transfer/rto.ts'
 import type { RefMessage } from './messages.ts'
 import type { Proposal } from './rules/ballot.ts'
 import type { Proof } from './rules/catch-up.ts'
@@ -121,7 +121,7 @@ export interface Refs {
   readonly gathers: Map<number, Gather>
   /** How soon each member answers what it is asked about refs, and how soon an answer is late. */
   readonly loads: Loads
-  readonly pace: Pace
+  readonly pace: RtoEstimator
   readonly proofs: Map<string, Waiting>
   readonly kept: Map<number, AfterKept>
   /** Refs of which more is known than is on disk, and when that is to be written. */

@@ -4,9 +4,9 @@
  * So the reports of all members add up to those of the network.
  */
 
-import { isFresh } from '../anti-entropy/fresh.ts'
+import { isFresh } from '../anti-entropy/recent-writes.ts'
+import { turnMs } from '../anti-entropy/scheduler.ts'
 import type { Reconciler } from '../anti-entropy/state.ts'
-import { turnMs } from '../anti-entropy/turns.ts'
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
@@ -22,7 +22,7 @@ import {
 } from '../placement/holders.ts'
 import type { Place } from '../placement/place.ts'
 import type { Fetches } from '../transfer/fetch.ts'
-import { rateOf } from '../transfer/meter.ts'
+import { rateOf } from '../transfer/throughput.ts'
 import { etaOf } from './repair-eta.ts'
 
 export interface Count {

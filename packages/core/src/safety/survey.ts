@@ -5,12 +5,17 @@
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
-import { bitAt, bitsOf } from '../base/bits.ts'
+import { bitAt, bitsOf } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { blockKeyCodec } from '../base/block.ts'
 import { bytes, list, type Tagged, tagged, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { askStore, createQuestions, type Questions, type Tokens } from '../base/questions.ts'
+import {
+  createStoreRequests,
+  requestFromStore,
+  type StoreRequests,
+  type Tokens
+} from '../base/store-requests.ts'
 import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
 import { type AtRiskMessage, type AtRiskPage, PLACES_MAX, pageOf } from './at-risk.ts'
@@ -87,7 +92,7 @@ export interface Surveys {
   readonly self: PeerId
   readonly open: Map<number, Question>
   /** Questions of members that the store is looking up. */
-  readonly lookups: Questions<FromStore, undefined, SurveyAction>
+  readonly lookups: StoreRequests<FromStore, undefined, SurveyAction>
 }
 
 /** What this member would answer itself, and which other members there are to ask. */
@@ -100,7 +105,7 @@ export interface SurveyScene {
 }
 
 export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
-  return { self, open: new Map(), lookups: createQuestions(tokens) }
+  return { self, open: new Map(), lookups: createStoreRequests(tokens) }
 }
 
 export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyEvent): SurveyAction[] {
@@ -192,7 +197,7 @@ export function onSurveyMessage(
   if (message.type === 'inquiry') {
     const { keys } = message
     const look = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
-    return askStore(lookups, look, ({ found }) => {
+    return requestFromStore(lookups, look, ({ found }) => {
       return tell(surveys, from, {
         type: 'inquired',
         token,
@@ -210,7 +215,7 @@ export function onSurveyMessage(
   const list = (own: number): SurveyAction => {
     return { type: 'list-slots', token: own, slots, limit: LIMITS.inquiryKeys }
   }
-  return askStore(lookups, list, answer)
+  return requestFromStore(lookups, list, answer)
 }
 
 function tell(surveys: Surveys, to: PeerId, message: Answer): SurveyAction[] {

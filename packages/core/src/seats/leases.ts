@@ -15,9 +15,9 @@ const AWAY_MAX = 20_000
 /** The part of them that stays when there are too many. */
 const AWAY_KEPT = 0.75
 /** How often in the shortest lease each member looks who is away, and tells. */
-export const LOOKS_PER_LEASE = 30
+export const CHECKS_PER_LEASE = 30
 /** What a member said counts for so many looks, and so does what was found on this disk. */
-const SAID_LOOKS = 3
+const REPORT_TTL_CHECKS = 3
 /** Sets of owners of whose blocks it is remembered that nobody else claims them. */
 const RIPE_MAX = 20_000
 
@@ -44,8 +44,8 @@ export function createLeases(rules: SeatRules, nowMs: number): Leases {
 }
 
 /** Between two looks, ms. */
-export function lookEveryMs({ rules }: Pick<Leases, 'rules'>): number {
-  return rules.leaseLeastMs / LOOKS_PER_LEASE
+export function checkIntervalMs({ rules }: Pick<Leases, 'rules'>): number {
+  return rules.leaseLeastMs / CHECKS_PER_LEASE
 }
 
 /** How long what an owner put stays once it is away, ms. */
@@ -75,14 +75,14 @@ export function ownerClaims({ away }: Leases, id: PeerId, nowMs: number): void {
 }
 
 /** Whether an owner has been away for longer than its lease. */
-export function isOver({ away, rules }: Leases, id: PeerId, nowMs: number): boolean {
+export function isExpired({ away, rules }: Leases, id: PeerId, nowMs: number): boolean {
   const one = away.get(id)
   return one !== undefined && nowMs - one.sinceMs >= leaseMs(rules, one.sinceMs - one.knownSinceMs)
 }
 
 /** Everybody whose lease is over, those first that have been away for longest. */
-export function allOver(leases: Leases, nowMs: number): PeerId[] {
-  const over = [...leases.away].filter(([id]) => isOver(leases, id, nowMs))
+export function allExpired(leases: Leases, nowMs: number): PeerId[] {
+  const over = [...leases.away].filter(([id]) => isExpired(leases, id, nowMs))
   return over.sort(([, a], [, b]) => a.sinceMs - b.sinceMs).map(([id]) => id)
 }
 
@@ -93,15 +93,15 @@ export function ownersAlone(leases: Leases, claiming: readonly PeerId[], nowMs: 
   const name = owners.join(' ')
   if (!ripe.has(name) && ripe.size >= RIPE_MAX) return
   const lastMs = Math.max(...owners.map((id) => away.get(id)?.sinceMs ?? nowMs))
-  ripe.set(name, { owners, lastMs, untilMs: nowMs + SAID_LOOKS * lookEveryMs(leases) })
+  ripe.set(name, { owners, lastMs, untilMs: nowMs + REPORT_TTL_CHECKS * checkIntervalMs(leases) })
 }
 
 /**
  * Whose lease is over, as many as one message has. Those come first that blocks here wait for: of any
  * number of others all blocks may stay, since somebody who is there claims them, too.
  */
-export function toTell(leases: Leases, nowMs: number): PeerId[] {
-  const over = allOver(leases, nowMs)
+export function expiredToReport(leases: Leases, nowMs: number): PeerId[] {
+  const over = allExpired(leases, nowMs)
   const known = new Set(over)
   const told = new Set<PeerId>()
   for (const { owners } of [...leases.ripe.values()].sort((a, b) => a.lastMs - b.lastMs)) {
@@ -118,7 +118,7 @@ export function toTell(leases: Leases, nowMs: number): PeerId[] {
  * forgotten once nothing of theirs has been here for a while. Until then they must not be, since another
  * holder may have counted less, and the copies go only when all say so.
  */
-export function look(leases: Leases, { isTogether }: { isTogether: boolean }, nowMs: number): void {
+export function advanceLeases(leases: Leases, { isTogether }: { isTogether: boolean }, nowMs: number): void {
   const { away, said, ripe, rules, lookedMs } = leases
   leases.lookedMs = nowMs
   for (const [id, one] of away) {
@@ -133,12 +133,12 @@ export function look(leases: Leases, { isTogether }: { isTogether: boolean }, no
 }
 
 /** Another member says whose lease is over. */
-export function hearLapsed(leases: Leases, from: PeerId, owners: readonly PeerId[], nowMs: number): void {
-  const over = new Set(owners.filter((id) => isOver(leases, id, nowMs)))
-  leases.said.set(from, { over, untilMs: nowMs + SAID_LOOKS * lookEveryMs(leases) })
+export function onExpiryReport(leases: Leases, from: PeerId, owners: readonly PeerId[], nowMs: number): void {
+  const over = new Set(owners.filter((id) => isExpired(leases, id, nowMs)))
+  leases.said.set(from, { over, untilMs: nowMs + REPORT_TTL_CHECKS * checkIntervalMs(leases) })
 }
 
-export function hasSaid({ said }: Leases, by: PeerId, owner: PeerId): boolean {
+export function hasReportedExpiry({ said }: Leases, by: PeerId, owner: PeerId): boolean {
   return said.get(by)?.over.has(owner) === true
 }
 

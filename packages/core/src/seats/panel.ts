@@ -5,7 +5,7 @@
  * takes.
  */
 import type { PeerId } from '../base/block.ts'
-import { draw, hashId } from '../placement/score.ts'
+import { draw, hashId } from '../placement/rendezvous.ts'
 import type { SeatRules } from './rules.ts'
 
 /** The member that speaks for a range, and the range's part of each draw. */

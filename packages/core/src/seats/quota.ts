@@ -4,7 +4,7 @@
  * enforces its own part of the quota alone.
  */
 import type { PeerId } from '../base/block.ts'
-import { WEIGHT_QUANTUM_BYTES } from '../placement/score.ts'
+import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
 import type { Seating } from '../placement/seating.ts'
 import type { SeatRules } from './rules.ts'
 

@@ -25,7 +25,7 @@ import type { Seats } from './seats.ts'
  * Neighbours that each member passes a report on to. It misses one member in 150, and a panel needs two
  * thirds of its witnesses.
  */
-const TOLD = 5
+const FANOUT = 5
 /**
  * Reports wait for others, so that they share a message: for this part of a round, but no longer than so many
  * ms. A report takes some five such steps, and witnesses tell after a quarter of a round.
@@ -121,7 +121,7 @@ function wait(reports: Reports, one: Report, nowMs: number): void {
  * Takes a report that somebody passed on. Returns what is in it if it is new, and of a member with a seat:
  * those of others count for nothing.
  */
-export function hearReport(
+export function onReport(
   reports: Reports,
   { seated }: Seats,
   one: Report,
@@ -164,7 +164,7 @@ export function renewReports(reports: Reports, { seated }: Seats, lengthMs: numb
 }
 
 /** Passes on what waits, once it is time. */
-export function passReports(
+export function forwardReports(
   reports: Reports,
   { near, random }: { near: () => readonly PeerId[]; random: Random },
   nowMs: number
@@ -172,7 +172,7 @@ export function passReports(
   if (nowMs < reports.passMs) return []
   const pages = pagesOf(reports.waiting)
   Object.assign(reports, { waiting: [], passMs: Number.POSITIVE_INFINITY })
-  const told = shuffle(random, [...near()]).slice(0, TOLD)
+  const told = shuffle(random, [...near()]).slice(0, FANOUT)
   return pages.flatMap((page) => {
     const message = { type: 'reports', reports: page } as const // one for all, which is encoded once
     return told.map((to): SeatAction => ({ type: 'send', to, message }))

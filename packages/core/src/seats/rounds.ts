@@ -4,21 +4,21 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { isLiving, type Member } from '../membership/member.ts'
-import { BEHIND_ROUTER } from '../membership/reach.ts'
+import { BEHIND_ROUTER } from '../membership/reachability.ts'
 import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
-import { type LapseScene, lapsesDeadline, lapsesTick, onOwned, ownerIsBack } from './lapses.ts'
-import { absencesLearned, createLearning, type Learning, learn } from './learning.ts'
+import { rangeOf } from './address-ranges.ts'
+import { absencesLearned, type Bootstrap, bootstrapTick, createBootstrap } from './bootstrap.ts'
+import { type ExpiryScene, expiryDeadline, expiryTick, onOwned, ownerIsBack } from './lease-expiry.ts'
 import { leaseMs, ownerWent, takeAbsences } from './leases.ts'
 import type { OwnedEvent, SeatAction } from './messages.ts'
 import { panelOf, witnessesAmong } from './panel.ts'
-import { seatingOf } from './places.ts'
-import { rangeOf } from './ranges.ts'
-import { passReports, renewReports } from './reports.ts'
-import { roundAt } from './round.ts'
+import { forwardReports, renewReports } from './reports.ts'
+import { roundAt } from './round-timing.ts'
 import { dutiesOf, endRound, forget, meet, type Seats } from './seats.ts'
 import { knownSinceMs, REACH_GAP_MS, type Rounds, type SeatScene } from './state.ts'
-import { onReached, stillToReach, tellFound } from './witness.ts'
+import { seatingOf } from './weights.ts'
+import { onReached, publishVouchers, stillToReach } from './witness.ts'
 
 /** If so many report that have no seat here, and this part of those that have one, a member asks who has. */
 const BEHIND_LEAST = 4
@@ -69,7 +69,7 @@ export function roundsDeadline(rounds: Rounds): number {
   const isBusy = learning !== undefined || duties.length > 0
   const isReady = found.length > 0 && duties.length === 0 && reaching.size === 0
   const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? tellMs : endMs, reports.passMs)
-  return Math.min(dueMs, lapsesDeadline(lapses), ...reaching.values())
+  return Math.min(dueMs, expiryDeadline(lapses), ...reaching.values())
 }
 
 export function roundsTick(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction[] {
@@ -85,13 +85,13 @@ export function roundsTick(rounds: Rounds, scene: SeatScene, nowMs: number): Sea
   }
   const isOver = nowMs >= rounds.endMs
   if (isOver || (nowMs >= rounds.tellMs && rounds.duties.length === 0 && rounds.reaching.size === 0)) {
-    actions.push(...tellFound(rounds, scene, others, nowMs))
+    actions.push(...publishVouchers(rounds, scene, others, nowMs))
   }
   if (isOver) actions.push(...beginRound(rounds, scene, nowMs))
   const near = () => scene.near() ?? others()
-  actions.push(...passReports(rounds.reports, { near, random: rounds.random }, nowMs))
-  if (nowMs >= lapsesDeadline(rounds.lapses)) {
-    actions.push(...lapsesTick(rounds.lapses, lapseScene(rounds, scene, others), nowMs))
+  actions.push(...forwardReports(rounds.reports, { near, random: rounds.random }, nowMs))
+  if (nowMs >= expiryDeadline(rounds.lapses)) {
+    actions.push(...expiryTick(rounds.lapses, expiryScene(rounds, scene, others), nowMs))
   }
   const peer = nowMs >= rounds.nextMs ? rounds.duties.pop() : undefined
   if (peer === undefined) return actions
@@ -100,11 +100,11 @@ export function roundsTick(rounds: Rounds, scene: SeatScene, nowMs: number): Sea
   return [...actions, { type: 'reach', peer, addresses: scene.memberOf(peer)?.addresses ?? [] }]
 }
 
-function lapseScene(
+function expiryScene(
   { self, seats }: Rounds,
   { holders, sha256, memberOf }: SeatScene,
   others: () => readonly PeerId[]
-): LapseScene {
+): ExpiryScene {
   const lives = (id: PeerId) => id === self || isLiving(memberOf(id)?.state ?? 'dead')
   return {
     ...{ self, holders, sha256, lives, others },
@@ -125,7 +125,7 @@ export function onOwnedListed(
 ): SeatAction[] {
   return onOwned(
     rounds.lapses,
-    lapseScene(rounds, scene, () => []),
+    expiryScene(rounds, scene, () => []),
     event,
     nowMs
   )
@@ -134,7 +134,7 @@ export function onOwnedListed(
 function askOthers(
   rounds: Rounds,
   scene: SeatScene,
-  { learning, others }: { learning: Learning; others: () => readonly PeerId[] },
+  { learning, others }: { learning: Bootstrap; others: () => readonly PeerId[] },
   nowMs: number
 ): SeatAction[] {
   if (nowMs < rounds.nextMs) return []
@@ -142,7 +142,12 @@ function askOthers(
   const emit = (action: SeatAction) => void actions.push(action)
   rounds.nextMs = nowMs + LEARN_GAP_MS
   if (
-    learn(learning, rounds.seats, { self: rounds.self, others: others(), random: rounds.random, emit }, nowMs)
+    bootstrapTick(
+      learning,
+      rounds.seats,
+      { self: rounds.self, others: others(), random: rounds.random, emit },
+      nowMs
+    )
   ) {
     const away = absencesLearned(learning).filter(({ id }) => !isLiving(scene.memberOf(id)?.state ?? 'dead'))
     if (!learning.isAgain) takeAbsences(rounds.lapses.leases, away, nowMs)
@@ -170,7 +175,7 @@ function beginRound(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction
   endRound(seats, lives, nowMs)
   const unseated = [...rounds.reports.unseated].filter((id) => lives(id) && !seats.seated.has(id)).length
   const isBehind = near() !== undefined && unseated > Math.max(BEHIND_LEAST, seats.seated.size / BEHIND_PART)
-  if (isBehind) rounds.learning ??= createLearning(true)
+  if (isBehind) rounds.learning ??= createBootstrap(true)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
   // What is found in a short rest would come too late.

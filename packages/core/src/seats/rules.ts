@@ -3,8 +3,9 @@
  * of its members, so that all place copies alike. Private networks, and those that are open to whoever is on
  * the spot, have none of them.
  */
-import { sized } from '../base/counted.ts'
+
 import { CairnError } from '../base/errors.ts'
+import { sized } from '../base/format.ts'
 
 /** Whole numbers, so that they can be written down and compared exactly. */
 export interface SeatRules {

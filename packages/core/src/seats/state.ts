@@ -4,11 +4,11 @@ import type { Crypto } from '../base/crypto.ts'
 import type { Random } from '../base/random.ts'
 import type { Member } from '../membership/member.ts'
 import type { Holders } from '../placement/holders.ts'
-import { createLapses, type Lapses } from './lapses.ts'
-import { createLearning, type Learning } from './learning.ts'
+import { type Bootstrap, createBootstrap } from './bootstrap.ts'
+import { createLeaseExpiry, type LeaseExpiry } from './lease-expiry.ts'
 import type { Voucher } from './messages.ts'
 import { createReports, type Reports } from './reports.ts'
-import { roundAt } from './round.ts'
+import { roundAt } from './round-timing.ts'
 import type { SeatRules } from './rules.ts'
 import { createSeats, meet, type Seats } from './seats.ts'
 
@@ -23,9 +23,9 @@ export interface Rounds {
   readonly random: Random
   readonly seats: Seats
   /** What becomes of blocks whose owners are long gone. */
-  readonly lapses: Lapses
+  readonly lapses: LeaseExpiry
   /** Undefined once this member knows who has a seat. */
-  learning: Learning | undefined
+  learning: Bootstrap | undefined
   /** Members that are still to be dialled in this round, and until when those that were may answer. */
   duties: PeerId[]
   readonly reaching: Map<PeerId, number>
@@ -70,7 +70,7 @@ export function createRounds(
   const { self } = given
   const seats = createSeats(rules, founds ? [[self, { sinceMs: nowMs, range: NOWHERE }]] : [], nowMs)
   meet(seats, self, undefined, nowMs)
-  const learning = founds ? undefined : createLearning()
+  const learning = founds ? undefined : createBootstrap()
   const none = {
     duties: [],
     reaching: new Map(),
@@ -82,7 +82,7 @@ export function createRounds(
     nextMs: nowMs,
     gapMs: REACH_GAP_MS
   }
-  const lapses = createLapses(rules, nowMs)
+  const lapses = createLeaseExpiry(rules, nowMs)
   const reports = createReports()
   const endMs = nowMs + roundAt(seats, nowMs).leftMs
   return { ...given, seats, lapses, learning, reports, ...none, endMs }

@@ -4,13 +4,13 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { isDistrusted } from '../placement/holders.ts'
+import { rangeOf } from './address-ranges.ts'
 import type { SeatAction } from './messages.ts'
-import { rangeOf } from './ranges.ts'
+import { pagesOf } from './receive.ts'
 import { isNews, report } from './reports.ts'
-import { roundAt } from './round.ts'
+import { roundAt } from './round-timing.ts'
 import { hearVouchers, vouchFor } from './seats.ts'
 import type { Rounds, SeatScene } from './state.ts'
-import { pagesOf } from './told.ts'
 
 /**
  * A young network has many short rounds. There a member that was reached is not dialled again for this part
@@ -51,7 +51,7 @@ export function stillToReach(
   })
 }
 
-export function tellFound(
+export function publishVouchers(
   rounds: Rounds,
   { near, memberOf }: SeatScene,
   others: () => readonly PeerId[],

@@ -7,23 +7,31 @@ import { BLOCK_BYTES_MAX, type BlockKey, type PeerId, slotOf } from '../base/blo
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
+import {
+  currentTimeouts,
+  failedAtMs,
+  givenUpAtMs,
+  lateAtMs,
+  quietSinceMs,
+  silentAtMs
+} from './fetch-timeouts.ts'
 import { answeredAfter, askedOnce, askedTwice, createHedge, type Hedge } from './hedge.ts'
-import { failedAtMs, givenUpAtMs, lateAtMs, latenessNow, quietSinceMs, silentAtMs } from './lateness.ts'
-import { forgetLoad, loadOf, raiseLatency, recordLatency } from './load.ts'
-import { count, createMeter, type Meter, restartMeter } from './meter.ts'
-import { createPace, type Pace, recordGap } from './pace.ts'
-import { createRation, paceOut, type Ration, windowFor } from './ration.ts'
+import { forgetLoad, loadOf, raiseLatency, recordLatency } from './peer-load.ts'
+import { adaptWindow } from './read-window.ts'
+import { createRepairThrottle, type RepairThrottle, updateThrottle, windowFor } from './repair-throttle.ts'
 import { selectReplica } from './replica-selection.ts'
+import { createRtoEstimator, type RtoEstimator, recordGap } from './rto.ts'
+import { count, createMeter, type Meter, restartMeter } from './throughput.ts'
 import {
   beginTransfer,
   createTransfers,
   dropTransfer,
   type FetchPurpose,
-  giveRoom,
   leaveWindow,
+  releaseWindow,
+  reserveWindow,
   type Transfer,
-  type Transfers,
-  takeRoom
+  type Transfers
 } from './transfers.ts'
 import {
   createWants,
@@ -37,8 +45,7 @@ import {
   type Wants,
   wakeWants,
   wantsDeadline
-} from './wants.ts'
-import { adaptWindow } from './window.ts'
+} from './want-list.ts'
 
 /** What a block of unknown size takes of the window, bytes. */
 const SIZE_UNKNOWN_BYTES = BLOCK_BYTES_MAX / 2
@@ -66,20 +73,24 @@ export interface Fetches extends Transfers {
   readonly wants: Wants
   /** The bytes that repair brought. */
   readonly repaired: Meter
-  readonly pace: Pace
+  readonly pace: RtoEstimator
   readonly hedge: Hedge
   /** How long members take between answers to reads. */
-  readonly readPace: Pace
+  readonly readPace: RtoEstimator
   /** Blocks that members were asked for by readers, since the start. */
   readonly asked: { first: number; hedged: number; again: number }
-  readonly ration: Ration
+  readonly ration: RepairThrottle
   /** No want may start before this. */
   wakeMs: number
 }
 
 export function createFetches(self: PeerId, config: DataConfig): Fetches {
-  const rates = { repaired: createMeter(), pace: createPace(), ration: createRation() }
-  const late = { hedge: createHedge(), readPace: createPace(), asked: { first: 0, hedged: 0, again: 0 } }
+  const rates = { repaired: createMeter(), pace: createRtoEstimator(), ration: createRepairThrottle() }
+  const late = {
+    hedge: createHedge(),
+    readPace: createRtoEstimator(),
+    asked: { first: 0, hedged: 0, again: 0 }
+  }
   const wakeMs = Number.POSITIVE_INFINITY
   return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...late, wakeMs }
 }
@@ -205,10 +216,11 @@ export function onFetchEnded(
   nowMs: number
 ): void {
   const transfer = fetches.transfers.get(ended.transfer)
-  if (transfer !== undefined) breakOff(fetches, transfer, { outcome: 'failed', reason: ended.reason }, nowMs)
+  if (transfer !== undefined)
+    abortTransfer(fetches, transfer, { outcome: 'failed', reason: ended.reason }, nowMs)
 }
 
-function breakOff(fetches: Fetches, transfer: Transfer, why: Omit<Tried, 'peer'>, nowMs: number): void {
+function abortTransfer(fetches: Fetches, transfer: Transfer, why: Omit<Tried, 'peer'>, nowMs: number): void {
   raiseLatency(fetches.loads, transfer.from, fetches.config.hedgeAfterMs)
   for (const key of [...transfer.keys.keys()]) {
     const known = release(fetches, transfer, key, nowMs)
@@ -222,11 +234,11 @@ function breakOff(fetches: Fetches, transfer: Transfer, why: Omit<Tried, 'peer'>
 /** Starts fetches, asks others in place of silent members, and gives up what took too long. */
 export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): FetchAction[] {
   const actions: FetchAction[] = []
-  paceOut(fetches.ration, fetches.repairing > 0, nowMs)
-  const lateness = latenessNow(fetches)
+  updateThrottle(fetches.ration, fetches.repairing > 0, nowMs)
+  const lateness = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
     if (nowMs >= givenUpAtMs(lateness, transfer)) {
-      breakOff(fetches, transfer, { outcome: 'silent', reason: 'no answer in time' }, nowMs)
+      abortTransfer(fetches, transfer, { outcome: 'silent', reason: 'no answer in time' }, nowMs)
       actions.push({ type: 'cancel-fetch', transfer: transfer.id })
     } else if (!transfer.silent && nowMs >= silentAtMs(lateness, transfer)) {
       transfer.silent = true
@@ -234,7 +246,7 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
       raiseLatency(fetches.loads, transfer.from, nowMs - transfer.startedMs)
       fetches.wakeMs = nowMs
     }
-    if (!transfer.late && nowMs >= lateAtMs(lateness, transfer)) passBy(fetches, transfer, nowMs)
+    if (!transfer.late && nowMs >= lateAtMs(lateness, transfer)) bypassLate(fetches, transfer, nowMs)
   }
   if (Math.min(fetches.wakeMs, wantsDeadline(fetches.wants)) > nowMs) return actions
   fetches.wakeMs = Number.POSITIVE_INFINITY
@@ -252,12 +264,12 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
       actions.push(fetchFrom(fetches, how, batch.slice(i, i + LIMITS.fetchKeys), nowMs))
     }
   }
-  paceOut(fetches.ration, fetches.repairing > 0, nowMs)
+  updateThrottle(fetches.ration, fetches.repairing > 0, nowMs)
   return actions
 }
 
 /** A member is late, so another is asked for the same blocks, too. The first to send a block wins. */
-function passBy(fetches: Fetches, transfer: Transfer, nowMs: number): void {
+function bypassLate(fetches: Fetches, transfer: Transfer, nowMs: number): void {
   leaveWindow(fetches, transfer)
   raiseLatency(fetches.loads, transfer.from, nowMs - (transfer.heardMs ?? transfer.startedMs))
   for (const key of transfer.keys.keys()) {
@@ -322,7 +334,7 @@ function fetchFrom(
 
 export function fetchDeadline(fetches: Fetches): number {
   let next = Math.min(fetches.wakeMs, wantsDeadline(fetches.wants))
-  const lateness = latenessNow(fetches)
+  const lateness = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
     next = Math.min(next, transfer.silent ? givenUpAtMs(lateness, transfer) : silentAtMs(lateness, transfer))
     if (!transfer.late) next = Math.min(next, lateAtMs(lateness, transfer))
@@ -335,7 +347,7 @@ export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): Fetc
   const actions: FetchAction[] = []
   for (const transfer of [...fetches.transfers.values()]) {
     if (transfer.from !== peer) continue
-    breakOff(fetches, transfer, { outcome: 'failed', reason: 'died' }, nowMs)
+    abortTransfer(fetches, transfer, { outcome: 'failed', reason: 'died' }, nowMs)
     actions.push({ type: 'cancel-fetch', transfer: transfer.id })
   }
   for (const known of fetches.wants.byKey.values()) {
@@ -348,7 +360,7 @@ export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): Fetc
 
 /** A block of a transfer was answered, or never will be. Returns the want that waited for it, if any. */
 function release(fetches: Fetches, transfer: Transfer, key: BlockKey, nowMs: number): Want | undefined {
-  giveRoom(fetches, transfer, key)
+  releaseWindow(fetches, transfer, key)
   fetches.wakeMs = nowMs // there is room now
   const known = fetches.wants.byKey.get(key)
   if (known?.pending.get(transfer.from) !== transfer) return undefined
@@ -390,7 +402,7 @@ function endRead(fetches: Fetches, known: Want, found: boolean, nowMs: number): 
   if (found) {
     known.asked = new Set(known.pending.keys())
     fetches.wakeMs = nowMs
-  } else if (known.pending.size === 0) rest(fetches, known, nowMs)
+  } else if (known.pending.size === 0) backOff(fetches, known, nowMs)
   queueWant(fetches.wants, known, nowMs)
   return [{ type: 'read-over', key, found, tried }]
 }
@@ -427,7 +439,7 @@ function assign(fetches: Fetches, holders: Holders, known: Want, pass: Pass): vo
   asked.add(from)
   unready(fetches.wants, known)
   const purpose = repair ? 'repair' : 'read'
-  takeRoom(fetches, { from, purpose, bytes: known.size }, pass.nowMs)
+  reserveWindow(fetches, { from, purpose, bytes: known.size }, pass.nowMs)
   const yields = repair && !read && copiesOf(fetches, holders, known, pass.nowMs) > 1
   const id = `${purpose} ${yields} ${from}`
   const batch = pass.batches.get(id)
@@ -455,10 +467,10 @@ function allSilent({ pending }: Want): boolean {
 function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: Pass): void {
   if (known.read) actions.push(...endRead(fetches, known, false, nowMs))
   else if (known.attempts >= LIMITS.repairAttempts) actions.push(...forget(fetches, known, false))
-  else rest(fetches, known, nowMs)
+  else backOff(fetches, known, nowMs)
 }
 
-function rest(fetches: Fetches, known: Want, nowMs: number): void {
+function backOff(fetches: Fetches, known: Want, nowMs: number): void {
   const { retryMs, retryMaxMs } = fetches.config
   known.notBeforeMs = nowMs + Math.min(retryMs * 2 ** known.attempts++, retryMaxMs)
   known.resting = true

@@ -7,8 +7,8 @@ import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, readOrder } from '../placement/holders.ts'
-import { type Loads, nearness } from './load.ts'
-import type { Want } from './wants.ts'
+import { type Loads, latencyScore } from './peer-load.ts'
+import type { Want } from './want-list.ts'
 
 interface Asker {
   readonly self: PeerId
@@ -35,7 +35,7 @@ export function selectReplica(asker: Asker, holders: Holders, known: Want, nowMs
   const near = (peers: readonly PeerId[]) => nearestFree(asker, known, peers)
   const from =
     (known.read ? near(first) : (near(sources) ?? near(acting))) ??
-    past.find((peer) => hasRoom(asker, peer, known))
+    past.find((peer) => hasWindow(asker, peer, known))
   return { from, busyUntilMs, isNobodyLeft: first.length + past.length === 0 }
 }
 
@@ -64,8 +64,8 @@ function nearestFree(asker: Asker, known: Want, peers: readonly PeerId[]): PeerI
   let nearest: PeerId | undefined
   let atMs = Number.POSITIVE_INFINITY
   for (const peer of peers) {
-    if (!hasRoom(asker, peer, known)) continue
-    const awayMs = nearness(asker.loads, peer)
+    if (!hasWindow(asker, peer, known)) continue
+    const awayMs = latencyScore(asker.loads, peer)
     if (nearest !== undefined && awayMs >= atMs) continue
     nearest = peer
     atMs = awayMs
@@ -79,7 +79,7 @@ function answersUntilMs({ loads, config }: Asker, peer: PeerId): number {
 }
 
 /** Reads and repairs each have their own window, so that neither can starve the other. */
-function hasRoom({ loads }: Asker, peer: PeerId, { read, repair }: Want): boolean {
+function hasWindow({ loads }: Asker, peer: PeerId, { read, repair }: Want): boolean {
   const load = loads.get(peer)
   if (load === undefined) return true
   if (!repair) return load.reading < load.window.blocks

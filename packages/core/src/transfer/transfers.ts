@@ -4,7 +4,7 @@
  * too.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
-import { type Loads, loadOf } from './load.ts'
+import { type Loads, loadOf } from './peer-load.ts'
 
 export type FetchPurpose = 'read' | 'repair'
 
@@ -39,7 +39,7 @@ export function createTransfers(): Transfers {
 }
 
 /** Takes room for a block of a transfer that is about to begin, so that the next look for room counts it. */
-export function takeRoom(
+export function reserveWindow(
   state: Transfers,
   { from, purpose, bytes }: { from: PeerId; purpose: FetchPurpose; bytes: number },
   nowMs: number
@@ -68,7 +68,7 @@ export function beginTransfer(
 }
 
 /** A block was answered, or never will be: its room is free. */
-export function giveRoom(state: Transfers, transfer: Transfer, key: BlockKey): void {
+export function releaseWindow(state: Transfers, transfer: Transfer, key: BlockKey): void {
   const bytes = transfer.keys.get(key) ?? 0
   transfer.keys.delete(key)
   const load = loadOf(state.loads, transfer.from)

@@ -1,32 +1,32 @@
 /**
  * Writing. Each block is sent to all of its holders at once. If one is down, full or silent, the next member
- * in the order stands in for it, so that a bad member delays nobody (`silence.ts`). Success is counted in
+ * in the order stands in for it, so that a bad member delays nobody (`write-timeouts.ts`). Success is counted in
  * receipts, never in bytes sent.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { type Holders, mayTake } from '../placement/holders.ts'
 import {
-  type Awaited,
-  createSilence,
-  forgetSilence,
-  hear,
-  isPassed,
-  pass,
-  type Silence,
-  silentAtMs
-} from './silence.ts'
-import {
   type Ack,
+  type BlockWrite,
   countOf,
   failureOf,
   neededFor,
   type Purpose,
-  takers,
+  shortfallReason,
   verdict,
-  type Wanting,
-  whyShort
-} from './wanting.ts'
+  writeTargets
+} from './write-quorum.ts'
+import {
+  type Awaited,
+  createWriteTimeouts,
+  forgetWriteTimeouts,
+  isBypassed,
+  markBypassed,
+  noteReply,
+  silentAtMs,
+  type WriteTimeouts
+} from './write-timeouts.ts'
 
 /** What a member answered about one block that it was sent. */
 export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
@@ -51,7 +51,7 @@ export interface SettledBlock {
 
 interface Put extends Purpose {
   id: number
-  blocks: Map<BlockKey, Wanting>
+  blocks: Map<BlockKey, BlockWrite>
   /** Blocks that have fewer receipts than `ack` asks for. */
   open: Set<BlockKey>
   transfers: Set<number>
@@ -75,12 +75,12 @@ export interface Writes {
   readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs' | 'putTimeoutMs' | 'resendAfterMs'>
   readonly puts: Map<number, Put>
   readonly transfers: Map<number, Transfer>
-  readonly silence: Silence
+  readonly silence: WriteTimeouts
   nextTransfer: number
 }
 
 export function createWrites(self: PeerId, config: Writes['config']): Writes {
-  const silence = createSilence(config)
+  const silence = createWriteTimeouts(config)
   return { self, config, puts: new Map(), transfers: new Map(), silence, nextTransfer: 1 }
 }
 
@@ -99,7 +99,7 @@ export function startPut(
   request: PutRequest,
   nowMs: number
 ): WriteAction[] {
-  const blocks = new Map<BlockKey, Wanting>()
+  const blocks = new Map<BlockKey, BlockWrite>()
   for (const { key, replicas, bytes = false } of request.entries) {
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
     const none = { asked: new Map(), failures: [], absent: false, takers: [], takersVersion: -1 }
@@ -132,8 +132,8 @@ export function onAnswered(
   const transfer = writes.transfers.get(answer.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  hear(writes.silence, transfer, transfer.to === writes.self, nowMs)
-  const touched: Wanting[] = []
+  noteReply(writes.silence, transfer, transfer.to === writes.self, nowMs)
+  const touched: BlockWrite[] = []
   for (const { key, outcome, reason } of answer.items) {
     const block = put.blocks.get(key)
     if (block === undefined || !transfer.keys.delete(key)) continue
@@ -156,7 +156,7 @@ export function onSendEnded(
   const transfer = writes.transfers.get(ended.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  const left = [...transfer.keys].map((key) => put.blocks.get(key) as Wanting)
+  const left = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
   for (const block of left) {
     block.asked.set(transfer.to, 'broken')
     block.failures.push(failureOf(transfer.to, ended.reason))
@@ -168,7 +168,7 @@ export function onSendEnded(
 /** A member died. Others are asked at once for what it was sent. */
 export function writesForget(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
-  forgetSilence(writes.silence, peer)
+  forgetWriteTimeouts(writes.silence, peer)
   return dead.flatMap((transfer) => onSendEnded(writes, holders, { transfer, reason: 'died' }, nowMs))
 }
 
@@ -202,8 +202,8 @@ function standIn(writes: Writes, holders: Holders, isLast: boolean, nowMs: numbe
     if (put === undefined || transfer.stoodIn || nowMs < silentAtMs(writes.silence, transfer, isLast))
       continue
     transfer.stoodIn = true
-    pass(writes.silence, transfer.to, nowMs)
-    const left = [...transfer.keys].map((key) => put.blocks.get(key) as Wanting)
+    markBypassed(writes.silence, transfer.to, nowMs)
+    const left = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
     actions.push(...advance(writes, holders, put, left, nowMs))
   }
   return actions
@@ -214,7 +214,7 @@ function lookAgain(writes: Writes, holders: Holders, put: Put, nowMs: number): W
   const isDue = nowMs >= put.resendAtMs
   if (!isDue && put.viewVersion === holders.version) return []
   put.viewVersion = holders.version
-  const open = [...put.open].map((key) => put.blocks.get(key) as Wanting)
+  const open = [...put.open].map((key) => put.blocks.get(key) as BlockWrite)
   if (isDue) {
     put.resends++
     put.resendAtMs = Number.POSITIVE_INFINITY
@@ -272,7 +272,7 @@ function advance(
   writes: Writes,
   holders: Holders,
   put: Put,
-  blocks: readonly Wanting[],
+  blocks: readonly BlockWrite[],
   nowMs: number
 ): WriteAction[] {
   const byPeer = new Map<PeerId, BlockKey[]>()
@@ -287,7 +287,7 @@ function advance(
   const actions: WriteAction[] = []
   for (const [to, keys] of byPeer) {
     const transfer = writes.nextTransfer++
-    const stoodIn = isPassed(writes.silence, to, nowMs)
+    const stoodIn = isBypassed(writes.silence, to, nowMs)
     writes.transfers.set(transfer, { put: put.id, to, keys: new Set(keys), startedMs: nowMs, stoodIn })
     put.transfers.add(transfer)
     actions.push({ type: 'send-blocks', transfer, put: put.id, to, keys })
@@ -304,7 +304,7 @@ function advance(
 function nextTargets(
   writes: Writes,
   holders: Holders,
-  { put, block, nowMs }: { put: Put; block: Wanting; nowMs: number }
+  { put, block, nowMs }: { put: Put; block: BlockWrite; nowMs: number }
 ): PeerId[] {
   if (block.absent && !put.ends) return [] // the caller must send the bytes first
   let hopeful = 0
@@ -313,8 +313,8 @@ function nextTargets(
   }
   const targets: PeerId[] = []
   if (hopeful >= block.wanted) return targets
-  const passed = (peer: PeerId) => isPassed(writes.silence, peer, nowMs)
-  const able = [...takers(holders, put, block)]
+  const passed = (peer: PeerId) => isBypassed(writes.silence, peer, nowMs)
+  const able = [...writeTargets(holders, put, block)]
   // Even if no other member can be reached, there is still our own disk. It has no claim that could end.
   if (!put.ends && !able.includes(writes.self) && mayTake(holders, writes.self)) able.push(writes.self)
   const order = able.filter((peer) => !block.asked.has(peer))
@@ -342,7 +342,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
       needed: neededFor(holders, put, block),
       // A member that could not be asked may still have the claim that is to end.
       absent: block.absent && !(put.ends && countOf(block, 'broken') > 0),
-      reason: countOf(block, 'held') >= block.wanted ? undefined : whyShort(holders, block)
+      reason: countOf(block, 'held') >= block.wanted ? undefined : shortfallReason(holders, block)
     }))
     actions.push({ type: 'put-settled', put: put.id, blocks })
   }

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { uncover } from '../../src/anti-entropy/compare.ts'
 import type { CompareMessage } from '../../src/anti-entropy/messages.ts'
-import { compareFor, keep, type Node, node } from '../support/comparing.ts'
+import { invalidateCoverage } from '../../src/anti-entropy/reconciler.ts'
+import { compareFor, keep, type Node, node } from '../support/anti-entropy.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const first = (nodes: readonly Node[]) => nodes[0] as Node
@@ -58,7 +58,7 @@ rounds('both learn of all differences and of no others, at whichever slot they b
 rounds('what one loses of what was told, or the other gets, is told anew', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
-  uncover(second(nodes).state, 0)
+  invalidateCoverage(second(nodes).state, 0)
   assert.is(second(nodes).state.peers.get(peer(0))?.known, undefined)
   const { traffic } = compareFor(nodes, 8_000, { fromMs: 2_000, fetch: false })
   assert.ok(types(traffic.messages).includes('slots'))

@@ -15,13 +15,13 @@ import {
   onRequested,
   onRetract,
   onWitness,
-  remind,
+  resendFaults,
   type View,
   WATCH_MS
 } from '../../src/audits/faults.ts'
 import type { AuditAction } from '../../src/audits/messages.ts'
 import { type Hold, readHold, signAccusation, signHold, signProof } from '../../src/audits/statements.ts'
-import { onStoreAnswer } from '../../src/base/questions.ts'
+import { onStoreAnswer } from '../../src/base/store-requests.ts'
 import { actingHolders, isDistrusted } from '../../src/placement/holders.ts'
 import { holdersOf, keyIn, peer, sealed } from '../support/data.ts'
 
@@ -210,9 +210,9 @@ judging('a newcomer is told what is known; after a day it is forgotten', () => {
   const { faults, view, holders } = scene()
   const evidence = said(0).signed
   convict(faults, view(0), { accused: D, kind: 'asked-for-it', key: KEY, evidence })
-  assert.is(remind(faults, peer(3)).length, 1)
+  assert.is(resendFaults(faults, peer(3)).length, 1)
   faultsTick(faults, view(86_400_000))
-  assert.is(remind(faults, peer(3)).length, 0)
+  assert.is(resendFaults(faults, peer(3)).length, 0)
   assert.not.ok(isDistrusted(holders, D))
 })
 

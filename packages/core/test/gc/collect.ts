@@ -1,33 +1,33 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { claimingTick, createClaiming } from '../../src/anti-entropy/claims.ts'
-import { createReconciler } from '../../src/anti-entropy/compare.ts'
+import { claimSyncTick, createClaimSync } from '../../src/anti-entropy/claim-sync.ts'
+import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../../src/base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import type { Register } from '../../src/claims/claim.ts'
 import {
   type CollectAction,
-  type Collecting,
+  type Collector,
   collectDeadline,
   collectTick,
-  createCollecting,
+  createCollector,
+  exemptBlock,
   hurry,
   onCollected,
   onEnded,
   onCollectMessage as onMessage,
-  onQuestionKnown,
-  spare
+  onQueryLookedUp
 } from '../../src/gc/collect.ts'
-import type { EndedCopy } from '../../src/gc/ended.ts'
 import type { CollectMessage } from '../../src/gc/messages.ts'
 import type { Copy } from '../../src/gc/release.ts'
 import { allEnded } from '../../src/gc/sweep.ts'
+import type { EndedCopy } from '../../src/gc/tombstones.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
 const N = 3
-const onCollectMessage = (state: Collecting, from: PeerId, message: CollectMessage, nowMs = 0) =>
+const onCollectMessage = (state: Collector, from: PeerId, message: CollectMessage, nowMs = 0) =>
   onMessage(state, from, message, nowMs)
 const LIFE = '01'.repeat(8)
 const ENDED: Register = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
@@ -68,7 +68,7 @@ const collected = (actions: readonly CollectAction[]) =>
 
 /** Ticks on time until then, with these blocks on disk all along. */
 function runTo(
-  state: Collecting,
+  state: Collector,
   copies: readonly Copy[],
   untilMs: number,
   { fromMs = 0, holders = HOLDERS, members = Number.POSITIVE_INFINITY } = {}
@@ -92,20 +92,20 @@ function answers(
   asked: readonly Register[],
   { isHolder = true, forS = [] }: { isHolder?: boolean; forS?: number[] } = {}
 ) {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
-  const claiming = createClaiming()
+  const state = createCollector(peer(0), LIFE, CONFIG)
+  const claiming = createClaimSync()
   const copies = [{ ...copy(), claims: [...asked] }]
   const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round: 3, copies, forS })
   assert.ok(look?.type === 'know-claims')
   const found = new Map(known === undefined ? [] : [[copy().key, { held: true, replicas: N, claims: known }]])
   const at = { sha256, isHolder: () => isHolder }
-  const said = onQuestionKnown(state, claiming, { token: look.token, known: found }, at)
+  const said = onQueryLookedUp(state, claiming, { token: look.token, known: found }, at)
   const types = said.flatMap((action) => {
     assert.ok(action.type === 'send')
     const { message } = action
     return message.type === 'ended-too' && message.keys.length === 0 ? [] : [message.type]
   })
-  const ages = claimingTick(claiming).flatMap((action) =>
+  const ages = claimSyncTick(claiming).flatMap((action) =>
     action.type === 'take-claims' ? [...action.endedForMs.values()] : []
   )
   return { types, asks: [...claiming.taking.values()].map(({ from }) => from), ages }
@@ -121,7 +121,7 @@ const agree = (round: number, life = LIFE): CollectMessage => ({
 const collect = suite('collecting')
 
 collect('what has ended is asked about after its grace, and goes when a majority says the same', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   assert.equal(questions(runTo(state, [copy()], collectGraceMs - collectIntervalMs)), [])
   const asked = questions(
     runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, { fromMs: collectGraceMs })
@@ -141,7 +141,7 @@ collect('what has ended is asked about after its grace, and goes when a majority
 
 collect('who is all there is needs nobody; whoever may only be cut off waits for the others', () => {
   for (const members of [1, 2]) {
-    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const state = createCollector(peer(0), LIFE, CONFIG)
     const at = { holders: holdersOf(1), members }
     const gone = collected(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, at))
     assert.equal(gone, members === 1 ? [copy().key] : [], `${members} members`)
@@ -149,7 +149,7 @@ collect('who is all there is needs nobody; whoever may only be cut off waits for
 })
 
 collect('who is no holder needs a majority of those that are', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const one = copy(keyIn(slotOfOthers))
   runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)
   const said: CollectMessage = { type: 'ended-too', life: LIFE, round: 1, keys: [one.key] }
@@ -160,7 +160,7 @@ collect('who is no holder needs a majority of those that are', () => {
 })
 
 collect('a claim that comes during the grace begins it anew, or ends it', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   runTo(state, [copy()], collectGraceMs - 2 * collectIntervalMs)
   const other = copy(copy().key, [ENDED, { ...LIVE, live: false }])
   assert.equal(
@@ -176,14 +176,14 @@ collect('a claim that comes during the grace begins it anew, or ends it', () => 
 })
 
 collect('what is put meanwhile is spared, but not what is being deleted', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const [first] = questions(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
-  spare(state, copy().key)
+  exemptBlock(state, copy().key)
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1)), [])
 })
 
 collect('a round that is not answered is over, and another begins', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const startMs = collectGraceMs + collectIntervalMs
   runTo(state, [copy()], startMs)
   assert.is(state.asked.size, 1)
@@ -195,7 +195,7 @@ collect('a round that is not answered is over, and another begins', () => {
 })
 
 collect('what went while the disk was listing is not taken for there again', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const [one, other] = [copy(), copy(keyIn(slotOfMine, 1))]
   runTo(state, [one, other], 0)
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs))
@@ -216,7 +216,7 @@ collect('what went while the disk was listing is not taken for there again', () 
 })
 
 collect('a person in a hurry gives no grace', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   hurry(state)
   assert.ok(questions(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
   runTo(state, [], 10 * collectIntervalMs, { fromMs: 3 * collectIntervalMs })
@@ -228,7 +228,7 @@ collect('a person in a hurry gives no grace', () => {
 })
 
 collect('in a hurry what has changed is listed, and all slots only if that frees nothing', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const sinceAt = (nowMs: number): number | undefined => {
     const list = listing(collectTick(state, HOLDERS, nowMs))
     if (list === undefined) return undefined
@@ -278,7 +278,7 @@ collect(
 )
 
 collect('what is known for long enough is dropped and not told, held blocks included', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
   assert.ok(list !== undefined)
   const [old, fresh, beside] = [0, 1, 2].map((i) => copy(keyIn(slotOfOthers, i))) as [Copy, Copy, Copy]
@@ -306,7 +306,7 @@ const many = (count: number): Register[] =>
   })
 
 collect('a block that as many have claimed as a store takes is asked about and collected too', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const copies = [copy(keyIn(slotOfMine), many(LIMITS.releaseClaims)), copy(keyIn(slotOfMine, 1), many(200))]
   const asked = questions(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
   const others = acting(slotOfMine).filter((id) => id !== peer(0))
@@ -323,7 +323,7 @@ collect('a block that as many have claimed as a store takes is asked about and c
 })
 
 collect('what has a majority does not wait long for a member that says nothing', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const askedMs = collectGraceMs
   const [first] = questions(runTo(state, [copy()], askedMs))
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1), askedMs), [])
@@ -337,11 +337,11 @@ collect('of all that hold a block one asks, and the disk is asked only about wha
   const ids = [0, 1, 2, 3].map(peer)
   const copiesOf = (id: PeerId) =>
     slots.filter((slot) => acting(slot).includes(id)).map((slot) => copy(keyIn(slot)))
-  const states = new Map(ids.map((id) => [id, createCollecting(id, LIFE, CONFIG)]))
+  const states = new Map(ids.map((id) => [id, createCollector(id, LIFE, CONFIG)]))
   const gone = new Map(ids.map((id) => [id, [] as string[]]))
   const counts = { asked: 0, lookedUp: 0 }
   const perform = (id: PeerId, actions: readonly CollectAction[], nowMs: number): void => {
-    const state = states.get(id) as Collecting
+    const state = states.get(id) as Collector
     for (const action of actions) {
       if (action.type === 'know-claims') counts.lookedUp++
       else if (action.type === 'collect') {
@@ -350,7 +350,7 @@ collect('of all that hold a block one asks, and the disk is asked only about wha
         onCollected(state, keys)
       } else if (action.type === 'send') {
         counts.asked += askedIn(action.message)
-        perform(action.to, onMessage(states.get(action.to) as Collecting, id, action.message, nowMs), nowMs)
+        perform(action.to, onMessage(states.get(action.to) as Collector, id, action.message, nowMs), nowMs)
       } else if (action.type === 'list-ended') {
         const isFirst = !action.collected && nowMs === 0
         const copies = isFirst ? young(copiesOf(id)) : []
@@ -373,18 +373,18 @@ collect('of all that hold a block one asks, and the disk is asked only about wha
   }
   assert.equal(counts, { asked: 2 * slots.length, lookedUp: 0 })
 
-  const asked = createCollecting(peer(1), LIFE, CONFIG)
+  const asked = createCollector(peer(1), LIFE, CONFIG)
   const one = copy()
   runTo(asked, [one], 0)
   const copies = [{ ...one, claims: [...one.claims] }]
   const question: CollectMessage = { type: 'ended', life: LIFE, round: 1, copies, forS: [] }
   assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'send')
-  spare(asked, one.key)
+  exemptBlock(asked, one.key)
   assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'know-claims')
 })
 
 collect('what was collected is told to the holders, again when they change, and in messages that fit', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const claims = many(32)
   const copies = Array.from({ length: 70 }, (_, i) => copy(keyIn(slotOfOthers, i), claims))
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
@@ -418,7 +418,7 @@ collect('what was collected is told to the holders, again when they change, and 
 collect(
   'while holders stay the same they are told ever less often, and what is old is dropped each time',
   () => {
-    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const state = createCollector(peer(0), LIFE, CONFIG)
     const [old, fresh] = [copy(keyIn(slotOfOthers, 0)), copy(keyIn(slotOfOthers, 1))]
     const copies = [{ ...old, forMs: CONFIG.keepEndedMs }, ...young([fresh])]
     const told: number[] = []
@@ -436,19 +436,19 @@ collect(
 
 collect('who asks is answered at once, if of nothing; who only tells is not', () => {
   for (const round of [0, 1]) {
-    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const state = createCollector(peer(0), LIFE, CONFIG)
     const copies = [{ ...copy(), claims: [ENDED] }]
     const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round, copies, forS: [] })
     assert.ok(look?.type === 'know-claims')
     const found = { token: look.token, known: new Map() }
-    const said = onQuestionKnown(state, createClaiming(), found, { sha256, isHolder: () => true })
+    const said = onQueryLookedUp(state, createClaimSync(), found, { sha256, isHolder: () => true })
     const none = { type: 'ended-too', life: LIFE, round, keys: [] } as const
     assert.equal(said, round === 0 ? [] : [{ type: 'send', to: peer(1), message: none }])
   }
 })
 
 collect('once all have answered, what they did not agree to waits behind the rest', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   hurry(state)
   const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
   const first = questions(runTo(state, copies, collectIntervalMs))
@@ -472,7 +472,7 @@ function countingDisk(count: number) {
   const changedAt = new Map([...held.keys()].map((slot) => [slot, 1]))
   const counts = { listed: 0, asked: 0, messages: 0 }
   let version = 1
-  const perform = (state: Collecting, action: CollectAction, nowMs: number): CollectAction[] => {
+  const perform = (state: Collector, action: CollectAction, nowMs: number): CollectAction[] => {
     if (action.type === 'list-ended') {
       const { token, since, collected } = action
       const slots = collected
@@ -505,7 +505,7 @@ collect(
   'a block that nobody claims is listed twice in its grace, and asked about once of each holder',
   () => {
     const count = 1_000
-    const state = createCollecting(peer(0), LIFE, CONFIG)
+    const state = createCollector(peer(0), LIFE, CONFIG)
     const { held, counts, perform } = countingDisk(count)
     for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
       const actions = collectTick(state, HOLDERS, nowMs)
@@ -525,10 +525,7 @@ function alike(count: number) {
     (slot) => acting(slot)[0] === peer(0) && acting(slot).includes(peer(1))
   )
   const copies = slots.slice(0, count).map((slot) => copy(keyIn(slot)))
-  const [asker, other] = [0, 1].map((n) => createCollecting(peer(n), LIFE, CONFIG)) as [
-    Collecting,
-    Collecting
-  ]
+  const [asker, other] = [0, 1].map((n) => createCollector(peer(n), LIFE, CONFIG)) as [Collector, Collector]
   for (const state of [asker, other]) {
     hurry(state)
     runTo(state, copies, 0)
@@ -562,13 +559,13 @@ collect('who understands it is asked about a thousand blocks in one message, and
   assert.ok(keys.length > LIMITS.collectPerMember && encodeMessage(question).length < 36 * keys.length)
 
   const claimed = keys[9] as BlockKey
-  spare(other, claimed) // only the disk knows whether its claims are still the same
+  exemptBlock(other, claimed) // only the disk knows whether its claims are still the same
   const [look] = onCollectMessage(other, peer(0), question, againMs)
   assert.ok(look?.type === 'know-claims')
   assert.equal(look.keys, [claimed])
   const known = new Map([[claimed, { held: true, replicas: N, claims: [ENDED, LIVE] }]])
   const about = { token: look.token, known }
-  const said = onQuestionKnown(other, createClaiming(), about, { sha256, isHolder: () => true })
+  const said = onQueryLookedUp(other, createClaimSync(), about, { sha256, isHolder: () => true })
   const types = said.map((action) => (action.type === 'send' ? action.message.type : action.type))
   assert.equal(types, ['ended-same', 'more-claims'])
   const answer = said.flatMap((action) =>
@@ -593,7 +590,7 @@ collect('who no longer answers that is asked in the old form', () => {
 })
 
 collect('so many questions for one, and so many for all', () => {
-  const state = createCollecting(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), LIFE, CONFIG)
   const copies = [{ ...copy(), claims: [ENDED] }]
   const ask = (from: number) =>
     onCollectMessage(state, peer(from), { type: 'ended', life: LIFE, round: 1, copies, forS: [] })

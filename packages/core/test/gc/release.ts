@@ -22,7 +22,7 @@ import {
 } from '../../src/gc/release.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, keyIn, peer } from '../support/data.ts'
-import { type Bug, explore } from '../support/letting-go.ts'
+import { type Bug, explore } from '../support/gc.ts'
 
 /** Above the largest scope below: an answer in seconds, or none. */
 const STATES_MAX = 20_000

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
-import { createMany } from '../../src/gc/many.ts'
-import { type Asking, chosen } from '../../src/gc/round.ts'
+import { createBatching } from '../../src/gc/batch.ts'
+import { type RoundState, selectRound } from '../../src/gc/round.ts'
 import { createSweep, noteFound } from '../../src/gc/sweep.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
@@ -20,10 +20,10 @@ const [theirs, ours] = [
 const round = suite('round')
 
 round('what others should ask about keeps nothing behind it waiting, however much it is', () => {
-  const asked: Asking['asked'] = new Map()
-  const state: Asking = {
+  const asked: RoundState['asked'] = new Map()
+  const state: RoundState = {
     ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },
-    ...{ asked, many: createMany(), isStuck: false }
+    ...{ asked, many: createBatching(), isStuck: false }
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)
@@ -32,7 +32,7 @@ round('what others should ask about keeps nothing behind it waiting, however muc
   let rounds = 0
   for (; !asked.has(last) && rounds < 10; rounds++) {
     asked.clear()
-    chosen(state, { holders: HOLDERS, members: 4 }, 1_000)
+    selectRound(state, { holders: HOLDERS, members: 4 }, 1_000)
   }
   assert.is(rounds, 4)
 })

@@ -2,7 +2,7 @@ import { configure, deadline, type MembershipAction } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
-import { tryTold } from '../../src/membership/join.ts'
+import { tryReported } from '../../src/membership/join.ts'
 import { alive, answer, peer, type Scene, scene, sent } from '../support/scene.ts'
 
 const join = suite('join')
@@ -141,7 +141,7 @@ join('dials few at a time and remembers no more than its limit', () => {
 join('of two strangers that hear of each other one dials, and the other only if nobody came', () => {
   const dialsAt = (self: string, other: string): number => {
     const { state, runTo } = scene([], {}, self)
-    tryTold(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
+    tryReported(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 100) {
       if (dials(runTo(nowMs)).includes('/there')) return nowMs
     }

@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import {
   createRumours,
+  dropRumoursAbout,
   hasFresh,
-  hush,
+  retransmitLimit,
   spread,
   subjectOf,
-  take,
-  timesToTell
+  take
 } from '../../src/membership/rumour.ts'
 
 const dead = (id: string): Rumour => ({ type: 'dead', id: id as PeerId, incarnation: 1 })
@@ -63,7 +63,7 @@ rumour('replaces what was told of the same, and keeps accusers apart', () => {
   spread(rumours, accusation('a', 'q'))
   spread(rumours, accusation('a', 'q'))
   assert.is(rumours.size, 2)
-  hush(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
+  dropRumoursAbout(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
   assert.is(rumours.size, 0)
   spread(rumours, dead('a'))
   take(rumours, 100, 9)
@@ -84,7 +84,7 @@ rumour('forgets the most told beyond its limit', () => {
 
 rumour('is told more often in a larger network, as its logarithm', () => {
   assert.equal(
-    [1, 3, 7, 1_023].map((members) => timesToTell(members, 3)),
+    [1, 3, 7, 1_023].map((members) => retransmitLimit(members, 3)),
     [3, 6, 9, 30]
   )
 })

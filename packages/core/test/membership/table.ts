@@ -7,11 +7,11 @@ import {
   draw,
   drawSome,
   enterKnown,
+  excludeFromSync,
   membersOf,
   PART_BITS,
   partDigests,
   put,
-  quieten,
   remove,
   type Table,
   usefulBits
@@ -93,7 +93,7 @@ table('leaves the quiet ones out, until there is news of them', () => {
   const two = tableOf([member(1), member(2, 0, 'dead')])
   const gone = two.known.get('peer-2' as PeerId)
   assert.ok(gone)
-  quieten(two, gone)
+  excludeFromSync(two, gone)
   assert.equal(digestOf(two), digestOf(one))
   put(two, member(2, 1), 0)
   assert.equal(digestOf(two), digestOf(tableOf([member(1), member(2, 1)])))
@@ -105,7 +105,7 @@ table('what two tables share changes in neither when it changes in the other', (
   assert.equal([digestOf(two), [...two.living]], [digestOf(one), [...one.living]])
   const before = digestOf(one)
   put(two, member(2, 0, 'dead'), 1)
-  quieten(two, two.known.get('peer-1' as PeerId) as never)
+  excludeFromSync(two, two.known.get('peer-1' as PeerId) as never)
   assert.equal(digestOf(one), before)
   assert.equal([one.living.length, one.dead.length, two.dead.length], [2, 0, 1])
   assert.equal(digestOf(two), digestOf(tableOf([member(2, 0, 'dead')])))

@@ -3,9 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   createMirrors,
-  doubtMirrors,
-  isLook,
-  lookOf,
+  isPoll,
   MIRROR_LAG_MS,
   MIRRORS_MAX,
   type Mirror,
@@ -16,7 +14,9 @@ import {
   mirrorsDeadline,
   mirrorsTick,
   onMirrorEvent,
-  onMirrorLooked
+  onMirrorPolled,
+  pollRequest,
+  recheckMirrors
 } from '../../src/mirrors/mirrors.ts'
 import { PHOTOS_ID as id, keptMirror, record, voted } from '../support/refs.ts'
 
@@ -156,9 +156,9 @@ mirrorsSuite('what the disk says was whole is gone through at the start, and aft
   assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 8, record: two }])
   complete(at)
   assert.equal(tick(at), [])
-  doubtMirrors(at.mirrors)
+  recheckMirrors(at.mirrors)
   assert.equal(types(tick(at)), ['mirror-fetch'])
-  doubtMirrors(at.mirrors)
+  recheckMirrors(at.mirrors)
   assert.equal(tell(at, fetched(9)), [], 'lost while it was gone through: not whole')
   assert.equal(types(tick(at, mirrorOf(at).retryAtMs)), ['mirror-fetch'])
   complete(at)
@@ -210,15 +210,15 @@ mirrorsSuite('the ref is looked at some times a lag, and what a majority told is
   const looks = () => mirrorsTick(at.mirrors, { bestOf: () => undefined, isWorth: () => false }, at.nowMs)
   assert.equal(looks(), [{ type: 'mirror-look', id }])
   assert.equal(looks(), [], 'one at a time')
-  const { request } = lookOf(at.mirrors, id)
-  assert.ok(isLook(request))
-  onMirrorLooked(at.mirrors, { request, quorum: true, entry: { best: undefined } }, 100)
+  const { request } = pollRequest(at.mirrors, id)
+  assert.ok(isPoll(request))
+  onMirrorPolled(at.mirrors, { request, quorum: true, entry: { best: undefined } }, 100)
   assert.is(mirrorsDeadline(at.mirrors), 100 + MIRROR_LAG_MS / 4)
   assert.is(mirrorLag(mirrorOf(at), 350).heardMs, 250)
   at.nowMs = mirrorsDeadline(at.mirrors)
   assert.equal(looks(), [{ type: 'mirror-look', id }])
   const found = { quorum: false, entry: { best: voted(one) } }
-  onMirrorLooked(at.mirrors, { ...found, request: lookOf(at.mirrors, id).request }, at.nowMs)
+  onMirrorPolled(at.mirrors, { ...found, request: pollRequest(at.mirrors, id).request }, at.nowMs)
   assert.equal([mirrorOf(at).heardMs, mirrorOf(at).best], [100, one], 'what it found is known with it')
 })
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { type PeerId, SLOTS } from '../../src/base/block.ts'
 import { pick, type Random, seeded, shuffle } from '../../src/base/random.ts'
 import { createPlacement, holders, order } from '../../src/placement/placement.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from '../../src/placement/score.ts'
+import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from '../../src/placement/rendezvous.ts'
 
 const placement = suite('placement')
 

@@ -4,8 +4,8 @@ import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from '../../src/placement/prefix.ts'
+import { type PlacedMember, seedOf } from '../../src/placement/rendezvous.ts'
 import { emptyRoster, enter, indexIn, leave, type Roster } from '../../src/placement/roster.ts'
-import { type PlacedMember, seedOf } from '../../src/placement/score.ts'
 
 const SLOT = 77
 const ROOM = 6

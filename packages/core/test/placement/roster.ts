@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { seedOf } from '../../src/placement/rendezvous.ts'
 import {
   ahead,
   before,
@@ -11,7 +12,6 @@ import {
   scoreAll,
   scoreOne
 } from '../../src/placement/roster.ts'
-import { seedOf } from '../../src/placement/score.ts'
 import { peer } from '../support/data.ts'
 
 const placed = (n: number, zone?: string) => ({ id: peer(n), weight: 1 + n, zone })

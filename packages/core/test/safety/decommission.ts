@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { onView } from '../../src/anti-entropy/compare.ts'
+import { onView } from '../../src/anti-entropy/reconciler.ts'
 import { departureOf } from '../../src/safety/decommission.ts'
-import { compareFor, group, keep, type Node } from '../support/comparing.ts'
+import { compareFor, group, keep, type Node } from '../support/anti-entropy.ts'
 import { become, keyIn, peer } from '../support/data.ts'
 
 const PLACE = 3 * 65_536 + 5

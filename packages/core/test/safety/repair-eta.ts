@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BlockKey } from '../../src/base/block.ts'
 import { etaOf } from '../../src/safety/repair-eta.ts'
-import { count, createMeter, rateOf } from '../../src/transfer/meter.ts'
+import { count, createMeter, rateOf } from '../../src/transfer/throughput.ts'
 import { keysHeldBy0, script } from '../support/fetching.ts'
 
 const eta = suite('eta')

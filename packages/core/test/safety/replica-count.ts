@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { onView } from '../../src/anti-entropy/compare.ts'
+import { onView } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf } from '../../src/anti-entropy/state.ts'
 import type { PeerId } from '../../src/base/block.ts'
 import { decode, encode } from '../../src/base/codec.ts'
@@ -15,7 +15,7 @@ import {
   tallyCodec
 } from '../../src/safety/replica-count.ts'
 import { createFetches } from '../../src/transfer/fetch.ts'
-import { compareFor, keep, type Node, node } from '../support/comparing.ts'
+import { compareFor, keep, type Node, node } from '../support/anti-entropy.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 function group(count: number): Node[] {

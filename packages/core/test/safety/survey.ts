@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BlockKey, PeerId } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
-import { onStoreAnswer } from '../../src/base/questions.ts'
+import { onStoreAnswer } from '../../src/base/store-requests.ts'
 import type { Tally } from '../../src/safety/replica-count.ts'
 import {
   createSurveys,

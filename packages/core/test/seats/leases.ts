@@ -6,25 +6,25 @@ import { claimsDigest } from '../../src/claims/fingerprint.ts'
 import { peerIdCodec } from '../../src/membership/member.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
-  createLapses,
+  createLeaseExpiry,
+  type ExpiryScene,
+  expiryTick,
   isDropped,
-  type LapseScene,
-  lapsesTick,
   onOwned,
   ownerIsBack
-} from '../../src/seats/lapses.ts'
+} from '../../src/seats/lease-expiry.ts'
 import {
   absences,
+  advanceLeases,
+  checkIntervalMs,
   createLeases,
-  hearLapsed,
-  isOver,
+  expiredToReport,
+  isExpired,
   leaseMs,
-  look,
-  lookEveryMs,
+  onExpiryReport,
   ownerCame,
   ownerWent,
-  takeAbsences,
-  toTell
+  takeAbsences
 } from '../../src/seats/leases.ts'
 import { AGE_MAX_MS, LAPSED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
@@ -43,26 +43,26 @@ leases('a lease is as long as its owner took part, from 30 to 180 days', () => {
 leases('who is back a moment before the end has a whole lease again', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, -100 * DAY_MS, 0)
-  assert.not(isOver(all, OWNER, 100 * DAY_MS - 1))
-  assert.ok(isOver(all, OWNER, 100 * DAY_MS))
+  assert.not(isExpired(all, OWNER, 100 * DAY_MS - 1))
+  assert.ok(isExpired(all, OWNER, 100 * DAY_MS))
   ownerCame(all, OWNER)
   ownerWent(all, OWNER, -100 * DAY_MS, 100 * DAY_MS)
-  assert.not(isOver(all, OWNER, 280 * DAY_MS - 1))
-  assert.ok(isOver(all, OWNER, 280 * DAY_MS))
+  assert.not(isExpired(all, OWNER, 280 * DAY_MS - 1))
+  assert.ok(isExpired(all, OWNER, 280 * DAY_MS))
 })
 
 leases('time in which a member was cut off counts against nobody', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0)
-  for (let day = 1; day <= 50; day++) look(all, { isTogether: day <= 20 }, day * DAY_MS)
-  assert.not(isOver(all, OWNER, 59 * DAY_MS))
-  assert.ok(isOver(all, OWNER, 60 * DAY_MS))
+  for (let day = 1; day <= 50; day++) advanceLeases(all, { isTogether: day <= 20 }, day * DAY_MS)
+  assert.not(isExpired(all, OWNER, 59 * DAY_MS))
+  assert.ok(isExpired(all, OWNER, 60 * DAY_MS))
 })
 
 leases('who went while a member was cut off is told to others as away since then', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0.75 * DAY_MS)
-  look(all, { isTogether: false }, DAY_MS)
+  advanceLeases(all, { isTogether: false }, DAY_MS)
   const told = { type: 'absences', absences: absences(all, DAY_MS) } as const
   assert.equal(told.absences, [{ id: OWNER, tookPartMs: 0.75 * DAY_MS, awayMs: 0 }])
   assert.equal(decodeMessage(encodeMessage(told)), told)
@@ -91,7 +91,7 @@ leases('a swarm that comes and goes displaces nobody who took part for longer', 
   for (let n = 0; n < 50_000; n++) ownerWent(all, `swarm-${n}` as PeerId, 0, 0)
   assert.ok(all.away.size <= 20_000)
   assert.ok(all.away.has(OWNER))
-  const owners = toTell(all, 60 * DAY_MS)
+  const owners = expiredToReport(all, 60 * DAY_MS)
   assert.is(owners.length, 1_000)
   const long = owners.map((_, n) => `${'x'.repeat(60)}${n}`.slice(-64) as PeerId)
   const message = { type: 'lapsed', owners: long } as const
@@ -104,8 +104,8 @@ leases('what was counted goes on after a restart', () => {
   ownerWent(before, OWNER, -40 * DAY_MS, 0.25)
   const after = createLeases(RULES, 7_000)
   takeAbsences(after, absences(before, 39 * DAY_MS), 7_000)
-  assert.not(isOver(after, OWNER, DAY_MS))
-  assert.ok(isOver(after, OWNER, DAY_MS + 7_001))
+  assert.not(isExpired(after, OWNER, DAY_MS))
+  assert.ok(isExpired(after, OWNER, DAY_MS + 7_001))
 })
 
 /** A member of five that holds a block of the owner, who has been away for longer than its lease. */
@@ -113,8 +113,8 @@ function holder() {
   const holders = holdersOf(5)
   const slot = 7
   const [self, ...others] = actingHolders(holders, slot, 3) as [PeerId, PeerId, PeerId]
-  const lapses = createLapses(RULES, 0)
-  const scene: LapseScene = {
+  const lapses = createLeaseExpiry(RULES, 0)
+  const scene: ExpiryScene = {
     ...{ self, holders, sha256 },
     lives: (id) => holders.standing.has(id),
     knownSinceMs: () => 0,
@@ -127,14 +127,14 @@ function holder() {
   const copy: OwnedCopy = { key: keyIn(slot), replicas: 3, claims, owners: [OWNER] }
   /** Looks, and tells of the copy when it is asked. */
   const walk = (copies: readonly OwnedCopy[] = [copy], atMs = nowMs): SeatAction[] => {
-    const asked = lapsesTick(lapses, scene, atMs).flatMap((one) => (one.type === 'list-owned' ? [one] : []))
+    const asked = expiryTick(lapses, scene, atMs).flatMap((one) => (one.type === 'list-owned' ? [one] : []))
     return asked.flatMap(({ token }) => {
       return onOwned(lapses, scene, { type: 'owned', token, owners: [OWNER], copies }, atMs)
     })
   }
   /** Whose leases are over, as each of the others is told. */
   const told = (atMs: number): PeerId[][] =>
-    lapsesTick(lapses, scene, atMs).flatMap((one) =>
+    expiryTick(lapses, scene, atMs).flatMap((one) =>
       one.type === 'send' && one.message.type === 'lapsed' ? [one.message.owners] : []
     )
   return { lapses, others, copy, walk, told, nowMs }
@@ -144,11 +144,11 @@ leases(
   'a block goes once each of its holders has said that the lease is over, and not on the word of one',
   () => {
     const { lapses, others, copy, walk, nowMs } = holder()
-    const everyMs = lookEveryMs(lapses.leases)
+    const everyMs = checkIntervalMs(lapses.leases)
     assert.equal(walk(), [])
-    hearLapsed(lapses.leases, others[0] as PeerId, [OWNER], nowMs)
+    onExpiryReport(lapses.leases, others[0] as PeerId, [OWNER], nowMs)
     assert.equal(walk([copy], nowMs + everyMs), [])
-    hearLapsed(lapses.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
+    onExpiryReport(lapses.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
     assert.equal(walk([copy], nowMs + 2 * everyMs), [{ type: 'drop-lapsed', copies: [copy] }])
   }
 )
@@ -159,7 +159,7 @@ leases('owners whose blocks others keep do not hold up those of an owner who wen
   for (let n = 0; n < LAPSED_MAX; n++) ownerWent(lapses.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
   ownerWent(lapses.leases, last, DAY_MS / 2, DAY_MS / 2)
   walk([{ ...copy, owners: [OWNER, last] }])
-  const heard = told(nowMs + lookEveryMs(lapses.leases))
+  const heard = told(nowMs + checkIntervalMs(lapses.leases))
   assert.is(heard.length, others.length)
   for (const owners of heard) {
     assert.is(owners.length, LAPSED_MAX)
@@ -169,25 +169,25 @@ leases('owners whose blocks others keep do not hold up those of an owner who wen
 
 leases('a block that somebody else claims, too, stays', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) hearLapsed(lapses.leases, by, [OWNER, peer(1)], nowMs)
+  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER, peer(1)], nowMs)
   assert.equal(walk([{ ...copy, owners: [OWNER, peer(1)] }]), [])
 })
 
 leases('what went is not fetched again from a holder that is later, unless somebody claims it anew', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) hearLapsed(lapses.leases, by, [OWNER], nowMs)
+  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
   assert.is(walk().length, 1)
   const listed = { key: copy.key, claims: claimsDigest(copy.claims, sha256) }
   const anew = [...copy.claims, { claimant: '02', sequence: 1, live: true }]
   assert.ok(isDropped(lapses, listed))
   assert.not(isDropped(lapses, { ...listed, claims: claimsDigest(anew, sha256) }))
-  for (let n = 1; n < 9; n++) walk([], nowMs + n * lookEveryMs(lapses.leases))
+  for (let n = 1; n < 9; n++) walk([], nowMs + n * checkIntervalMs(lapses.leases))
   assert.not(isDropped(lapses, listed))
 })
 
 leases('what an owner still has when it is back late is fetched again at once', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) hearLapsed(lapses.leases, by, [OWNER], nowMs)
+  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
   walk()
   const listed = { key: copy.key, claims: claimsDigest(copy.claims, sha256) }
   ownerIsBack(lapses, peer(1), nowMs)

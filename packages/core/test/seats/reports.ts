@@ -6,9 +6,9 @@ import { seeded } from '../../src/base/random.ts'
 import { type Report, type Voucher, vouchersCodec } from '../../src/seats/messages.ts'
 import {
   createReports,
-  hearReport,
+  forwardReports,
   isNews,
-  passReports,
+  onReport,
   renewReports,
   report
 } from '../../src/seats/reports.ts'
@@ -30,7 +30,7 @@ const seats = createSeats(RULES, [[peer(0), { sinceMs: -RULES.ageingMs, range: R
 function told(by: PeerId, vouchers: readonly Voucher[], { life = 1, times = 1 } = {}): Report[] {
   const reports = createReports()
   for (let i = 0; i < times; i++) report(reports, vouchers, { by, life, crypto: cryptoOf(by) }, 0)
-  const actions = passReports(reports, { near: () => [peer(9)], random: seeded(1) }, 1_000)
+  const actions = forwardReports(reports, { near: () => [peer(9)], random: seeded(1) }, 1_000)
   return actions.flatMap((action) => {
     if (action.type !== 'send') return []
     const message = decodeMessage(encodeMessage(action.message))
@@ -43,13 +43,16 @@ const found = [{ id: peer(5), knownMs: 7, range: RANGE }]
 
 reports('what a witness signed is taken once, whoever passes it on, and goes on to others', () => {
   const own = createReports()
-  const hear = (one: Report) =>
-    hearReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
+  const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
   const [first, second] = told(peer(0), found, { times: 2 }) as [Report, Report]
   assert.equal([hear(first), hear(first), hear(second), hear(first)], [true, false, true, false])
   const [next] = told(peer(0), found, { life: 2 }) as [Report]
   assert.equal([hear(next), hear(second)], [true, false], 'it has restarted')
-  const passed = passReports(own, { near: () => [2, 3, 4, 5, 6, 7, 8].map(peer), random: seeded(2) }, 1_000)
+  const passed = forwardReports(
+    own,
+    { near: () => [2, 3, 4, 5, 6, 7, 8].map(peer), random: seeded(2) },
+    1_000
+  )
   assert.is(passed.length, 5)
   for (const action of passed) {
     assert.equal(action.type === 'send' && action.message, {
@@ -57,7 +60,7 @@ reports('what a witness signed is taken once, whoever passes it on, and goes on 
       reports: [first, second, next]
     })
   }
-  assert.equal(passReports(own, { near: () => [peer(2)], random: seeded(2) }, 2_000), [], 'only once')
+  assert.equal(forwardReports(own, { near: () => [peer(2)], random: seeded(2) }, 2_000), [], 'only once')
 })
 
 reports('none is taken that was changed, or of a member without a seat', () => {
@@ -67,17 +70,16 @@ reports('none is taken that was changed, or of a member without a seat', () => {
   const [other] = told(peer(0), [{ ...found[0], range: undefined } as Voucher]) as [Report]
   const changed = { ...one, vouchers: other.vouchers }
   for (const wrong of [changed, { ...one, number: 9 }, ...told(peer(3), found)]) {
-    assert.equal(hearReport(own, seats, wrong, { crypto, nowMs: 0 }), [])
+    assert.equal(onReport(own, seats, wrong, { crypto, nowMs: 0 }), [])
   }
-  assert.equal(hearReport(own, seats, one, { crypto, nowMs: 0 }), found)
+  assert.equal(onReport(own, seats, one, { crypto, nowMs: 0 }), found)
   const nonsense = { ...one, number: 2, vouchers: Uint8Array.of(9) }
-  assert.equal(hearReport(own, seats, nonsense, { crypto: { verify: () => true }, nowMs: 0 }), [])
+  assert.equal(onReport(own, seats, nonsense, { crypto: { verify: () => true }, nowMs: 0 }), [])
 })
 
 reports('a witness that says ever more is heard again in the next round', () => {
   const own = createReports()
-  const hear = (one: Report) =>
-    hearReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
+  const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
   const flood = told(peer(0), found, { times: 100 })
   const taken = flood.filter(hear)
   assert.ok(taken.length < 10, `${taken.length}`)

@@ -3,7 +3,6 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded, shuffle } from '../../src/base/random.ts'
 import { panelOf, quorumOf, type Witness, witnessesAmong } from '../../src/seats/panel.ts'
-import { seatingOf } from '../../src/seats/places.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import {
   candidates,
@@ -16,6 +15,7 @@ import {
   type Seats,
   vouchFor
 } from '../../src/seats/seats.ts'
+import { seatingOf } from '../../src/seats/weights.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { peer } from '../support/data.ts'
 

@@ -11,7 +11,7 @@ import {
   onFetched,
   want
 } from '../../src/transfer/fetch.ts'
-import type { FetchOutcome } from '../../src/transfer/wants.ts'
+import type { FetchOutcome } from '../../src/transfer/want-list.ts'
 import { CONFIG, holdersOf, keyIn, peer } from './data.ts'
 
 type Sent = FetchAction & { type: 'fetch-blocks' }

@@ -13,9 +13,9 @@ import {
   unread,
   unwant
 } from '../../src/transfer/fetch.ts'
-import { noteServed } from '../../src/transfer/ration.ts'
+import { noteServed } from '../../src/transfer/repair-throttle.ts'
 import type { FetchPurpose } from '../../src/transfer/transfers.ts'
-import type { FetchOutcome } from '../../src/transfer/wants.ts'
+import type { FetchOutcome } from '../../src/transfer/want-list.ts'
 import { become, CONFIG, keyIn, peer } from '../support/data.ts'
 import { adds, keysHeldBy0, script } from '../support/fetching.ts'
 

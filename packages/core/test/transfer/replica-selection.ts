@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { BlockKey } from '../../src/base/block.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { createFetches, fetchTick, onFetched, want } from '../../src/transfer/fetch.ts'
-import { createWindow } from '../../src/transfer/window.ts'
+import { createWindow } from '../../src/transfer/read-window.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 import { adds, keysHeldBy0, script } from '../support/fetching.ts'
 

@@ -5,18 +5,18 @@ import {
   createTransfers,
   dropTransfer,
   type FetchPurpose,
-  giveRoom,
   leaveWindow,
+  releaseWindow,
+  reserveWindow,
   type Transfer,
-  type Transfers,
-  takeRoom
+  type Transfers
 } from '../../src/transfer/transfers.ts'
 import { keyIn, peer } from '../support/data.ts'
 
 const FROM = peer(1)
 
 function begun(state: Transfers, purpose: FetchPurpose, sizes: readonly number[]): Transfer {
-  for (const bytes of sizes) takeRoom(state, { from: FROM, purpose, bytes }, 0)
+  for (const bytes of sizes) reserveWindow(state, { from: FROM, purpose, bytes }, 0)
   const keys = new Map(sizes.map((bytes, slot) => [keyIn(slot), bytes]))
   return beginTransfer(state, { from: FROM, purpose, keys }, 0)
 }
@@ -42,9 +42,9 @@ transfers('reads take nothing of the window of repair', () => {
 transfers('a block that is answered gives back its own room, and the last one ends the transfer', () => {
   const state = createTransfers()
   const repair = begun(state, 'repair', [10, 20])
-  giveRoom(state, repair, keyIn(0))
+  releaseWindow(state, repair, keyIn(0))
   assert.equal([...taken(state), state.transfers.size], [1, 0, 1, 20, 1])
-  giveRoom(state, repair, keyIn(1))
+  releaseWindow(state, repair, keyIn(1))
   assert.equal([...taken(state), state.transfers.size], [0, 0, 0, 0, 0])
 })
 
@@ -56,7 +56,7 @@ transfers('one that is late gives back its part of the window once, however it e
     leaveWindow(state, repair)
     assert.equal(taken(state), [2, 0, 0, 0], 'the member still has both to answer')
     if (end === 'dropped') dropTransfer(state, repair)
-    else for (const key of [...repair.keys.keys()]) giveRoom(state, repair, key)
+    else for (const key of [...repair.keys.keys()]) releaseWindow(state, repair, key)
     assert.equal([...taken(state), state.transfers.size], [0, 0, 0, 0, 0], end)
   }
 })

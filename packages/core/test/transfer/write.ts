@@ -3,7 +3,6 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { slotOf } from '../../src/base/block.ts'
 import { actingHolders, writeOrder } from '../../src/placement/holders.ts'
-import { FULL_MARK } from '../../src/transfer/wanting.ts'
 import {
   cancelPut,
   createWrites,
@@ -16,6 +15,7 @@ import {
   writesForget,
   writesTick
 } from '../../src/transfer/write.ts'
+import { FULL_MARK } from '../../src/transfer/write-quorum.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 type Send = WriteAction & { type: 'send-blocks' }

@@ -2,7 +2,7 @@
  * Stores blocks that others push, that repair brings, or that are put here. Says of each block whether it is
  * held, and so durable, or why not.
  */
-import { type BlockKey, FULL_MARK, isLettingGo } from '@cairn/core'
+import { type BlockKey, FULL_MARK, isDeleting } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import type { Answer } from '../net/serve.ts'
@@ -31,7 +31,7 @@ export async function storeEntries(shell: Shell, entries: readonly Entry[]): Pro
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
 export async function keepEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
   // A copy that is being deleted gets no receipt, so that the sender asks the next member.
-  const staying = entries.filter(({ key }) => !isLettingGo(shell.core, key))
+  const staying = entries.filter(({ key }) => !isDeleting(shell.core, key))
   const answer = await storeEntries(shell, staying)
   const held = answer.items.filter(({ outcome }) => outcome === 'held')
   shell.dispatch({ type: 'stored', keys: held.map(({ key }) => key) })

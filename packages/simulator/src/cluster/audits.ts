@@ -12,7 +12,7 @@ import {
   toUtf8
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
-import { feed, nodeOf, peerOf } from '../engine/run.ts'
+import { feed, nodeOf, peerOf } from '../engine/simulation.ts'
 import { type Cluster, diskOf, later } from './state.ts'
 
 /** The time that it takes to read and hash the blocks of one round, ms. */

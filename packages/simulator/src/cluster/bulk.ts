@@ -8,12 +8,12 @@ import {
   enqueue,
   type FetchOutcome,
   type HeldClaim,
-  isLettingGo,
+  isDeleting,
   type SendOutcome,
   sharedClaims
 } from '@cairn/core'
 import { delayMs, occupy, reaches } from '../engine/network.ts'
-import { feed, nodeOf } from '../engine/run.ts'
+import { feed, nodeOf } from '../engine/simulation.ts'
 import { noteRequest } from './audits.ts'
 import { addClaims, hasRoom, sync, write } from './disk.ts'
 import { type Cluster, diskOf, later, quarantine, tellChanges } from './state.ts'
@@ -122,7 +122,7 @@ function keep(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOu
   const disk = diskOf(cluster, node)
   const known = disk.blocks.has(key)
   const core = cluster.cores[node]
-  if (core !== undefined && isLettingGo(core, key)) return 'failed'
+  if (core !== undefined && isDeleting(core, key)) return 'failed'
   if (!known && !bytes) return 'absent'
   if (bytes && !isGood) return 'refused'
   if (!known && !hasRoom(disk)) {

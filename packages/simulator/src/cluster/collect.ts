@@ -12,11 +12,11 @@ import {
   type TakeOutcome
 } from '@cairn/core'
 import { delayMs } from '../engine/network.ts'
-import { feed, nodeOf } from '../engine/run.ts'
+import { feed, nodeOf } from '../engine/simulation.ts'
 import { across } from './bulk.ts'
 import { addClaims, collect, erase, listEnded, type SimulatedDisk, SYNC_MS } from './disk.ts'
-import { date, dated, forgetClaims, listSpent } from './ended.ts'
 import { type Cluster, diskOf, later, tellChanges } from './state.ts'
+import { date, dated, forgetClaims, listSpent } from './tombstones.ts'
 
 type Action = CoreAction & {
   type: 'take-claims' | 'know-claims' | 'list-ended' | 'collect' | 'forget-claims'

@@ -3,7 +3,7 @@
  * whether they stay.
  */
 import { mayLeave, type PeerId } from '@cairn/core'
-import { feed } from '../engine/run.ts'
+import { feed } from '../engine/simulation.ts'
 import type { Cluster } from './state.ts'
 
 /** A member that is leaving for good. */

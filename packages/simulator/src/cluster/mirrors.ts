@@ -13,7 +13,7 @@ import {
   type MirrorAction
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
-import { feed, peerOf } from '../engine/run.ts'
+import { feed, peerOf } from '../engine/simulation.ts'
 import { addClaims, erase, type SimulatedDisk, store } from './disk.ts'
 import { type Cluster, diskOf, later, type MirrorWorld, tellChanges } from './state.ts'
 

@@ -18,7 +18,7 @@ import {
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
 import { seals } from '../engine/members.ts'
-import { feed } from '../engine/run.ts'
+import { feed } from '../engine/simulation.ts'
 import { type Cluster, later, type RefWorld } from './state.ts'
 
 /** The time that it takes to write and sync a small file and its directory, ms. */

@@ -1,6 +1,6 @@
 /** Does what the shell does to let copies go, in virtual time: lists them, reads them again, deletes them. */
 import { type CoreAction, isMirrored, isUnchanged, sharedClaims } from '@cairn/core'
-import { feed, nodeOf } from '../engine/run.ts'
+import { feed, nodeOf } from '../engine/simulation.ts'
 import { knownOf } from './collect.ts'
 import { erase, listCopies, SYNC_MS } from './disk.ts'
 import { type Cluster, diskOf, type LetGo, later, quarantine, tellChanges } from './state.ts'

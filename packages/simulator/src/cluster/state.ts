@@ -20,7 +20,7 @@ import {
   type Tally
 } from '@cairn/core'
 import type { MembersOptions } from '../engine/members.ts'
-import { feed, peerOf, type Simulation } from '../engine/run.ts'
+import { feed, peerOf, type Simulation } from '../engine/simulation.ts'
 import { erase, hasRoom, type SimulatedDisk, summaries } from './disk.ts'
 
 /** The time between a change on disk and the core's hearing of it, since the shell gathers changes, ms. */

@@ -25,7 +25,7 @@ import {
   toUtf8
 } from '@cairn/core'
 import type { Link } from './network.ts'
-import { createSimulation, feed, nodeOf, peerOf, runUntil, type Simulation } from './run.ts'
+import { createSimulation, feed, nodeOf, peerOf, runUntil, type Simulation } from './simulation.ts'
 
 /** One node's new opinion of another. */
 export interface Verdict {

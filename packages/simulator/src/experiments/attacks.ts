@@ -7,15 +7,15 @@ import {
   type Attack,
   DAY_MS,
   join,
+  type Metrics,
   type Setting,
   STEP_MS,
   seatsOfAttackers,
-  strangers,
-  type Told,
+  simulatePublicNetwork,
   takenBy,
   turn,
   type World
-} from './strangers.ts'
+} from './public-network.ts'
 
 interface Planned {
   readonly name: string
@@ -183,7 +183,7 @@ function areHonest({ holders, members }: World, slot: number): boolean {
 }
 
 /** What was measured, and what does not hold. */
-export interface Tried extends Told {
+export interface Tried extends Metrics {
   name: string
   /** The part of the copies that attackers hold, and of the slots of which they hold all. */
   copies: number
@@ -195,7 +195,7 @@ export interface Tried extends Told {
 type Size = Pick<Setting, 'seed' | 'days' | 'honest' | 'slots'>
 
 export function quietNetwork(size: Size): World {
-  return strangers({ ...size, rules: SEAT_RULES, attack: {} })
+  return simulatePublicNetwork({ ...size, rules: SEAT_RULES, attack: {} })
 }
 
 /** @param isWhole whether honest members follow all rules, or leave out the one that stops this attack */
@@ -207,7 +207,7 @@ export function tryAttack(
   const { name, without } = planned
   const rules = { ...SEAT_RULES, ...(isWhole ? {} : without.rules) }
   const rule = isWhole ? undefined : without.rule
-  const world = strangers({ ...size, rules, attack: planned.attack(), without: rule })
+  const world = simulatePublicNetwork({ ...size, rules, attack: planned.attack(), without: rule })
   const told = { ...world.told, ...takenBy(world), seats: seatsOfAttackers(world) }
   return { name, ...told, broken: planned.broken(world, quiet) }
 }

@@ -8,7 +8,7 @@ import { pick, SEAT_RULES, seeded } from '@cairn/core'
 import { copiesOf, freshKeys, put, reopenDisk, simulateCluster } from '../cluster/cluster.ts'
 import { type Cluster, diskOf, joinOthers } from '../cluster/state.ts'
 import { heal, LAN, partition } from '../engine/network.ts'
-import { feed, kill, peerOf, restart, runTo, runUntil, setClock } from '../engine/run.ts'
+import { feed, kill, peerOf, restart, runTo, runUntil, setClock } from '../engine/simulation.ts'
 
 const SECOND_MS = 1_000
 const LEASE_MS = 60 * SECOND_MS

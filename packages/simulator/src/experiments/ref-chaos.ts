@@ -9,7 +9,7 @@ import { readRefAt, setRef } from '../cluster/refs.ts'
 import { type Cluster, joinOthers } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { cut, heal, LAN, LOSSY, partition } from '../engine/network.ts'
-import { kill, restart, runTo, setClock, stall } from '../engine/run.ts'
+import { kill, restart, runTo, setClock, stall } from '../engine/simulation.ts'
 
 /** After so long without an answer a caller gives up. Its update may have happened or not. */
 const GIVE_UP_MS = 20_000

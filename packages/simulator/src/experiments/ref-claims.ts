@@ -25,7 +25,7 @@ import {
 import { readRefAt } from '../cluster/refs.ts'
 import { later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
-import { feed, peerOf, runTo } from '../engine/run.ts'
+import { feed, peerOf, runTo } from '../engine/simulation.ts'
 import { OF_WRITERS, type RefChaos } from './ref-chaos.ts'
 
 /** The longest time for a walk over what roots share, and for one batch of claims, ms. */

@@ -3,9 +3,9 @@
  * text while it is loaded in a thread of its own. No build contains them, and no check knows of them.
  */
 
+import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { leases } from '../experiments/leases.ts'
-import { slander } from '../experiments/slander.ts'
-import { surviveSwarm } from '../scenario/swarm.ts'
+import { surviveSwarm } from '../scenario/sybil.ts'
 
 export interface Mutant {
   name: string
@@ -23,7 +23,7 @@ export interface Mutant {
 }
 
 /** Each plays one seed, and gives what was broken. */
-export const EXPERIMENTS = { slander, leases, swarm: surviveSwarm } satisfies Record<
+export const EXPERIMENTS = { slander: byzantineGossip, leases, swarm: surviveSwarm } satisfies Record<
   string,
   (seed: number) => string | undefined
 >
@@ -86,14 +86,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a forgotten refutation',
-    file: 'core/src/membership/hearsay.ts',
+    file: 'core/src/membership/gossip.ts',
     find: 'announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)',
     put: ''
   },
   {
     name: 'a suspicion never ends',
     seed: 4,
-    file: 'core/src/membership/members.ts',
+    file: 'core/src/membership/swim.ts',
     find: 'if (dueMs <= nowMs) bury(state, { id, incarnation }, nowMs)\n    else',
     put: 'if (dueMs > nowMs)'
   },
@@ -139,14 +139,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a changed view is not looked at',
-    file: 'core/src/anti-entropy/compare.ts',
+    file: 'core/src/anti-entropy/reconciler.ts',
     find: 'for (const [place, value] of state.mine) look(state, holders, place, value)',
     put: ''
   },
   {
     name: 'settled is said of whatever is offered',
     seed: 6,
-    file: 'core/src/anti-entropy/offer.ts',
+    file: 'core/src/anti-entropy/handoff.ts',
     find: 'if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)',
     put: 'if (has || place >= 0) alike.push(value)'
   },
@@ -205,7 +205,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a signature under facts is not verified',
-    file: 'core/src/membership/signed.ts',
+    file: 'core/src/membership/signed-facts.ts',
     find: 'return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
     put: 'return true',
     experiment: 'slander'
@@ -213,42 +213,42 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'unsigned hearsay about a member that signs',
     seed: 2,
-    file: 'core/src/membership/signed.ts',
+    file: 'core/src/membership/signed-facts.ts',
     find: 'if (state.table.known.get(id)?.member.signature === undefined) return true',
     put: 'return true',
     experiment: 'slander'
   },
   {
     name: 'unsigned facts in a public network',
-    file: 'core/src/membership/signed.ts',
+    file: 'core/src/membership/signed-facts.ts',
     find: 'if (state.isPublic) return false',
     put: 'if (state.isPublic) return true',
     experiment: 'slander'
   },
   {
     name: 'a member exists once a stranger says so',
-    file: 'core/src/membership/hearsay.ts',
+    file: 'core/src/membership/gossip.ts',
     find: 'from !== member.id && !state.isVouched(member.id)',
     put: 'from === state.self',
     experiment: 'slander'
   },
   {
     name: 'a death is believed of strangers',
-    file: 'core/src/membership/hearsay.ts',
+    file: 'core/src/membership/gossip.ts',
     find: 'else bury(state, rumour, nowMs)',
     put: 'bury(state, rumour, nowMs)',
     experiment: 'slander'
   },
   {
     name: 'an accusation by strangers counts without our own',
-    file: 'core/src/membership/hearsay.ts',
+    file: 'core/src/membership/gossip.ts',
     find: 'if (id === state.self || state.suspicions.has(id)) accuse',
     put: 'if (id !== undefined) accuse',
     experiment: 'slander'
   },
   {
     name: 'every accusation is answered',
-    file: 'core/src/membership/hearsay.ts',
+    file: 'core/src/membership/gossip.ts',
     find: 'if (state.isPublic && !mustAnswer(state, said, nowMs)) return',
     put: '',
     experiment: 'slander'
@@ -262,14 +262,14 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an owner that is back still counts as away',
-    file: 'core/src/seats/lapses.ts',
+    file: 'core/src/seats/lease-expiry.ts',
     find: '  ownerCame(leases, id)',
     put: '',
     experiment: 'leases'
   },
   {
     name: 'a lease ends by the clock of one holder',
-    file: 'core/src/seats/lapses.ts',
+    file: 'core/src/seats/lease-expiry.ts',
     find: 'others.every((by) => hasSaid(leases, by, owner))',
     put: 'others.length >= 0',
     experiment: 'leases'

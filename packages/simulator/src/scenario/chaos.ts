@@ -1,12 +1,12 @@
 /** Random faults for as long as a caller likes. They are drawn and judged like those of a scenario. */
 import type { BlockKey, PeerId } from '@cairn/core'
 import type { Put } from '../cluster/state.ts'
-import { nodeOf, runTo } from '../engine/run.ts'
-import { act, endFaults } from './acts.ts'
+import { nodeOf, runTo } from '../engine/simulation.ts'
 import { drawBurst, drawScenario, type Step } from './scenario.ts'
+import { act, endFaults } from './steps.ts'
 import { activeNodes, createWorld, join, keepersOf, letGoOf, shortAmong, type World } from './world.ts'
 
-export { brokenPromises } from './check.ts'
+export { brokenPromises } from './invariants.ts'
 export { heldKeys as allKeys, unwantedOf as garbageOf } from './world.ts'
 
 const REPLICAS = 3

@@ -4,7 +4,7 @@
  * et al., Efficient Replica Maintenance for Distributed Storage Systems, NSDI 2006, table 1.
  */
 import { type Config, DEFAULTS, type Random, seeded, slotOf } from '@cairn/core'
-import { nodeOf } from '../engine/run.ts'
+import { nodeOf } from '../engine/simulation.ts'
 import { type Outcome, play } from './play.ts'
 import type { Step } from './scenario.ts'
 import { readTrace, START_MS, traceScenario } from './trace.ts'

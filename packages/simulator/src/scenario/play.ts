@@ -4,11 +4,11 @@
  */
 
 import { cut } from '../engine/network.ts'
-import { runTo } from '../engine/run.ts'
-import { act, endFaults } from './acts.ts'
-import { alwaysHolds, Broken, finallyHolds } from './check.ts'
-import { lastLeave } from './last-leave.ts'
+import { runTo } from '../engine/simulation.ts'
+import { lastLeave } from './final-leave.ts'
+import { alwaysHolds, Broken, finallyHolds } from './invariants.ts'
 import type { Scenario } from './scenario.ts'
+import { act, endFaults } from './steps.ts'
 import { createWorld, heldKeys, note, type World } from './world.ts'
 
 /** The time between two checks of what must always hold, in virtual ms, and the most steps between them. */

@@ -14,7 +14,7 @@ import {
 import { reopenDisk, simulateCluster } from '../cluster/cluster.ts'
 import { copyOf, createDisk, cutPower, type SimulatedDisk, tear } from '../cluster/disk.ts'
 import { type Cluster, diskOf, joinOthers, type LetGo, type Put } from '../cluster/state.ts'
-import { kill, nodeOf, restart } from '../engine/run.ts'
+import { kill, nodeOf, restart } from '../engine/simulation.ts'
 import type { Scenario } from './scenario.ts'
 
 export interface World {

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { copiesOf, freshKeys, put, simulateCluster } from '../../src/cluster/cluster.ts'
 import { type Cluster, joinOthers } from '../../src/cluster/state.ts'
 import { LAN } from '../../src/engine/network.ts'
-import { feed, kill, peerOf, restart, runTo, runUntil } from '../../src/engine/run.ts'
+import { feed, kill, peerOf, restart, runTo, runUntil } from '../../src/engine/simulation.ts'
 
 const MINUTE_MS = 60_000
 const RULES = { ...SEAT_RULES, ageingMs: 2 * MINUTE_MS, roundMs: 20_000 }

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { bite, MUTANTS } from '../../src/index.ts'
+import { MUTANTS, testMutant } from '../../src/index.ts'
 
 /** Those played here, a disk's and a promise's: `npm run simulate -- --teeth` plays all, and so does CI. */
 const PLAYED = ['a receipt before the sync', 'let go on N - 1 promises']
@@ -24,7 +24,7 @@ for (const name of PLAYED) {
   mutants(`found: ${name}`, async () => {
     const mutant = MUTANTS.find((one) => one.name === name)
     assert.ok(mutant !== undefined)
-    const found = await bite(mutant, SIZE)
+    const found = await testMutant(mutant, SIZE)
     assert.ok(found.seed !== undefined, `not found in ${found.seeds} seeds`)
   })
 }

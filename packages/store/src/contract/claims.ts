@@ -112,7 +112,7 @@ export interface Aged {
 
 /**
  * Limits the number of claims. Those that ended first are dropped. That may be too early, but loses nothing
- * (core's `gc/ended.ts`). If all have ended, every holder must be left with the same ones.
+ * (core's `gc/tombstones.ts`). If all have ended, every holder must be left with the same ones.
  */
 export function withinLimit<C extends Register & Aged>(claims: C[]): C[] {
   const surplus = claims.length - CLAIMS_PER_BLOCK_MAX

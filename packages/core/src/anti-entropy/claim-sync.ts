@@ -1,0 +1,183 @@
+/**
+ * Exchanging claims without their blocks. A member that lists a block under other claims than ours is asked
+ * for them. One that has fewer than we have is told so, and asks us. Each member takes what it lacks, so in
+ * the end both have all claims.
+ */
+
+import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { Register } from '../claims/claim.ts'
+import { claimsDigest } from '../claims/fingerprint.ts'
+import { type Holders, mayFetch } from '../placement/holders.ts'
+import { type Fetches, want } from '../transfer/fetch.ts'
+import type { Claimed, ClaimSyncMessage } from './messages.ts'
+import { peerOf, type Reconciler } from './state.ts'
+
+/**
+ * What came of taking one block's claims. `revived`: the block is not here, and a claim on it is live.
+ * `partly`: there may be more claims than were taken.
+ */
+export type TakeOutcome = 'taken' | 'partly' | 'revived' | 'failed'
+
+/** Stands for the digest of a block's claims where it is not known. */
+export const UNKNOWN_CLAIMS = ''
+
+/** What the disk knows of a block that is held or was collected. */
+export interface KnownClaims {
+  held: boolean
+  replicas: number
+  claims: readonly Register[]
+}
+
+export type ClaimSyncAction =
+  | { type: 'send'; to: PeerId; message: ClaimSyncMessage }
+  /** Ask this member for its claims on these, and keep them; answer `claims-taken`, whatever came of it. */
+  | ({ type: 'take-claims'; transfer: number; from: PeerId; keys: BlockKey[] } & Aged)
+  /** See what is known of these, held or collected; answer `claims-known`. */
+  | { type: 'know-claims'; token: number; keys: BlockKey[] }
+
+interface Aged {
+  /** For blocks that are unknown here: how long ago their claims ended, ms. */
+  endedForMs: ReadonlyMap<BlockKey, number>
+}
+
+export interface ClaimSync {
+  /** Blocks whose claims are to be asked for, by member, with the digest of their claims there. */
+  readonly waiting: Map<PeerId, Map<BlockKey, string>>
+  readonly taking: Map<number, { from: PeerId; blocks: Map<BlockKey, string> }>
+  /** All that is in these two. What several members have alike is asked of the first that says so. */
+  readonly pending: Map<BlockKey, string>
+  /** Of these, for blocks that are unknown here: how long ago their claims ended, ms. */
+  readonly endedForMs: Map<BlockKey, number>
+  /** Messages in which others said that they know of more claims, while the disk is asked about them. */
+  readonly told: Map<number, { from: PeerId; blocks: Claimed[] }>
+  nextTransfer: number
+  nextToken: number
+}
+
+export function createClaimSync(): ClaimSync {
+  const maps = { waiting: new Map(), taking: new Map(), pending: new Map() }
+  return { ...maps, endedForMs: new Map(), told: new Map(), nextTransfer: 1, nextToken: 1 }
+}
+
+/** Notes that a member has claims that are not here. If there are too many, comparing finds the rest. */
+export function claimsDiffer(
+  state: ClaimSync,
+  from: PeerId,
+  blocks: readonly (Claimed & { endedForMs?: number })[]
+): void {
+  const waiting = state.waiting.get(from) ?? new Map<BlockKey, string>()
+  state.waiting.set(from, waiting)
+  for (const { key, claims, endedForMs } of blocks) {
+    if (waiting.size >= LIMITS.claimsQueue) break
+    if (state.pending.get(key) === claims) continue
+    waiting.set(key, claims)
+    state.pending.set(key, claims)
+    if (endedForMs !== undefined) state.endedForMs.set(key, endedForMs)
+  }
+}
+
+/** Asks each member for the next of its claims, one request at a time. */
+export function claimSyncTick(state: ClaimSync): ClaimSyncAction[] {
+  const actions: ClaimSyncAction[] = []
+  for (const [from, waiting] of state.waiting) {
+    if (waiting.size === 0) state.waiting.delete(from)
+    if (waiting.size === 0 || [...state.taking.values()].some((one) => one.from === from)) continue
+    const blocks = new Map([...waiting].slice(0, LIMITS.claimsKeys))
+    for (const key of blocks.keys()) waiting.delete(key)
+    if (waiting.size === 0) state.waiting.delete(from)
+    const transfer = state.nextTransfer++
+    state.taking.set(transfer, { from, blocks })
+    const keys = [...blocks.keys()]
+    const aged = keys.flatMap((key) => {
+      const ms = state.endedForMs.get(key)
+      return ms === undefined ? [] : [[key, ms] as const]
+    })
+    actions.push({ type: 'take-claims', transfer, from, keys, endedForMs: new Map(aged) })
+  }
+  if (state.waiting.size === 0) state.endedForMs.clear()
+  return actions
+}
+
+export function claimSyncForget(state: ClaimSync, peer: PeerId): void {
+  for (const key of state.waiting.get(peer)?.keys() ?? []) state.pending.delete(key)
+  state.waiting.delete(peer)
+}
+
+interface Context {
+  reconciler: Reconciler
+  holders: Holders
+  fetches: Fetches
+}
+
+/** The claims were taken, or not. A block that they revive is wanted back, if it belongs here. */
+export function onClaimsTaken(
+  state: ClaimSync,
+  { reconciler, holders, fetches }: Context,
+  done: { transfer: number; outcomes: ReadonlyMap<BlockKey, { outcome: TakeOutcome; replicas: number }> },
+  nowMs: number
+): void {
+  const taking = state.taking.get(done.transfer)
+  state.taking.delete(done.transfer)
+  if (taking === undefined) return
+  const { from, blocks } = taking
+  for (const key of blocks.keys()) state.pending.delete(key)
+  const { claims } = peerOf(reconciler, from)
+  for (const [key, { outcome, replicas }] of done.outcomes) {
+    const digest = blocks.get(key)
+    if (digest === undefined) continue
+    if (outcome === 'taken' && digest !== UNKNOWN_CLAIMS) claims.set(key, { digest, taken: true })
+    if (outcome !== 'revived' || !mayFetch(holders, reconciler.self, slotOf(key), replicas)) continue
+    want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
+  }
+}
+
+/** Another member knows of more claims. The disk is asked what is known here of those blocks. */
+export function onMoreClaims(
+  state: ClaimSync,
+  from: PeerId,
+  { blocks }: ClaimSyncMessage
+): ClaimSyncAction[] {
+  const theirs = [...state.told.values()].filter((one) => one.from === from).length
+  if (blocks.length === 0 || theirs >= LIMITS.claimsToldPerMember || state.told.size >= LIMITS.claimsTold)
+    return []
+  const token = state.nextToken++
+  state.told.set(token, { from, blocks })
+  return [{ type: 'know-claims', token, keys: blocks.map(({ key }) => key) }]
+}
+
+/** The disk has answered. Where a block is known here under other claims, these are asked for. */
+export function onNoticeLookedUp(
+  state: ClaimSync,
+  reconciler: Reconciler,
+  { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
+): void {
+  const told = state.told.get(token)
+  state.told.delete(token)
+  if (told === undefined) return
+  const { from, blocks } = told
+  const taken = reconciler.peers.get(from)?.claims
+  const news = blocks.filter(({ key, claims }) => {
+    const own = known.get(key)
+    if (own === undefined || claimsDigest(own.claims, reconciler.sha256) === claims) return false
+    const before = taken?.get(key)
+    return before?.digest !== claims || !before.taken
+  })
+  claimsDiffer(state, from, news)
+}
+
+/** Tells a member that we know of claims that it does not have. */
+export function notifyNewerClaims(
+  to: PeerId,
+  known: readonly { key: BlockKey; claims: readonly Register[] }[],
+  sha256: Crypto['sha256']
+): ClaimSyncAction[] {
+  const blocks = known.map(({ key, claims }) => ({ key, claims: claimsDigest(claims, sha256) }))
+  const actions: ClaimSyncAction[] = []
+  for (let i = 0; i < blocks.length; i += LIMITS.claimedTold) {
+    const some = blocks.slice(i, i + LIMITS.claimedTold)
+    actions.push({ type: 'send', to, message: { type: 'more-claims', blocks: some } })
+  }
+  return actions
+}

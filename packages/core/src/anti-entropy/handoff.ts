@@ -1,0 +1,102 @@
+/**
+ * Offering spare copies. A member that has spare copies offers them to the slot's holders until each has said
+ * that it holds all of them. Only then does `strays.ts` let them go.
+ */
+import type { PeerId } from '../base/block.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import { type Place, placeOf } from '../placement/place.ts'
+import { askListings, queueList, wasListed } from './listing.ts'
+import type { CompareAction } from './messages.ts'
+import { areActing, wantsList } from './round.ts'
+import type { Peer, Reconciler } from './state.ts'
+
+/** Notes that a place has spare copies. Returns false if that was known and nothing there has changed. */
+export function noteSurplus({ strays }: Reconciler, place: Place, fingerprint: string): boolean {
+  if (strays.get(place)?.fingerprint === fingerprint) return false
+  strays.set(place, { fingerprint, settled: new Map() })
+  return true
+}
+
+/** Makes the next offer due at once, unless the member took nothing of the last one. */
+export function offerSoon(peer: Peer): void {
+  if (peer.unheeded === 0) peer.offerDueMs = Number.NEGATIVE_INFINITY
+}
+
+/** Forgets what a member said that it holds. */
+export function unsettle({ strays }: Reconciler, id: PeerId): void {
+  for (const { settled } of strays.values()) settled.delete(id)
+}
+
+/** What a member said that it has is offered to it again after this, in case it has lost it. A guess. */
+const SETTLED_MS = 300_000
+
+/**
+ * The spare copies that are to be offered to this member, one of their holders. They are offered in sweeps
+ * over all places, so that what the member can't take does not hold up the rest. The more offers it takes
+ * nothing of, the longer the wait until the next.
+ */
+export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {
+  const { compareIntervalMs, compareChangedMs, compareIdleMs } = state.config
+  const offer: SlotSummary[] = []
+  // A member that leaves also needs to hear from full members that they have everything.
+  const isLeaving = !holders.standing.has(state.self)
+  const takes = isLeaving || holders.standing.get(peer.id)?.full === false
+  for (const [place, { settled }] of takes ? state.strays : []) {
+    if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(place)) continue
+    const value = state.mine.get(place)
+    if (value === undefined || !actingHolders(holders, value.slot, value.replicas).includes(peer.id)) continue
+    if (offer.length === LIMITS.slotsPerMessage) {
+      peer.offerDueMs = nowMs + compareIntervalMs
+      return offer
+    }
+    offer.push(value)
+    peer.offered.add(place)
+  }
+  const isIdle = peer.offered.size === 0
+  peer.offered.clear()
+  // If there is nothing to offer, this need not be due: any change brings a comparison, which looks again.
+  const waitMs = Math.min(compareChangedMs * 2 ** peer.unheeded, compareIdleMs)
+  peer.offerDueMs = nowMs + (isIdle ? compareIdleMs : waitMs)
+  if (!isIdle) peer.unheeded++
+  return offer
+}
+
+/** Another member offers spare copies. We list those that we must hold and have not. */
+export function onOffer(
+  state: Reconciler,
+  holders: Holders,
+  peer: Peer,
+  { summaries, mayAsk, nowMs }: { summaries: readonly SlotSummary[]; mayAsk: boolean; nowMs: number }
+): CompareAction[] {
+  const alike: SlotSummary[] = []
+  for (const value of summaries) {
+    if (!areActing(holders, value, [state.self])) continue
+    const place = placeOf(value)
+    const has = state.mine.get(place)?.fingerprint === value.fingerprint
+    if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)
+    else if (!wantsList(state, holders, peer, value)) continue
+    else if (!wasListed(peer, place, value.fingerprint, nowMs))
+      queueList(peer, { place, blocks: value.blocks }, true)
+  }
+  const actions = askListings(state, peer, { mayAsk, nowMs })
+  if (alike.length > 0) {
+    actions.push({ type: 'send', to: peer.id, message: { type: 'settled', summaries: alike } })
+  }
+  return actions
+}
+
+export function onSettled(
+  state: Reconciler,
+  peer: Peer,
+  summaries: readonly SlotSummary[],
+  nowMs: number
+): void {
+  for (const value of summaries) {
+    const stray = state.strays.get(placeOf(value))
+    if (stray?.fingerprint !== value.fingerprint) continue
+    if (!stray.settled.has(peer.id)) peer.unheeded = 0
+    stray.settled.set(peer.id, nowMs)
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * The places that we share with one member, and their hashes. They are kept from one comparison to the next,
+ * and only worked out again where something changed. So comparing costs almost nothing while nothing changes.
+ *
+ * A slot is shared if both members act as its holders.
+ */
+
+import { type PeerId, SLOTS } from '../base/block.ts'
+import { concat, putHex, toHex, toUtf8 } from '../base/bytes.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { FINGERPRINT_BYTES, type SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import {
+  GROUP_DIGEST_BYTES,
+  GROUP_SLOTS,
+  GROUPS,
+  groupOf,
+  PART_SLOTS,
+  PARTS,
+  PARTS_BYTES,
+  type Span
+} from './messages.ts'
+import type { Held, Peer, Reconciler } from './state.ts'
+
+/** Our places in a group that are shared with a member, in the order of slots. */
+export function sharedIn(
+  held: Held,
+  holders: Holders,
+  { self, peer, group }: { self: PeerId; peer: PeerId; group: number }
+): SlotSummary[] {
+  const places = held.byGroup[group] as SlotSummary[]
+  held.placesRead += places.length
+  return places.filter(({ slot, replicas }) => {
+    const acting = actingHolders(holders, slot, replicas)
+    return acting.includes(self) && acting.includes(peer)
+  })
+}
+
+/** The hash of each group, and the hash over all groups. */
+export function digestsWith(
+  state: DigestState,
+  holders: Holders,
+  peer: Peer
+): { digests: Uint8Array; root: string } {
+  if (!peer.digested) for (const one of state.peers.values()) invalidateDigests(state, one)
+  for (const group of peer.outdated) rehashGroup(state, holders, group)
+  const { digests } = peer
+  peer.root ??= rootOf(digests, state.sha256)
+  return { digests, root: peer.root }
+}
+
+type DigestState = Pick<Reconciler, 'self' | 'sha256' | 'peers' | 'placesRead' | 'byGroup'>
+
+function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
+  if (peer.digested) return
+  peer.digested = true
+  for (const [group, { length }] of byGroup.entries()) if (length > 0) peer.outdated.add(group)
+}
+
+/** Works out a group's hash for all members for which it is out of date. So each place is read once. */
+function rehashGroup(state: DigestState, holders: Holders, group: number): void {
+  const places = state.byGroup[group] as SlotSummary[]
+  state.placesRead += places.length
+  const shared = new Map<PeerId, SlotSummary[]>()
+  for (const peer of state.peers.values()) if (peer.outdated.delete(group)) shared.set(peer.id, [])
+  for (const value of places) {
+    const acting = actingHolders(holders, value.slot, value.replicas)
+    if (acting.includes(state.self)) for (const id of acting) shared.get(id)?.push(value)
+  }
+  for (const [id, values] of shared) {
+    const peer = state.peers.get(id) as Peer
+    if (setDigest(peer.digests, group, groupDigest(values, state.sha256))) peer.root = undefined
+  }
+}
+
+/** Returns whether the digest changed. */
+function setDigest(digests: Uint8Array, group: number, digest: Uint8Array): boolean {
+  const from = group * GROUP_DIGEST_BYTES
+  let isOther = false
+  for (let i = 0; i < GROUP_DIGEST_BYTES; i++) {
+    isOther ||= digests[from + i] !== digest[i]
+    digests[from + i] = digest[i] as number
+  }
+  return isOther
+}
+
+const ROOT_CONTEXT = toUtf8('cairn-compare/1')
+
+export function rootOf(digests: Uint8Array, sha256: Crypto['sha256']): string {
+  return toHex(sha256(concat([ROOT_CONTEXT, digests])).subarray(0, FINGERPRINT_BYTES))
+}
+
+/** The hashes of a group's parts. */
+export function partDigests(
+  held: Held,
+  holders: Holders,
+  { sha256, ...of }: { self: PeerId; peer: PeerId; group: number; sha256: Crypto['sha256'] }
+): Uint8Array {
+  const parts: SlotSummary[][] = Array.from({ length: PARTS }, () => [])
+  for (const one of sharedIn(held, holders, of)) parts[Math.floor(one.slot / PART_SLOTS) % PARTS]?.push(one)
+  const digests = new Uint8Array(PARTS_BYTES)
+  for (const [i, part] of parts.entries()) digests.set(groupDigest(part, sha256), i * GROUP_DIGEST_BYTES)
+  return digests
+}
+
+/** The slots of those parts of a group that differ, beginning at a slot. */
+export function differingParts(
+  group: number,
+  { mine, theirs }: { mine: Uint8Array; theirs: Uint8Array },
+  fromSlot: number
+): Span[] {
+  const spans: Span[] = []
+  for (let part = 0; part < PARTS; part++) {
+    const first = group * GROUP_SLOTS + part * PART_SLOTS
+    const to = first + PART_SLOTS - 1
+    if (isSameGroup(mine, theirs, part) || to < fromSlot) continue
+    const last = spans.at(-1)
+    if (last !== undefined && last.to + 1 === first) last.to = to
+    else spans.push({ from: Math.max(first, fromSlot), to })
+  }
+  return spans
+}
+
+/**
+ * 32 bits of a fingerprint. Each round takes others, so two fingerprints that agree by chance in one round
+ * are told apart in the next.
+ */
+export function markOf(fingerprint: string, round: number): number {
+  const at = 2 * (round % (FINGERPRINT_BYTES - 3))
+  return Number.parseInt(fingerprint.slice(at, at + 8), 16)
+}
+
+const EMPTY_GROUP = new Uint8Array(GROUP_DIGEST_BYTES)
+/** Bytes that a place adds to its group's hash: slot, N and fingerprint. */
+const PLACE_BYTES = 3 + FINGERPRINT_BYTES
+
+function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): Uint8Array {
+  if (shared.length === 0) return EMPTY_GROUP
+  const bytes = new Uint8Array(shared.length * PLACE_BYTES)
+  let at = 0
+  for (const { slot, replicas, fingerprint } of shared) {
+    bytes[at] = slot >> 8
+    bytes[at + 1] = slot & 255
+    bytes[at + 2] = replicas
+    putHex(bytes, at + 3, fingerprint)
+    at += PLACE_BYTES
+  }
+  return sha256(bytes).subarray(0, GROUP_DIGEST_BYTES)
+}
+
+/**
+ * The spans to look into next, from `cursor` on and back to the beginning: as many differing groups as one
+ * message can name. `round` says that they include every group that differs. A full message begins at the
+ * cursor in any case: the other learns that all groups between those that it names are the same.
+ */
+export function differingSpans(mine: Uint8Array, theirs: Uint8Array, cursor: number) {
+  const spans: Span[] = []
+  const first = groupOf(cursor)
+  for (let i = 0; i < GROUPS; i++) {
+    const group = (first + i) % GROUPS
+    if (i > 0 && isSameGroup(mine, theirs, group)) continue
+    if (spans.length === LIMITS.groupsPerRound) return { spans, round: false }
+    const from = group === first ? cursor : group * GROUP_SLOTS
+    spans.push({ from, to: group * GROUP_SLOTS + GROUP_SLOTS - 1 })
+  }
+  return { spans: isSameGroup(mine, theirs, first) ? spans.slice(1) : spans, round: true }
+}
+
+export function isSameGroup(mine: Uint8Array, theirs: Uint8Array, group: number): boolean {
+  for (let i = group * GROUP_DIGEST_BYTES; i < (group + 1) * GROUP_DIGEST_BYTES; i++) {
+    if (mine[i] !== theirs[i]) return false
+  }
+  return true
+}
+
+/** Whether spans have the form that an honest member gives them: each in a group, rising, no slot twice. */
+export function areValidSpans(spans: readonly Span[]): boolean {
+  const ends = new Map<number, number>()
+  for (const { from, to } of spans) {
+    const group = groupOf(from)
+    if (from > to || group !== groupOf(to) || from <= (ends.get(group) ?? -1)) return false
+    ends.set(group, to)
+  }
+  return true
+}
+
+/**
+ * All that we share in the spans, as far as it fits one message. If it does not fit, the spans are cut at the
+ * end of a slot. So a slot within the told spans that is not listed has nothing in it.
+ */
+export function summariesIn(
+  held: Held,
+  holders: Holders,
+  { self, peer, spans }: { self: PeerId; peer: PeerId; spans: readonly Span[] }
+): { spans: Span[]; summaries: SlotSummary[]; all: boolean } {
+  const shared = new Map<number, SlotSummary[]>()
+  for (const { from } of spans) {
+    const group = groupOf(from)
+    if (!shared.has(group)) shared.set(group, sharedIn(held, holders, { self, peer, group }))
+  }
+  return fitting(spans, LIMITS.marksPerMessage, ({ from, to }) => {
+    const inGroup = shared.get(groupOf(from)) ?? []
+    return inGroup.filter(({ slot }) => slot >= from && slot <= to)
+  })
+}
+
+/** What lies in the spans, in the order of slots, as far as it fits. */
+export function fitting<T extends { slot: number }>(
+  spans: readonly Span[],
+  most: number,
+  inSpan: (span: Span) => T[]
+): { spans: Span[]; summaries: T[]; all: boolean } {
+  const told: Span[] = []
+  const summaries: T[] = []
+  for (const span of spans) {
+    const { from, to } = span
+    const within = inSpan(span)
+    const room = most - summaries.length
+    if (within.length <= room) {
+      told.push({ from, to })
+      summaries.push(...within)
+      continue
+    }
+    const { slot: cutAt } = within[room] as T
+    if (cutAt > from) {
+      told.push({ from, to: cutAt - 1 })
+      summaries.push(...within.filter(({ slot }) => slot < cutAt))
+    }
+    return { spans: told, summaries, all: false }
+  }
+  return { spans: told, summaries, all: true }
+}
+
+/** The slot after these spans, where the next round begins. */
+export function cursorAfter(spans: readonly Span[], cursor: number): number {
+  const last = spans.at(-1)
+  return last === undefined ? cursor : (last.to + 1) % SLOTS
+}

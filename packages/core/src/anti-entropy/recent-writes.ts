@@ -1,0 +1,63 @@
+/**
+ * What a put sends to all holders comes to each at another moment, and is not known to be everywhere until it
+ * was compared. Where nothing differed before, it is fresh, and no shortage: until a holder is seen to lack
+ * it that has had time to tell of it, or until comparing should long have come to it.
+ */
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { type Place, placeOf } from '../placement/place.ts'
+import { REST_MS_PER_PLACE } from './scheduler.ts'
+import type { Peer, Reconciler } from './state.ts'
+
+/** Members have compared what is new within 1.4 s when idle; a loaded machine takes longer. */
+const FRESH_MS = 3_000
+/**
+ * How much longer it may take for each thousand places until all were compared with everybody, ms. While all
+ * change, that is eight rounds with each of some five members, and a rest after each.
+ */
+const PASS_MS = 8 * 5 * 1_000 * REST_MS_PER_PLACE
+
+/** By when the other holders have summed up what came to them together with ours. */
+function propagationMs({ mine }: Reconciler): number {
+  return FRESH_MS + Math.floor(2 * REST_MS_PER_PLACE * mine.size)
+}
+
+function graceMs(state: Reconciler): number {
+  return propagationMs(state) + PASS_MS * Math.floor(state.mine.size / 1_000)
+}
+
+export function isFresh(state: Reconciler, place: Place, nowMs: number): boolean {
+  const fresh = state.fresh.get(place)
+  return fresh?.view === state.viewVersion && nowMs < fresh.sinceMs + graceMs(state)
+}
+
+/** Blocks came to a place. One that they come to again and again is compared in between, or is short. */
+export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: number, nowMs: number): void {
+  // They are summed up a while after they came, and may have been sent to the one that is gone.
+  if (nowMs < state.lostMs + propagationMs(state)) return
+  const place = placeOf(value)
+  const fresh = state.fresh.get(place)
+  const isOpen = ({ differing, changed }: Peer): boolean =>
+    differing.has(place)
+      ? (differing.get(place)?.blocks ?? 0) <= blocksBefore // else it was only ahead of us
+      : fresh !== undefined && changed.has(place)
+  if (blocksBefore === 0 || ![...state.peers.values()].some(isOpen)) {
+    state.fresh.delete(place)
+    state.fresh.set(place, { sinceMs: nowMs, lastMs: nowMs, blocks: value.blocks, view: state.viewVersion })
+  } else if (fresh !== undefined) fresh.lastMs = nowMs
+}
+
+/** A holder has just said that it has so many blocks at a place, and not the same as we. */
+export function notePeerCount(state: Reconciler, place: Place, blocks: number, nowMs: number): void {
+  const fresh = state.fresh.get(place)
+  // If it has more, it is the one that reports the place.
+  if (fresh === undefined || blocks > (state.mine.get(place)?.blocks ?? 0)) return
+  const cameMs = blocks < fresh.blocks ? fresh.sinceMs : fresh.lastMs
+  if (nowMs >= cameMs + propagationMs(state)) state.fresh.delete(place)
+}
+
+export function forgetFresh(state: Reconciler, nowMs: number): void {
+  for (const [place, { sinceMs }] of state.fresh) {
+    if (nowMs < sinceMs + graceMs(state)) return // the oldest are first
+    state.fresh.delete(place)
+  }
+}

@@ -1,0 +1,327 @@
+/**
+ * How two members find what differs between them, at a cost that depends on the difference alone (Demers et
+ * al. 1987: anti-entropy). They exchange one hash of all slots that they share. If it differs, they narrow it
+ * down to the slots that differ (`round.ts`), and list the keys of those in bounded pages. Each member only
+ * finds out what it lacks itself, and never what to send.
+ */
+
+import type { BlockKey, PeerId } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders, livingMembers } from '../placement/holders.ts'
+import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { noteSurplus, offerSoon, offerTo, onOffer, onSettled, unsettle } from './handoff.ts'
+import { digestsWith } from './hash-tree.ts'
+import {
+  askListings,
+  createListings,
+  forgetListings,
+  listingDeadline,
+  onListing,
+  serveList
+} from './listing.ts'
+import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
+import { forgetFresh, noteFresh, notePeerCount } from './recent-writes.ts'
+import {
+  expireShrunk,
+  finishSweep,
+  forgetKnown,
+  markDiffering,
+  noteShrunk,
+  onGroups,
+  onMarks,
+  onParts,
+  onSlots,
+  queueMissing
+} from './round.ts'
+import { dueFor, nextPeer, turnAt } from './scheduler.ts'
+import { createHeld, hold, type Peer, peerOf, type Reconciler } from './state.ts'
+
+export function createReconciler(
+  self: PeerId,
+  config: DataConfig,
+  sha256: Crypto['sha256'],
+  nowMs: number
+): Reconciler {
+  const maps = { peers: new Map(), strays: new Map(), knownActing: new Map() }
+  const lately = { fresh: new Map(), fewer: new Map(), lostMs: Number.NEGATIVE_INFINITY }
+  const counters = { version: 0, viewVersion: -1, nextRound: 1 }
+  const lists = { ...createHeld(), listings: createListings() }
+  const turns = { nextTurnMs: nowMs, lastTurnMs: nowMs - config.compareIntervalMs }
+  return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...turns }
+}
+
+/** The store reports slots that changed. */
+export function onSummaries(
+  state: Reconciler,
+  holders: Holders,
+  summaries: readonly SlotSummary[],
+  nowMs: number
+): void {
+  if (summaries.length === 0) return
+  bumpVersion(state)
+  forgetFresh(state, nowMs)
+  expireShrunk(state, nowMs)
+  for (const value of summaries) {
+    const place = placeOf(value)
+    const group = groupOf(value.slot)
+    const before = state.mine.get(place)
+    for (const peer of state.peers.values()) peer.outdated.add(group)
+    if ((before?.blocks ?? 0) > value.blocks) {
+      invalidateCoverage(state, place)
+      noteShrunk(state, place, nowMs)
+    }
+    hold(state, value)
+    if (value.blocks === 0) {
+      state.strays.delete(place)
+      state.knownActing.delete(place)
+      state.fresh.delete(place)
+      for (const peer of state.peers.values()) peer.changed.delete(place)
+    } else {
+      if (value.blocks > (before?.blocks ?? 0)) noteFresh(state, value, before?.blocks ?? 0, nowMs)
+      updateOwnership(state, holders, place, value)
+      for (const peer of state.peers.values()) noteChanged(state, peer, place, value.fingerprint)
+    }
+  }
+}
+
+/**
+ * A place changed here. Until it is compared again, we do not know whether a member has what is new in it,
+ * unless the member said that it has exactly this.
+ */
+function noteChanged(state: Reconciler, peer: Peer, place: Place, fingerprint: string): void {
+  peer.round?.touched.add(place)
+  peer.answering?.touched.add(place)
+  if (peer.differing.get(place)?.fingerprint === fingerprint) {
+    peer.differing.delete(place)
+    if (peer.differing.size === 0) peer.fruitless = 0 // it soon needs to know that we agree
+    return
+  }
+  if (peer.differing.has(place) || peer.changed.size >= LIMITS.placesPerMember) return
+  if (state.knownActing.get(place)?.includes(peer.id)) peer.changed.set(place, state.version)
+}
+
+/** A copy was lost, so this member no longer has all that others have of the slot. */
+export function invalidateCoverage(state: Reconciler, place: Place): void {
+  for (const peer of state.peers.values()) {
+    peer.covered.delete(place)
+    peer.listed.delete(place)
+    forgetKnown(peer)
+  }
+}
+
+/** A block was fetched from a member and stored, together with its claims there. */
+export function onTaken(state: Reconciler, from: PeerId, key: BlockKey): void {
+  const known = state.peers.get(from)?.claims.get(key)
+  if (known !== undefined) known.taken = true
+}
+
+/** Something changed: the next comparison begins as soon as the interval allows. */
+function bumpVersion(state: Reconciler): void {
+  state.version++
+  state.nextTurnMs = Math.min(state.nextTurnMs, state.lastTurnMs + state.config.compareIntervalMs)
+}
+
+/** Finds out whether this member must hold a place, and with whom it shares it. */
+function updateOwnership(state: Reconciler, holders: Holders, place: Place, value: SlotSummary): void {
+  const acting = actingHolders(holders, value.slot, value.replicas)
+  const before = state.knownActing.get(place)
+  for (const id of acting) if (id !== state.self) peerOf(state, id).shares = true
+  if (acting.includes(state.self)) state.strays.delete(place)
+  else if (noteSurplus(state, place, value.fingerprint)) {
+    for (const id of acting) offerSoon(peerOf(state, id))
+  }
+  if (before === acting) return
+  state.knownActing.set(place, acting)
+  const others = acting.filter((id) => id !== state.self).map((id) => peerOf(state, id))
+  const added = others.filter(({ id }) => !before?.includes(id))
+  for (const peer of added) markDiffering(peer, place, undefined) // unknown until it is compared
+  // A place that is new here is most likely new to the other holders, too, and is being sent to them.
+  if (before === undefined || others.some(({ differing }) => !differing.has(place))) return
+  for (const peer of added) peer.isLastHope = true
+}
+
+/** Applies a change in which member holds what. */
+export function onView(state: Reconciler, holders: Holders): void {
+  if (state.viewVersion === holders.version) return
+  state.viewVersion = holders.version
+  bumpVersion(state)
+  for (const peer of state.peers.values()) peer.shares = false
+  for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)
+  for (const [id, peer] of state.peers) {
+    peer.digested = false
+    forgetKnown(peer)
+    peer.round = undefined
+    peer.answering = undefined
+    peer.fruitless = 0
+    for (const places of [peer.differing, peer.changed, peer.covered, peer.listed]) {
+      for (const place of places.keys()) {
+        const { slot, replicas } = fromPlace(place)
+        if (!actingHolders(holders, slot, replicas).includes(id)) places.delete(place)
+      }
+    }
+  }
+}
+
+/**
+ * A member may have restarted: its connection closed, or its incarnation is another one. Its disk may be a
+ * different one, too. So what it said about its blocks no longer counts, and it is compared with next.
+ */
+export function reconcileRestart(state: Reconciler, id: PeerId): void {
+  const peer = state.peers.get(id)
+  if (peer === undefined) return
+  unsettle(state, id)
+  peer.agreedVersion = -1
+  forgetKnown(peer)
+  peer.comparedMs = Number.NEGATIVE_INFINITY
+  peer.offerDueMs = Number.NEGATIVE_INFINITY
+  peer.unheeded = 0
+  bumpVersion(state)
+}
+
+/** A member died or left: what it said about its blocks no longer counts. */
+export function reconcileForget(state: Reconciler, id: PeerId): void {
+  const peer = state.peers.get(id)
+  if (peer === undefined) return
+  forgetListings(state.listings, peer)
+  state.peers.delete(id)
+  unsettle(state, id)
+}
+
+/** Begins the next comparison if it is due, and asks for as many listings as there is room for. */
+export function reconcileTick(
+  state: Reconciler,
+  holders: Holders,
+  mayAsk: (peer: PeerId) => boolean,
+  nowMs: number
+): CompareAction[] {
+  onView(state, holders)
+  const actions: CompareAction[] = []
+  for (const peer of state.peers.values()) {
+    if (peer.toList.size + peer.listing.size === 0) continue
+    actions.push(...askListings(state, peer, { mayAsk: mayAsk(peer.id), nowMs }))
+  }
+  if (nowMs < turnAt(state)) return actions
+  state.lastTurnMs = nowMs
+  state.placesRead = 0
+  const partners = partnersOf(state, holders)
+  const peer = nextPeer(state, partners, nowMs)
+  if (peer !== undefined) actions.push(...beginRound(state, holders, peer, nowMs))
+  let dueMs = nowMs + state.config.compareIdleMs
+  for (const partner of partners) dueMs = Math.min(dueMs, dueFor(state, partner))
+  state.nextTurnMs = Math.max(dueMs, nowMs + state.config.compareIntervalMs)
+  return actions
+}
+
+/** The members to compare with: in a small network all of them, else those that share places with us. */
+function partnersOf(state: Reconciler, holders: Holders): Peer[] {
+  const living = livingMembers(holders)
+  if (living.length <= LIMITS.compareAll) {
+    return living.filter((id) => id !== state.self).map((id) => peerOf(state, id))
+  }
+  return [...state.peers.values()].filter(({ id, shares }) => shares && holders.standing.get(id)?.living)
+}
+
+function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): CompareAction[] {
+  const id = state.nextRound++
+  const { version, config } = state
+  peer.comparedMs = nowMs
+  const untilMs = nowMs + config.compareTimeoutMs
+  const wanted = { spans: [], round: true }
+  peer.round = { id, version, awaits: 'groups', wanted, whole: false, touched: new Set(), untilMs }
+  const { root } = digestsWith(state, holders, peer)
+  if (peer.known !== undefined && nowMs >= peer.known.untilMs) peer.known = undefined
+  const compare = { type: 'compare', round: id, root, known: peer.known?.root } as const
+  const actions: CompareAction[] = [{ type: 'send', to: peer.id, message: compare }]
+  const offer = nowMs < peer.offerDueMs ? [] : offerTo(state, holders, peer, nowMs)
+  if (offer.length > 0)
+    actions.push({ type: 'send', to: peer.id, message: { type: 'offer', summaries: offer } })
+  return actions
+}
+
+/** Handles one message of a comparison. */
+export function onCompareMessage(
+  state: Reconciler,
+  holders: Holders,
+  { from, mayAsk }: { from: PeerId; mayAsk: boolean },
+  message: CompareMessage,
+  nowMs: number
+): CompareAction[] {
+  const peer = peerOf(state, from)
+  const send = (answer: CompareMessage): CompareAction[] => [{ type: 'send', to: from, message: answer }]
+  onView(state, holders)
+  switch (message.type) {
+    case 'compare': {
+      const { round } = message
+      const { root, digests } = digestsWith(state, holders, peer)
+      if (root === message.root) {
+        agreed(state, peer, state.version)
+        return send({ type: 'agree', round, still: false })
+      }
+      peer.shares = true
+      if (root === message.known) return send({ type: 'agree', round, still: true })
+      peer.answering = { round, root: message.root, awaits: 'parts', touched: new Set() }
+      return send({ type: 'groups', round, digests: digests.slice() })
+    }
+    case 'agree':
+      if (message.round !== peer.round?.id) return []
+      if (!message.still) agreed(state, peer, peer.round.version)
+      else if (peer.round.awaits === 'groups') stillDiffers(state, holders, peer, nowMs)
+      endRound(state, peer)
+      return askListings(state, peer, { mayAsk, nowMs })
+    case 'groups':
+      return onGroups({ state, holders, peer, nowMs }, message)
+    case 'parts':
+      return onParts({ state, holders, peer, nowMs }, message)
+    case 'marks':
+      return onMarks({ state, holders, peer, nowMs }, message)
+    case 'slots': {
+      const actions = onSlots({ state, holders, peer, nowMs }, message)
+      if (actions === undefined) return []
+      if (!message.answer) endRound(state, peer)
+      return [...actions, ...askListings(state, peer, { mayAsk, nowMs })]
+    }
+    case 'list':
+      return serveList(state.listings, state, from, message)
+    case 'listing':
+      return onListing(state.listings, peer, message, nowMs)
+    case 'offer':
+      return onOffer(state, holders, peer, { summaries: message.summaries, mayAsk, nowMs })
+    case 'settled':
+      onSettled(state, peer, message.summaries, nowMs)
+      return []
+  }
+}
+
+function agreed(state: Reconciler, peer: Peer, version: number): void {
+  peer.fruitless = 0
+  peer.agreedVersion = version
+  for (const [place, at] of peer.changed) if (at <= version) peer.changed.delete(place)
+  if (version === state.version) peer.differing.clear()
+  endRound(state, peer)
+}
+
+/** The member still has what it had when it told us all differences. We ask again for what is missing. */
+function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): void {
+  for (const [place, value] of [...peer.differing]) {
+    notePeerCount(state, place, value?.blocks ?? 0, nowMs)
+    if (value !== undefined) queueMissing({ state, holders, peer, nowMs }, value)
+  }
+  finishSweep(peer)
+}
+
+/** A round has ended: the next comparison need not wait for its timeout. */
+function endRound(state: Reconciler, peer: Peer): void {
+  peer.round = undefined
+  peer.isLastHope = false
+  const earliestMs = state.lastTurnMs + state.config.compareIntervalMs
+  state.nextTurnMs = Math.min(state.nextTurnMs, Math.max(earliestMs, dueFor(state, peer)))
+}
+
+export function reconcileDeadline(state: Reconciler): number {
+  let next = turnAt(state)
+  for (const peer of state.peers.values()) next = Math.min(next, listingDeadline(peer))
+  return next
+}

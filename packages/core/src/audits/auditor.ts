@@ -1,0 +1,414 @@
+/**
+ * Audits: each member challenges those that it shares slots with, one after the other, over random ranges of
+ * random blocks. First the audited member signs which of the blocks it holds, and other holders of the blocks
+ * are told of that. Then the auditor reads and verifies its own copies, and only then sends the challenge,
+ * with a nonce. So a member that has dropped a block must answer wrongly, or ask for it a member that knows
+ * of its statement.
+ *
+ * A member that dropped a tenth of its blocks passes 16 of them with p = 0.19, and the 48 of three cycles,
+ * with a single auditor, with p = 0.006. A round costs at most some 8 kB on all links together: at one in
+ * five minutes that is 27 bytes a second, or 0.1 % of 220 kbit/s.
+ */
+
+import type { Listed } from '../anti-entropy/messages.ts'
+import type { Held } from '../anti-entropy/state.ts'
+import type { BlockKey, PeerId } from '../base/block.ts'
+import { equalBytes } from '../base/bytes.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { pick, type Random, shuffle } from '../base/random.ts'
+import { createTokens } from '../base/store-requests.ts'
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders, isDistrusted, livingMembers } from '../placement/holders.ts'
+import { coHolders, convict, type Faults, onHeld, type View } from './faults.ts'
+import type { AuditAction, AuditMessageOf, Proven } from './messages.ts'
+import type { AuditOptions } from './prover.ts'
+import { type Hold, type Proof, type Range, readHold, readProof } from './statements.ts'
+
+/** Blocks of one round. The head of this file says what they show. */
+export const ROUND_BLOCKS = 16
+/** Other holders that are told of one statement: with 700 bytes each, most of what a round costs. */
+const WITNESSES_MAX = 8
+/** From telling them to the challenge, ms. Above the p99 of a control message. */
+const WITNESS_LEAD_MS = 500
+/** How long the store or the other member has to answer, ms. Late counts as silent, and proves nothing. */
+const ANSWER_MS = 60_000
+/** Members that one turn looks at until it finds one that shares blocks with us. */
+const LOOKED_AT_MAX = 8
+/** Challenges of callers that are under way. */
+const CHALLENGES_MAX = 64
+
+export interface Asked extends Range {
+  /** The right answer. */
+  digest: Uint8Array
+}
+
+interface Challenge {
+  to: PeerId
+  nonce: Uint8Array
+  items: readonly Asked[]
+  /** The caller's request; undefined for a round of our own. */
+  request: number | undefined
+  untilMs: number
+}
+
+interface Picked {
+  key: BlockKey
+  size: number
+  replicas: number
+}
+
+interface Round {
+  peer: PeerId
+  token: number
+  phase: 'picking' | 'asking' | 'making' | 'ready' | 'challenged'
+  /** Slots being listed. */
+  listing: { slot: number; replicas: number; after: BlockKey | undefined }[]
+  picked: Map<BlockKey, Picked>
+  /** The challenge is not sent before this, even if it is made. */
+  readyMs: number
+  made: { nonce: Uint8Array; items: readonly Asked[] } | undefined
+  untilMs: number
+}
+
+/** How a member answered challenges since we started. */
+export interface AuditRecord {
+  proven: number
+  absent: number
+  wrong: number
+  /** Rounds with an answer, and rounds without one. */
+  rounds: number
+  silent: number
+  atMs: number
+}
+
+export interface Audits extends Required<AuditOptions> {
+  readonly intervalMs: number
+  /** Members that are still to be audited in this cycle. */
+  queue: PeerId[]
+  cycle: number
+  round: Round | undefined
+  nextMs: number
+  readonly challenges: Map<number, Challenge>
+  readonly records: Map<PeerId, AuditRecord>
+}
+
+export function createAudits(
+  { tokens = createTokens(), ...options }: AuditOptions & Pick<Audits, 'intervalMs'>,
+  nowMs: number
+): Audits {
+  const none = { queue: [], cycle: 0, round: undefined, challenges: new Map(), records: new Map() }
+  // A random delay, so that members that started together do not audit together.
+  const nextMs = nowMs + options.intervalMs * (0.5 + options.random())
+  return { ...options, ...none, nextMs, tokens }
+}
+
+/** Begins a round when it is due, and ends those that were not answered in time. */
+export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
+  const actions: AuditAction[] = []
+  for (const [token, { untilMs, request }] of audits.challenges) {
+    if (untilMs > nowMs) continue
+    if (request === undefined) audits.challenges.delete(token)
+    else actions.push(...silence(audits, token))
+  }
+  const { round } = audits
+  if (round !== undefined) {
+    if (round.phase === 'ready' && nowMs >= round.readyMs) actions.push(...send(audits, round, nowMs))
+    else if (nowMs >= round.untilMs) endRound(audits, 'silent', nowMs)
+  }
+  if (audits.round === undefined && nowMs >= audits.nextMs) {
+    audits.nextMs = nowMs + audits.intervalMs
+    actions.push(...beginAudit(audits, held, holders, nowMs))
+  }
+  return actions
+}
+
+export function auditsDeadline({ nextMs, round, challenges }: Audits): number {
+  let next = round === undefined ? nextMs : round.untilMs
+  if (round?.phase === 'ready') next = Math.min(next, round.readyMs)
+  for (const { untilMs } of challenges.values()) next = Math.min(next, untilMs)
+  return next
+}
+
+/** Drops what was asked of a member that is gone. */
+export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
+  if (audits.round?.peer === peer) audits.round = undefined
+  audits.records.delete(peer)
+  return [...audits.challenges].flatMap(([token, { to, request }]) => {
+    return to === peer && request !== undefined ? silence(audits, token) : []
+  })
+}
+
+/** Begins an audit of the next member in the cycle that shares blocks with us. */
+function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
+  for (let looked = 0; looked < LOOKED_AT_MAX; looked++) {
+    if (audits.queue.length === 0) {
+      if (looked > 0) return []
+      audits.cycle++
+      audits.queue = shuffle(
+        audits.random,
+        livingMembers(holders).filter((id) => id !== audits.self)
+      )
+    }
+    const peer = audits.queue.pop()
+    if (peer === undefined) return []
+    const isThere = holders.standing.get(peer)?.living === true && !isDistrusted(holders, peer)
+    const places = isThere ? sample(audits, held, { peer, holders }) : []
+    if (places.length > 0) return pickFrom(audits, peer, places, nowMs)
+  }
+  return []
+}
+
+/** Draws places at random. Each shared block has the same chance. */
+function sample(
+  { self, random }: Audits,
+  { mine }: Held,
+  { peer, holders }: { peer: PeerId; holders: Holders }
+): SlotSummary[] {
+  const shared: SlotSummary[] = []
+  let blocks = 0
+  for (const value of mine.values()) {
+    const acting = actingHolders(holders, value.slot, value.replicas)
+    if (!acting.includes(self) || !acting.includes(peer)) continue
+    shared.push(value)
+    blocks += value.blocks
+  }
+  const wanted = Array.from({ length: Math.min(ROUND_BLOCKS, blocks) }, () => pick(random, blocks))
+  wanted.sort((a, b) => a - b)
+  const places: SlotSummary[] = []
+  let before = 0
+  for (const value of shared) {
+    before += value.blocks
+    while (places.length < wanted.length && (wanted[places.length] as number) < before) places.push(value)
+  }
+  return places
+}
+
+function pickFrom(
+  audits: Audits,
+  peer: PeerId,
+  places: readonly SlotSummary[],
+  nowMs: number
+): AuditAction[] {
+  const listing = places.map(({ slot, replicas, blocks }) => {
+    return { slot, replicas, after: blocks > LIMITS.pageKeys ? someKey(audits.random, slot) : undefined }
+  })
+  const fresh = { phase: 'picking', picked: new Map(), made: undefined, readyMs: nowMs } as const
+  audits.round = { ...fresh, peer, token: audits.tokens.next++, listing, untilMs: nowMs + ANSWER_MS }
+  return [listSlots(audits.round)]
+}
+
+function listSlots({ token, listing }: Round): AuditAction {
+  return { type: 'list-slots', token, slots: listing, limit: LIMITS.pageKeys }
+}
+
+/** A random key in a slot with more blocks than one page holds. The page after it is listed. */
+function someKey(random: Random, slot: number): BlockKey {
+  const digits = Array.from({ length: 60 }, () => pick(random, 16).toString(16)).join('')
+  return `1220${slot.toString(16).padStart(4, '0')}${digits}` as BlockKey
+}
+
+/** The store listed the slots. One block of each is drawn, and the other member is asked which it holds. */
+export function onAuditListed(
+  audits: Audits,
+  { token, lists }: { token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] },
+  nowMs: number
+): AuditAction[] {
+  const { round } = audits
+  if (round?.phase !== 'picking' || round.token !== token) return []
+  const empty = round.listing.filter((place, i) => !draw(audits, round, place, lists[i] ?? []))
+  round.listing = empty.flatMap((place) =>
+    place.after === undefined ? [] : [{ ...place, after: undefined }]
+  )
+  round.untilMs = nowMs + ANSWER_MS
+  // some pages were empty: list those slots from their beginning
+  if (round.listing.length > 0) return [listSlots(round)]
+  if (round.picked.size === 0) {
+    audits.round = undefined
+    return []
+  }
+  round.phase = 'asking'
+  const keys = [...round.picked.keys()]
+  return [{ type: 'send', to: round.peer, message: { type: 'ask-hold', token: round.token, keys } }]
+}
+
+function draw(
+  { random }: Audits,
+  { picked }: Round,
+  place: Round['listing'][number],
+  entries: readonly (Listed & { replicas: number })[]
+): boolean {
+  const fitting = entries.filter(({ replicas, size }) => replicas === place.replicas && size > 0)
+  const chosen = fitting[pick(random, fitting.length)]
+  if (chosen === undefined) return false
+  const { key, size, replicas } = chosen
+  picked.set(key, { key, size, replicas })
+  return true
+}
+
+/** The other member signed what it holds. Others are told, and our own copies give the challenge. */
+export function onHold(
+  audits: Audits,
+  faults: Faults,
+  { from, message }: { from: PeerId; message: AuditMessageOf<'hold'> },
+  { holders, nowMs }: View
+): AuditAction[] {
+  const { round, self, network, crypto } = audits
+  if (round?.phase !== 'asking' || round.peer !== from || round.token !== message.token) return []
+  const hold = readHold(message.signed, network, crypto)
+  if (hold.holder !== from || hold.auditor !== self) return []
+  onHeld(faults, hold, message.signed, nowMs)
+  const items = hold.keys.flatMap((key) => round.picked.get(key) ?? [])
+  const witnesses = witnessesOf(items, holders, [self, from])
+  const actions = witnesses.map((to): AuditAction => {
+    return { type: 'send', to, message: { type: 'witness', signed: message.signed } }
+  })
+  if (items.length === 0) {
+    endRound(audits, tallyOf(hold, round), nowMs)
+    return actions
+  }
+  round.phase = 'making'
+  round.readyMs = nowMs + WITNESS_LEAD_MS
+  round.untilMs = nowMs + ANSWER_MS
+  const wanted = items.map(({ key, size }) => ({ key, size }))
+  return [...actions, { type: 'make-challenge', token: round.token, holder: from, items: wanted }]
+}
+
+function tallyOf(hold: Hold, { picked }: Round): Proven[] {
+  return [...picked.keys()].filter((key) => !hold.keys.includes(key)).map(() => 'absent')
+}
+
+/** The members that hold most of the blocks, except for the auditor and the audited. */
+function witnessesOf(items: readonly Picked[], holders: Holders, besides: readonly PeerId[]): PeerId[] {
+  const counts = new Map<PeerId, number>()
+  for (const { key, replicas } of items) {
+    for (const id of coHolders(holders, { key, replicas, besides })) counts.set(id, (counts.get(id) ?? 0) + 1)
+  }
+  const most = [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
+  return most.slice(0, WITNESSES_MAX).map(([id]) => id)
+}
+
+/** The store has read our own copies. The other member is asked for ranges of those that are good. */
+export function onChallengeMade(
+  audits: Audits,
+  made: { token: number; nonce: Uint8Array; items: readonly (Range & { digest: Uint8Array | undefined })[] },
+  nowMs: number
+): AuditAction[] {
+  const { round } = audits
+  if (round?.phase !== 'making' || round.token !== made.token) return []
+  const items = made.items.flatMap(({ digest, ...range }) =>
+    digest === undefined ? [] : [{ ...range, digest }]
+  )
+  if (items.length === 0) {
+    audits.round = undefined // none of our copies is good, which is for repair to mend
+    return []
+  }
+  round.made = { nonce: made.nonce, items }
+  round.phase = 'ready'
+  return nowMs >= round.readyMs ? send(audits, round, nowMs) : []
+}
+
+function send(audits: Audits, round: Round, nowMs: number): AuditAction[] {
+  const { made, peer, token } = round
+  if (made === undefined) return []
+  round.phase = 'challenged'
+  round.untilMs = nowMs + ANSWER_MS
+  return [challenge(audits, { to: peer, token, request: undefined, ...made }, nowMs)]
+}
+
+/** A caller wants a proof now. If `to` does not answer in time, it counts as silent. */
+export function startChallenge(
+  audits: Audits,
+  asked: Pick<Challenge, 'to' | 'nonce' | 'items'> & { request: number },
+  nowMs: number
+): AuditAction[] {
+  if (audits.challenges.size >= CHALLENGES_MAX) {
+    const { request, to, items } = asked
+    return [{ type: 'challenged', request, to, answers: items.map(() => 'silent') }]
+  }
+  return [challenge(audits, { ...asked, token: audits.tokens.next++ }, nowMs)]
+}
+
+function challenge(
+  { challenges }: Audits,
+  { token, ...asked }: Omit<Challenge, 'untilMs'> & { token: number },
+  nowMs: number
+): AuditAction {
+  challenges.set(token, { ...asked, untilMs: nowMs + ANSWER_MS })
+  const { to, nonce, items } = asked
+  const ranges = items.map(({ key, offset, length }) => ({ key, offset, length }))
+  return { type: 'send', to, message: { type: 'challenge', token, nonce, items: ranges } }
+}
+
+/** An answer to a challenge. A wrong digest that the other member signed is evidence. */
+export function onProof(
+  audits: Audits,
+  faults: Faults,
+  { from, message }: { from: PeerId; message: AuditMessageOf<'proof'> },
+  view: View
+): AuditAction[] {
+  const { challenges, network, crypto, self, round } = audits
+  const asked = challenges.get(message.token)
+  if (asked?.to !== from) return []
+  const proof = readProof(message.signed, network, crypto)
+  if (proof.holder !== from || proof.auditor !== self || !isAbout(proof, asked)) return []
+  challenges.delete(message.token)
+  const answers = asked.items.map(({ digest }, i): Proven => {
+    const said = proof.items[i]?.digest
+    return said === undefined ? 'absent' : equalBytes(said, digest) ? 'proven' : 'wrong'
+  })
+  const actions: AuditAction[] = []
+  const wrong = answers.indexOf('wrong')
+  if (wrong >= 0) {
+    const { key } = asked.items[wrong] as Asked
+    const evidence = message.signed
+    actions.push(...convict(faults, view, { accused: from, kind: 'wrong-answer', key, evidence }))
+  }
+  if (asked.request !== undefined) {
+    recordAnswers(audits, from, answers, view.nowMs)
+    actions.push({ type: 'challenged', request: asked.request, to: from, answers })
+  } else if (round?.token === message.token) endRound(audits, answers, view.nowMs)
+  return actions
+}
+
+function isAbout(proof: Proof, { nonce, items }: Challenge): boolean {
+  if (!equalBytes(proof.nonce, nonce) || proof.items.length !== items.length) return false
+  return proof.items.every(({ key, offset, length }, i) => {
+    const asked = items[i] as Asked
+    return key === asked.key && offset === asked.offset && length === asked.length
+  })
+}
+
+function silence(audits: Audits, token: number): AuditAction[] {
+  const known = audits.challenges.get(token)
+  audits.challenges.delete(token)
+  if (known?.request === undefined) return []
+  const { request, to, items } = known
+  return [{ type: 'challenged', request, to, answers: items.map(() => 'silent') }]
+}
+
+function endRound(audits: Audits, answers: readonly Proven[] | 'silent', nowMs: number): void {
+  const { round } = audits
+  audits.round = undefined
+  if (round === undefined) return
+  audits.challenges.delete(round.token)
+  // If our own store did not answer, the other member was never asked.
+  if (answers !== 'silent' || round.phase === 'asking' || round.phase === 'challenged') {
+    recordAnswers(audits, round.peer, answers, nowMs)
+  }
+}
+
+function recordAnswers(
+  { records }: Audits,
+  peer: PeerId,
+  answers: readonly Proven[] | 'silent',
+  atMs: number
+): void {
+  const record = records.get(peer) ?? { proven: 0, absent: 0, wrong: 0, rounds: 0, silent: 0, atMs }
+  records.set(peer, record)
+  if (answers === 'silent') record.silent++
+  else {
+    record.rounds++
+    record.atMs = atMs
+    for (const answer of answers) record[answer]++
+  }
+}

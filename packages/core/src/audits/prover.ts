@@ -1,0 +1,210 @@
+/**
+ * What this member says that it holds, and how it takes that back. It signs "I hold it" only for blocks that
+ * it did not lately ask for, lose or let go of. When it asks another member for a block that it signed for,
+ * it tells that member so, and repeats it until it is acknowledged. After a start it also tells that it
+ * started. So an honest member never asks for a block that it is known to hold.
+ */
+
+import type { BlockKey, PeerId } from '../base/block.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { pick, type Random } from '../base/random.ts'
+import {
+  createStoreRequests,
+  requestFromStore,
+  type StoreRequests,
+  type Tokens
+} from '../base/store-requests.ts'
+import type { View } from './faults.ts'
+import type { AuditAction, AuditMessageOf, FromStore } from './messages.ts'
+import { POSSESSION_KEYS_MAX, type Range, signHold, signProof } from './statements.ts'
+
+/** How late a request of ours may reach another member, ms: a fetch ends after 120 s without a byte. */
+export const ASKED_MS = 300_000
+const ASKED_MAX = 16_384
+/** How long we remember what we signed, ms. Longer than those who were told do (`WATCH_MS`). */
+export const STATED_MS = 900_000
+const STATED_MAX = 8_192
+/** Blocks that were lost or let go of. We sign for none of them until it is stored again. */
+const GONE_MAX = 16_384
+/** A retraction is sent this often, for this long, ms. Longer than it takes to judge. */
+const RETRACT_EVERY_MS = 2_000
+const RETRACT_FOR_MS = 300_000
+/** Statements and proofs that are being made for others at one time. Further requests are not answered. */
+const ANSWERS_MAX = 16
+
+/** Which member audits, in which network, and with what. */
+export interface AuditOptions {
+  self: PeerId
+  network: string
+  crypto: Crypto
+  random: Random
+  /** The counter of questions to the store that all parts of the core share. */
+  tokens?: Tokens
+}
+
+export interface Prover {
+  readonly self: PeerId
+  readonly network: string
+  readonly crypto: Crypto
+  /** Blocks that we signed for, and until when another member may remember that. */
+  readonly stated: Map<BlockKey, number>
+  /** Blocks that we asked others for, and when we last did; the latest is last. */
+  readonly asked: Map<BlockKey, number>
+  /** Until then we sign for nothing: we asked for more blocks than we remember. */
+  unsureUntilMs: number
+  readonly gone: Set<BlockKey>
+  /** What is taken back and not acknowledged yet, by member, and until when each is sent again. */
+  readonly retractions: Map<PeerId, { keys: Map<BlockKey, number>; untilMs: number }>
+  /** Retractions sent, by token, until they are acknowledged. */
+  readonly sent: Map<number, { to: PeerId; keys: BlockKey[] }>
+  retractMs: number
+  /** A random number that names this run, and when it began. Others may remember an earlier run. */
+  readonly life: number
+  readonly bornMs: number
+  /** Members that acknowledged that this run has begun. */
+  readonly aware: Set<PeerId>
+  /** Questions to the store whose answers other members wait for. */
+  readonly questions: StoreRequests<FromStore, View, AuditAction>
+}
+
+export function createProver({ random, tokens, ...about }: AuditOptions, nowMs: number): Prover {
+  const life = { life: pick(random, 2 ** 32), bornMs: nowMs, aware: new Set<PeerId>() }
+  const maps = { stated: new Map(), asked: new Map(), retractions: new Map(), sent: new Map() }
+  const gone = new Set<BlockKey>()
+  const times = { unsureUntilMs: Number.NEGATIVE_INFINITY, retractMs: Number.POSITIVE_INFINITY }
+  return { ...about, ...maps, gone, ...times, ...life, questions: createStoreRequests(tokens) }
+}
+
+/** Signs for those blocks that the store has and of which we can be sure. */
+export function onAskHold(
+  holding: Prover,
+  from: PeerId,
+  { token, keys: asked }: AuditMessageOf<'ask-hold'>
+): AuditAction[] {
+  const { questions, self, network, stated, crypto, life } = holding
+  if (questions.open.size >= ANSWERS_MAX) return []
+  const look = (own: number): AuditAction => ({ type: 'look-up', token: own, keys: asked })
+  return requestFromStore(questions, look, ({ found }, { nowMs }) => {
+    forgetOld(holding, nowMs)
+    const keys = asked.filter((key) => found?.get(key)?.held === true && canAttest(holding, key, nowMs))
+    for (const key of keys) {
+      stated.delete(key) // the newest statement is at the end
+      stated.set(key, nowMs + STATED_MS)
+    }
+    const said = { network, holder: self, auditor: from, life, upMs: Math.floor(nowMs), keys }
+    return [{ type: 'send', to: from, message: { type: 'hold', token, signed: signHold(said, crypto) } }]
+  })
+}
+
+function canAttest({ stated, asked, gone, unsureUntilMs }: Prover, key: BlockKey, nowMs: number): boolean {
+  if (nowMs < unsureUntilMs || asked.has(key) || gone.has(key)) return false
+  return stated.has(key) || stated.size < STATED_MAX
+}
+
+function forgetOld({ stated, asked }: Prover, nowMs: number): void {
+  for (const [key, untilMs] of stated) {
+    if (untilMs > nowMs) break
+    stated.delete(key)
+  }
+  for (const [key, atMs] of asked) {
+    if (atMs > nowMs - ASKED_MS) break
+    asked.delete(key)
+  }
+}
+
+/** Another member wants ranges of blocks proved. */
+export function onChallenge(
+  { questions, self, network, crypto }: Prover,
+  from: PeerId,
+  { token, nonce, items }: AuditMessageOf<'challenge'>
+): AuditAction[] {
+  if (questions.open.size >= ANSWERS_MAX) return []
+  const prove = (own: number): AuditAction => {
+    return { type: 'prove', token: own, holder: self, nonce, items, anywhere: false }
+  }
+  return requestFromStore(questions, prove, ({ digests }) => {
+    const proven = items.map((item: Range, i) => ({ ...item, digest: digests?.[i] }))
+    const said = { network, holder: self, auditor: from, nonce, items: proven }
+    return [{ type: 'send', to: from, message: { type: 'proof', token, signed: signProof(said, crypto) } }]
+  })
+}
+
+/**
+ * Called before blocks are asked of a member. What we signed for among them is taken back from that member
+ * first. Nobody else needs to hear of it: each member judges only the requests that it gets itself.
+ */
+export function noteAsked(
+  holding: Prover,
+  { from, keys }: { from: PeerId; keys: readonly BlockKey[] },
+  nowMs: number
+): AuditAction[] {
+  const { asked, stated, retractions } = holding
+  forgetOld(holding, nowMs)
+  for (const key of keys) {
+    asked.delete(key)
+    asked.set(key, nowMs)
+  }
+  if (asked.size > ASKED_MAX) {
+    asked.clear()
+    holding.unsureUntilMs = nowMs + ASKED_MS
+  }
+  const back = stated.size === 0 ? [] : keys.filter((key) => stated.has(key))
+  const isReborn = nowMs < holding.bornMs + STATED_MS && !holding.aware.has(from)
+  if (back.length === 0 && !(isReborn && !retractions.has(from))) return []
+  const untilMs = nowMs + RETRACT_FOR_MS
+  const theirs = retractions.get(from)?.keys ?? new Map<BlockKey, number>()
+  retractions.set(from, { keys: theirs, untilMs })
+  for (const key of back) theirs.set(key, untilMs)
+  return sendRetractions(holding, nowMs)
+}
+
+/** These blocks were lost or let go of. We sign for none of them until it is stored again. */
+export function noteGone(holding: Prover, keys: readonly BlockKey[], nowMs: number): void {
+  for (const key of keys) holding.gone.add(key)
+  if (holding.gone.size <= GONE_MAX) return
+  holding.gone.clear()
+  holding.unsureUntilMs = nowMs + ASKED_MS
+}
+
+export function noteStored({ gone }: Prover, keys: readonly BlockKey[]): void {
+  if (gone.size > 0) for (const key of keys) gone.delete(key)
+}
+
+function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
+  const { retractions, sent } = holding
+  const { life } = holding
+  const upMs = Math.ceil(nowMs)
+  sent.clear() // only the latest sending can be acknowledged
+  const actions: AuditAction[] = []
+  for (const [to, { keys: theirs, untilMs }] of retractions) {
+    for (const [key, until] of theirs) if (until <= nowMs) theirs.delete(key)
+    if (untilMs <= nowMs) {
+      retractions.delete(to)
+      continue
+    }
+    const all = [...theirs.keys()]
+    for (let i = 0; i === 0 || i < all.length; i += POSSESSION_KEYS_MAX) {
+      const keys = all.slice(i, i + POSSESSION_KEYS_MAX)
+      const token = holding.questions.tokens.next++
+      sent.set(token, { to, keys })
+      actions.push({ type: 'send', to, message: { type: 'retract', token, life, upMs, keys } })
+    }
+  }
+  holding.retractMs = retractions.size === 0 ? Number.POSITIVE_INFINITY : nowMs + RETRACT_EVERY_MS
+  return actions
+}
+
+export function onRetracted(holding: Prover, from: PeerId, token: number): void {
+  const { sent, retractions } = holding
+  const known = sent.get(token)
+  if (known?.to !== from) return
+  sent.delete(token)
+  holding.aware.add(from)
+  const theirs = retractions.get(from)?.keys
+  for (const key of known.keys) theirs?.delete(key)
+  if (theirs?.size === 0) retractions.delete(from)
+}
+
+export function proverTick(holding: Prover, nowMs: number): AuditAction[] {
+  return holding.retractMs <= nowMs ? sendRetractions(holding, nowMs) : []
+}

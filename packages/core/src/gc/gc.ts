@@ -1,0 +1,242 @@
+/**
+ * Everything that frees room, as one part of the core. Spare copies are let go of (`surplus.ts`,
+ * `release.ts`). Claims that differ are exchanged, so that every member hears of an end
+ * (`anti-entropy/claim-sync.ts`). Unclaimed blocks are collected (`collect.ts`).
+ */
+
+import {
+  type ClaimSync,
+  type ClaimSyncAction,
+  claimSyncForget,
+  claimSyncTick,
+  claimsDiffer,
+  createClaimSync,
+  type KnownClaims,
+  onClaimsTaken,
+  onMoreClaims,
+  onNoticeLookedUp,
+  type TakeOutcome
+} from '../anti-entropy/claim-sync.ts'
+import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
+import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import { actingHolders } from '../placement/holders.ts'
+import {
+  type CollectAction,
+  type Collector,
+  collectDeadline,
+  collectTick,
+  createCollector,
+  exemptBlock,
+  hurry,
+  onCollected,
+  onCollectMessage,
+  onEnded,
+  onQueryLookedUp
+} from './collect.ts'
+import type { CollectMessage } from './messages.ts'
+import {
+  type Copy,
+  cancel,
+  isGoing,
+  onGone,
+  type ReleaseMessage,
+  releasesForget,
+  unverify
+} from './release.ts'
+import {
+  createSurplus,
+  type GcContext,
+  hurrySurplus,
+  noteFreeSpace,
+  onCopies,
+  onCopiesVerified,
+  onReleaseMessage,
+  type Surplus,
+  type SurplusAction,
+  surplusDeadline,
+  surplusTick
+} from './surplus.ts'
+import type { EndedCopy } from './tombstones.ts'
+
+/** What the disk answers, and what a person asks for. */
+export type GcEvent =
+  /** What `list-copies`, `verify-copies` and `let-go` asked for. */
+  | { type: 'copies'; token: number; copies: readonly Copy[] }
+  | { type: 'verified'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
+  | { type: 'gone'; keys: readonly BlockKey[] }
+  /** What `take-claims`, `know-claims`, `list-ended` and `collect` asked for. */
+  | {
+      type: 'claims-taken'
+      transfer: number
+      outcomes: ReadonlyMap<BlockKey, { outcome: TakeOutcome; replicas: number }>
+    }
+  | { type: 'claims-known'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
+  | {
+      type: 'ended'
+      token: number
+      copies: readonly EndedCopy[]
+      spent: readonly EndedCopy[]
+      /** The slots that were looked into. Without it, all from the first that was asked for up to `next`. */
+      slots?: readonly number[] | undefined
+      next: number | undefined
+      /** The disk's version. Asking with it gives only what has changed since. */
+      version?: number | undefined
+    }
+  | { type: 'collected'; keys: readonly BlockKey[] }
+  /**
+   * A person wants room now: unclaimed blocks are collected and spare copies are let go of without delay.
+   * `isStuck`: that was said before, and nothing more goes.
+   */
+  | { type: 'collect-now'; isStuck?: boolean }
+  /** Whether the disk has little room left. */
+  | { type: 'room'; isShort: boolean }
+
+export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
+export type GcMessage = ReleaseMessage | ClaimSyncMessage | CollectMessage
+
+export interface Gc {
+  readonly strays: Surplus
+  readonly claiming: ClaimSync
+  readonly collecting: Collector
+}
+
+/** @param life 16 hexadecimal digits that no two runs share. The numbers of attempts are unique within it. */
+export function createGc(self: PeerId, life: string, config: DataConfig): Gc {
+  return {
+    strays: createSurplus(self, life, config),
+    claiming: createClaimSync(),
+    collecting: createCollector(self, life, config)
+  }
+}
+
+/** @param members how many there are in all, as far as is known */
+export function gcTick(
+  state: Gc,
+  around: GcContext,
+  nowMs: number,
+  members = Number.POSITIVE_INFINITY
+): GcAction[] {
+  const { holders, reconciler } = around
+  // A leaving member takes no more claims: each would change blocks that it has to hand over again.
+  const takesClaims = holders.standing.get(reconciler.self)?.living === true
+  return [
+    ...surplusTick(state.strays, around, nowMs),
+    ...(takesClaims ? claimSyncTick(state.claiming) : []),
+    ...collected(state, collectTick(state.collecting, around.holders, nowMs, members))
+  ]
+}
+
+export function gcDeadline({ strays, collecting }: Gc, { reconciler }: GcContext): number {
+  return Math.min(surplusDeadline(strays, reconciler), collectDeadline(collecting))
+}
+
+export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: number): GcAction[] {
+  const { strays, claiming, collecting } = state
+  switch (event.type) {
+    case 'copies':
+      return onCopies(strays, around, event, nowMs)
+    case 'verified':
+      return onCopiesVerified(strays, claiming, around, event, nowMs)
+    case 'gone':
+      onGone(strays.releases, event.keys)
+      return []
+    case 'claims-taken':
+      onClaimsTaken(claiming, around, event, nowMs)
+      for (const key of event.outcomes.keys()) exemptBlock(collecting, key)
+      return []
+    case 'claims-known': {
+      const { reconciler, holders } = around
+      const { self, sha256 } = reconciler
+      const isHolder = ({ key, replicas }: Pick<Copy, 'key' | 'replicas'>): boolean =>
+        actingHolders(holders, slotOf(key), replicas).includes(self)
+      if (event.token < 0) return onQueryLookedUp(collecting, claiming, event, { sha256, isHolder })
+      onNoticeLookedUp(claiming, reconciler, event)
+      return []
+    }
+    case 'ended':
+      return onEnded(collecting, around, event, nowMs)
+    case 'collected':
+      onCollected(collecting, event.keys)
+      return []
+    case 'collect-now':
+      hurry(collecting, event.isStuck)
+      hurrySurplus(strays, around.reconciler, nowMs)
+      return []
+    case 'room':
+      noteFreeSpace(strays, event.isShort, nowMs)
+      return []
+  }
+}
+
+export function onGcMessage(
+  state: Gc,
+  around: GcContext,
+  from: PeerId,
+  message: GcMessage,
+  nowMs: number
+): GcAction[] {
+  switch (message.type) {
+    case 'release':
+    case 'promise':
+      return onReleaseMessage(state.strays, around, from, message)
+    case 'more-claims':
+      return onMoreClaims(state.claiming, from, message)
+    case 'ended':
+    case 'ended-too':
+    case 'ended-many':
+    case 'ended-same':
+      return collected(state, onCollectMessage(state.collecting, from, message, nowMs))
+  }
+}
+
+/** No copy that is about to be deleted is promised, even if it was just verified. */
+function collected({ strays }: Gc, actions: CollectAction[]): CollectAction[] {
+  for (const action of actions) {
+    if (action.type === 'collect') for (const { key } of action.copies) unverify(strays.releases, key)
+  }
+  return actions
+}
+
+/** Comparing found claims that are not here. */
+export function onDiffering({ claiming }: Gc, from: PeerId, blocks: readonly Claimed[]): void {
+  claimsDiffer(claiming, from, blocks)
+}
+
+/** These blocks are needed or being changed: no attempt to let them go or collect them goes on. */
+export function cancelDeletion({ strays, collecting }: Gc, keys: readonly BlockKey[]): void {
+  for (const key of keys) {
+    cancel(strays.releases, key)
+    exemptBlock(collecting, key)
+  }
+}
+
+/** A copy was damaged and put aside. */
+export function onLost({ strays }: Gc, key: BlockKey): void {
+  unverify(strays.releases, key)
+}
+
+export function gcForget({ strays, claiming }: Gc, peer: PeerId): void {
+  releasesForget(strays.releases, peer)
+  claimSyncForget(claiming, peer)
+}
+
+export function isBeingReleased({ strays }: Gc, key: BlockKey): boolean {
+  return isGoing(strays.releases, key)
+}
+
+const EVENTS: readonly string[] = [
+  'copies',
+  'verified',
+  'gone',
+  'claims-taken',
+  'claims-known',
+  'ended',
+  'collected',
+  'collect-now',
+  'room'
+] satisfies GcEvent['type'][]
+
+export function isGcEvent(event: { type: string }): event is GcEvent {
+  return EVENTS.includes(event.type)
+}

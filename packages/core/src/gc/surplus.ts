@@ -1,0 +1,250 @@
+/**
+ * Which spare copies are let go of, and when. While there is room they are kept for long, else only until
+ * their holders have proved to stay. N of the holders must have said that they have all of the slot, and
+ * nothing may be under way with the block here. A few copies go a second.
+ */
+
+import {
+  type ClaimSync,
+  type ClaimSyncAction,
+  claimsDiffer,
+  type KnownClaims,
+  notifyNewerClaims,
+  UNKNOWN_CLAIMS
+} from '../anti-entropy/claim-sync.ts'
+import type { Reconciler } from '../anti-entropy/state.ts'
+import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { actingHolders, type Holders, mayFetch, onlyCounted } from '../placement/holders.ts'
+import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { type Fetches, want } from '../transfer/fetch.ts'
+import type { Writes } from '../transfer/write.ts'
+import {
+  type Asking,
+  attemptsDeadline,
+  type Copy,
+  cancel,
+  createReleases,
+  expireAttempts,
+  onPromise,
+  onRelease,
+  onVerified,
+  openAttempt,
+  type ReleaseAction,
+  type ReleaseMessage,
+  type Releases
+} from './release.ts'
+
+/** How often spare copies are looked at during the time for which they are kept. Each look goes over all. */
+const SCANS_PER_RETENTION = 64
+
+export type SurplusAction =
+  | ReleaseAction
+  /** List the copies of these slots and Ns, with their claims; answer `copies`. */
+  | { type: 'list-copies'; token: number; places: { slot: number; replicas: number }[]; limit: number }
+
+export interface Surplus {
+  readonly config: DataConfig
+  readonly releases: Releases
+  /** Since when this member has spare copies of each place. */
+  readonly sinceMs: Map<Place, number>
+  /** Places with a copy that was not promised, and until when they are left alone. */
+  readonly restUntilMs: Map<Place, number>
+  /** The number of the listing under way, and its places. */
+  gathering: number | undefined
+  gathered: Place[]
+  nextToken: number
+  nextTurnMs: number
+  viewVersion: number
+  /** Our own disk is nearly full. */
+  isShort: boolean
+}
+
+/** The other parts of the core that this one looks at. */
+export interface GcContext {
+  reconciler: Reconciler
+  holders: Holders
+  fetches: Fetches
+  writes: Writes
+}
+
+export function createSurplus(self: PeerId, life: string, config: DataConfig): Surplus {
+  const maps = { sinceMs: new Map(), restUntilMs: new Map() }
+  const turns = {
+    gathering: undefined,
+    gathered: [],
+    nextToken: 1,
+    nextTurnMs: 0,
+    viewVersion: -1,
+    isShort: false
+  }
+  return { config, releases: createReleases(self, life, config), ...maps, ...turns }
+}
+
+/** Gives up attempts that got no promises, and begins the next one when it is due. */
+export function surplusTick(state: Surplus, around: GcContext, nowMs: number): SurplusAction[] {
+  const { releases, config } = state
+  const { reconciler, holders } = around
+  if (state.viewVersion !== holders.version) {
+    state.viewVersion = holders.version
+    for (const { key, replicas } of releases.copies.values()) {
+      if (actingHolders(holders, slotOf(key), replicas).includes(releases.self)) cancel(releases, key)
+    }
+  }
+  for (const place of expireAttempts(releases, nowMs)) rest(state, place, nowMs)
+  if (nowMs < state.nextTurnMs || reconciler.strays.size + state.sinceMs.size === 0) return []
+  state.nextTurnMs = nowMs + config.releaseIntervalMs
+  note(state, reconciler, nowMs)
+  const isAtWork = state.gathering !== undefined || releases.copies.size > 0
+  if (isAtWork || !holders.standing.get(releases.self)?.living) return []
+  const places = readyPlaces(state, around, nowMs)
+  if (places.length === 0) {
+    // Copies that only wait for their holders' word go soon. Those that are kept for long are looked at less
+    // often.
+    const lookMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
+    state.nextTurnMs = nowMs + Math.max(config.releaseIntervalMs, lookMs)
+    return []
+  }
+  state.gathering = state.nextToken++
+  state.gathered = places.map(placeOf)
+  return [{ type: 'list-copies', token: state.gathering, places, limit: LIMITS.releaseKeys }]
+}
+
+export function surplusDeadline({ releases, sinceMs, nextTurnMs }: Surplus, { strays }: Reconciler): number {
+  const turnMs = strays.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextTurnMs
+  return Math.min(attemptsDeadline(releases), turnMs)
+}
+
+/** A person wants room: the spare copies that there are now are let go of as soon as possible. */
+export function hurrySurplus(state: Surplus, { strays }: Reconciler, nowMs: number): void {
+  for (const place of strays.keys()) state.sinceMs.set(place, Number.NEGATIVE_INFINITY)
+  scanSoon(state, nowMs)
+}
+
+export function noteFreeSpace(state: Surplus, isShort: boolean, nowMs: number): void {
+  state.isShort = isShort
+  scanSoon(state, nowMs)
+}
+
+function scanSoon(state: Surplus, nowMs: number): void {
+  state.nextTurnMs = Math.min(state.nextTurnMs, nowMs + state.config.releaseIntervalMs)
+}
+
+/** How long a spare copy is kept, ms. */
+function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Surplus): number {
+  return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
+}
+
+function rest(state: Surplus, place: Place, nowMs: number): void {
+  state.restUntilMs.set(place, nowMs + state.config.releaseRetryMs)
+}
+
+/** Notes since when each place has spare copies. */
+function note({ sinceMs, restUntilMs }: Surplus, { strays }: Reconciler, nowMs: number): void {
+  for (const place of strays.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
+  for (const place of sinceMs.keys()) if (!strays.has(place)) sinceMs.delete(place)
+  for (const [place, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(place)
+}
+
+/** Whether some spare copies were kept for long enough. */
+function isAnyDue(state: Surplus, { strays }: Reconciler, nowMs: number): boolean {
+  const leastMs = retentionMs(state)
+  for (const place of strays.keys()) if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true
+  return false
+}
+
+function readyPlaces(state: Surplus, around: GcContext, nowMs: number) {
+  const { sinceMs, restUntilMs } = state
+  const { reconciler, holders } = around
+  const leastMs = retentionMs(state)
+  const places: { slot: number; replicas: number }[] = []
+  for (const [place, { settled }] of reconciler.strays) {
+    if (places.length === LIMITS.releaseKeys) break
+    const heldMs = nowMs - (sinceMs.get(place) ?? nowMs)
+    if (heldMs < leastMs || restUntilMs.has(place)) continue
+    const { slot, replicas } = fromPlace(place)
+    const acting = actingHolders(holders, slot, replicas)
+    if (onlyCounted(holders, acting).filter((id) => settled.has(id)).length >= replicas)
+      places.push({ slot, replicas })
+  }
+  return places
+}
+
+/** The store has answered `list-copies`. Opens an attempt for the copies that may go. */
+export function onCopies(
+  state: Surplus,
+  around: GcContext,
+  listed: { token: number; copies: readonly Copy[] },
+  nowMs: number
+): SurplusAction[] {
+  if (listed.token !== state.gathering) return []
+  state.gathering = undefined
+  const asking: Asking[] = []
+  if (listed.copies.length < LIMITS.releaseKeys) {
+    // A place whose copies all stay, because a mirror keeps them, is left alone for a while.
+    const found = new Set(listed.copies.map(({ key, replicas }) => placeOf({ slot: slotOf(key), replicas })))
+    for (const place of state.gathered) if (!found.has(place)) rest(state, place, nowMs)
+  }
+  for (const copy of listed.copies.slice(0, LIMITS.releaseKeys)) {
+    const place = placeOf({ slot: slotOf(copy.key), replicas: copy.replicas })
+    const others = onlyCounted(around.holders, actingHolders(around.holders, slotOf(copy.key), copy.replicas))
+    const isStray = around.reconciler.strays.has(place) && !others.includes(state.releases.self)
+    if (!isStray || isUnderWay(around, copy.key)) continue
+    if (others.length >= copy.replicas) asking.push({ copy, others })
+    else rest(state, place, nowMs)
+  }
+  return openAttempt(state.releases, asking, nowMs)
+}
+
+/** Whether the block is wanted here, or is part of a put that is not over. */
+function isUnderWay({ fetches, writes }: GcContext, key: BlockKey): boolean {
+  if (fetches.wants.byKey.has(key)) return true
+  for (const { blocks } of writes.puts.values()) if (blocks.has(key)) return true
+  return false
+}
+
+export function onReleaseMessage(
+  state: Surplus,
+  { holders }: GcContext,
+  from: PeerId,
+  message: ReleaseMessage
+): SurplusAction[] {
+  const { releases } = state
+  if (message.type === 'promise') return onPromise(releases, from, message)
+  // A member that leaves takes its copy along, so it promises nothing.
+  if (!holders.standing.get(releases.self)?.living) return []
+  return onRelease(releases, from, message, ({ key, replicas }) => {
+    const order = holders.placement.order(slotOf(key), replicas + LIMITS.standIns)
+    const [own, other] = [order.indexOf(releases.self), order.indexOf(from)]
+    return own >= 0 && (other < 0 || own < other)
+  })
+}
+
+/** Our copies were verified. Promises those that are good, and fetches those that are missing. */
+export function onCopiesVerified(
+  state: Surplus,
+  claiming: ClaimSync,
+  { holders, fetches, reconciler }: GcContext,
+  verified: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> },
+  nowMs: number
+): (SurplusAction | ClaimSyncAction)[] {
+  const { releases } = state
+  if (!holders.standing.get(releases.self)?.living) {
+    releases.checks.delete(verified.token)
+    return []
+  }
+  const { actions, unpromised } = onVerified(releases, verified)
+  if (unpromised === undefined) return actions
+  const { from, absent, lacking, more } = unpromised
+  for (const { key, replicas } of absent) {
+    if (!mayFetch(holders, releases.self, slotOf(key), replicas)) continue
+    want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
+  }
+  claimsDiffer(
+    claiming,
+    from,
+    lacking.map(({ key }) => ({ key, claims: UNKNOWN_CLAIMS }))
+  )
+  return [...actions, ...notifyNewerClaims(from, more, reconciler.sha256)]
+}

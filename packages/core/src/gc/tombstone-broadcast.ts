@@ -1,0 +1,110 @@
+/**
+ * Collected blocks are told to the slot's holders, in turn, and again whenever the holders change. A holder
+ * that missed the end of a claim would otherwise bring the block back. Claims that no member can have missed
+ * are dropped.
+ */
+import { type PeerId, slotOf } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import { type EndedCopy, isTombstoneExpired, type SyncContext } from './tombstones.ts'
+
+/**
+ * While members come and go all the time, as on overloaded machines, all is told again after this many
+ * intervals at the soonest. A guess.
+ */
+const AGAIN_INTERVALS = 30
+
+export interface Broadcast {
+  /** The number of the listing under way. */
+  listing: number | undefined
+  fromSlot: number
+  /** Blocks that were listed and are still to be told. */
+  queue: EndedCopy[]
+  nextMs: number
+  /** When all was last told. */
+  toldMs: number
+  viewVersion: number
+  /** How often all were listed since the holders last changed. */
+  rounds: number
+}
+
+export function createBroadcast(): Broadcast {
+  const times = { nextMs: 0, toldMs: Number.NEGATIVE_INFINITY }
+  return { listing: undefined, fromSlot: 0, queue: [], ...times, viewVersion: -1, rounds: 0 }
+}
+
+/** Whether to tell of blocks now, or to list those to tell of. */
+export function isBroadcastDue(
+  telling: Broadcast,
+  holders: Holders,
+  { collectIntervalMs }: Pick<DataConfig, 'collectIntervalMs'>,
+  nowMs: number
+): boolean {
+  const isBetween = telling.fromSlot === 0 && telling.queue.length === 0
+  if (telling.viewVersion !== holders.version && isBetween) {
+    telling.viewVersion = holders.version
+    telling.rounds = 0
+    const soonestMs = telling.toldMs + AGAIN_INTERVALS * collectIntervalMs
+    telling.nextMs = Math.min(telling.nextMs, Math.max(nowMs + collectIntervalMs, soonestMs))
+  }
+  if (nowMs < telling.nextMs || telling.listing !== undefined) return false
+  telling.nextMs = nowMs + collectIntervalMs
+  return true
+}
+
+/** A page of collected blocks, and of blocks with a live claim and old ended ones. */
+export interface CollectedFound {
+  copies: readonly EndedCopy[]
+  spent: readonly EndedCopy[]
+  next: number | undefined
+}
+
+/**
+ * Whether this round tells, or only looks for claims to drop. There is a round every `collectedTellMs`, and
+ * rounds 0, 1, 2, 4, 8 … tell.
+ */
+function isBroadcastRound(round: number): boolean {
+  return (round & (round - 1)) === 0
+}
+
+/** Takes a page. Returns the blocks whose ended claims can be dropped. */
+export function noteCollected(
+  telling: Broadcast,
+  around: SyncContext & { config: DataConfig },
+  { copies, spent, next }: CollectedFound
+): EndedCopy[] {
+  telling.listing = undefined
+  telling.fromSlot = next ?? 0
+  const isTold = isBroadcastRound(telling.rounds)
+  const outlived: EndedCopy[] = []
+  for (const copy of copies) {
+    if (isTombstoneExpired(copy, around, around.config)) outlived.push(copy)
+    else if (isTold && copy.claims.length <= LIMITS.releaseClaims) telling.queue.push(copy)
+  }
+  outlived.push(...spent.filter((copy) => isTombstoneExpired(copy, around, around.config)))
+  return outlived
+}
+
+/** The next blocks to tell each holder of. It need not answer: it then knows that their claims have ended. */
+export function nextBroadcast(
+  telling: Broadcast,
+  { holders, self, config }: { holders: Holders; self: PeerId; config: DataConfig },
+  nowMs: number
+): Map<PeerId, EndedCopy[]> {
+  const byPeer = new Map<PeerId, EndedCopy[]>()
+  for (const copy of telling.queue.splice(0, LIMITS.collectPerMember)) {
+    for (const id of actingHolders(holders, slotOf(copy.key), copy.replicas)) {
+      if (id === self) continue
+      const told = byPeer.get(id)
+      if (told === undefined) byPeer.set(id, [copy])
+      else told.push(copy)
+    }
+  }
+  if (telling.fromSlot === 0 && telling.queue.length === 0) {
+    telling.nextMs = nowMs + config.collectedTellMs
+    telling.toldMs = nowMs
+    telling.rounds++
+  }
+  return byPeer
+}

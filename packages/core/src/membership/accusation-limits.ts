@@ -1,0 +1,32 @@
+/** How much a node of a public network does because of what strangers say. */
+
+import type { PeerId } from '../base/block.ts'
+import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import type { LivingMember, Standing } from './member.ts'
+import { hasSigned } from './signed-facts.ts'
+import { type Membership, ownMember, probeSoon } from './state.ts'
+
+/** Between two answers to accusations, ms. An accuser repeats its own with each message to the accused. */
+const ANSWER_MS = 1_000
+
+/** Has a member probed because others accuse it, but only so many in a second. */
+export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
+  const { heed } = state
+  const second = Math.floor(nowMs / 1_000)
+  if (second !== heed.second) Object.assign(heed, { second, probes: 0 })
+  if (heed.probes >= LIMITS.accusedPerSecond) return
+  heed.probes++
+  probeSoon(state, id)
+}
+
+/**
+ * Whether what others say about ourselves needs an answer: an earlier life's signed words that are newer than
+ * ours, or an accusation of our present incarnation, which is the only one that others may believe.
+ */
+export function mustRefute(state: Membership, said: Standing | LivingMember, nowMs: number): boolean {
+  if (said.state === 'alive' || said.state === 'leaving') return hasSigned(said as LivingMember, state.crypto)
+  if (said.incarnation !== ownMember(state).incarnation || nowMs < state.heed.answeredMs + ANSWER_MS)
+    return false
+  state.heed.answeredMs = nowMs
+  return true
+}

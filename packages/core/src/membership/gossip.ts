@@ -1,0 +1,274 @@
+/**
+ * What one member knows of all others, and how news changes it: facts, accusations, deaths and departures. It
+ * also refutes what is said about itself (SWIM §4.2). An accusation of an incarnation that is not known yet
+ * is ignored: its facts must come first, by another rumour or by comparing tables.
+ *
+ * In a public network any member may lie about any other. There, who is unknown must introduce itself, unless
+ * its witnesses vouch for it (`seats`), and an accusation by others only makes us probe the accused. Only
+ * neighbours do that at once, the others when it is said to be dead: most accusations are wrong, and refuted.
+ */
+
+import type { PeerId } from '../base/block.ts'
+import { GOSSIP_LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
+import { checkSoon, mustRefute } from './accusation-limits.ts'
+import { tryReported } from './join.ts'
+import {
+  departed,
+  isLiving,
+  type LivingMember,
+  leftStatement,
+  type Member,
+  type Standing,
+  sameFacts,
+  supersedes
+} from './member.ts'
+import { isNeighbour, isSmall } from './neighbours.ts'
+import { dropRumoursAbout, type Rumour, retransmitLimit, spread, take } from './rumour.ts'
+import { isAuthentic, signFacts } from './signed-facts.ts'
+import { addToProbeRing, livingCount, type Membership, ownMember, probeSoon, send } from './state.ts'
+import { confirm, suspect } from './suspicion.ts'
+import { excludeFromSync, put, remove } from './table.ts'
+
+export function lowerLocalHealth(state: Membership): void {
+  state.health = Math.min(state.config.healthFactorMax - 1, state.health + 1)
+}
+
+/** The rumours for a message to `to`: first what it must know about itself, then those told least often. */
+export function piggyback(state: Membership, to: PeerId, introduce = false): Rumour[] {
+  const { rumours, config } = state
+  const times = retransmitLimit(livingCount(state), config.rumourFactor)
+  const news = take(rumours, GOSSIP_LIMITS.rumourBytes, times)
+  const own = ownMember(state)
+  if (introduce) news.unshift({ type: 'facts', member: own as LivingMember })
+  const about = aboutPeer(state, to)
+  if (about !== undefined) news.push(about)
+  return news
+}
+
+/** What is said about a member that it must refute or know. Each message to it has this. */
+export function aboutPeer(state: Membership, id: PeerId): Rumour | undefined {
+  const known = state.table.known.get(id)
+  if (known === undefined) return undefined
+  const { incarnation } = known.member
+  if (known.member.state === 'dead') return { type: 'dead', id, incarnation }
+  if (known.signature !== undefined) return { type: 'left', id, incarnation, signature: known.signature }
+  const accuser = state.suspicions.get(id)?.accusers[0]
+  return accuser === undefined ? undefined : { type: 'suspect', id, incarnation, accuser }
+}
+
+export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, nowMs: number): void {
+  switch (rumour.type) {
+    case 'facts':
+      if (applyFacts(state, rumour.member, from, nowMs)) spread(state.rumours, rumour)
+      else if (from === rumour.member.id) correct(state, rumour.member)
+      return
+    case 'suspect':
+      if (!state.isPublic) accuse(state, rumour, nowMs)
+      else if (rumour.id === state.self || isNeighbour(state, rumour.id)) {
+        onUntrustedAccusation(state, rumour, from, nowMs)
+      }
+      return
+    case 'dead':
+      if (state.isPublic) onUntrustedAccusation(state, rumour, from, nowMs)
+      else declareDead(state, rumour, nowMs)
+      return
+    case 'left':
+      if (depart(state, rumour, nowMs)) spread(state.rumours, rumour)
+  }
+}
+
+/** Takes what a member says of itself, told by `from`. Returns false if nothing is new. */
+export function applyFacts(state: Membership, member: LivingMember, from: PeerId, nowMs: number): boolean {
+  if (member.id === state.self) {
+    refute(state, member, nowMs)
+    return false
+  }
+  const known = state.table.known.get(member.id)
+  const isStranger =
+    state.isPublic && known === undefined && from !== member.id && !state.isVouched(member.id)
+  // Its neighbours look if it exists. Who has just joined can't tell yet whose neighbour it is, and will soon
+  // compare tables: else it would dial all that it hears of.
+  const size = Math.max(livingCount(state), state.exchange.size)
+  const hasJustJoined = state.exchange.size === 0 && isSmall(state)
+  if (isStranger && (hasJustJoined || !isNeighbour(state, member.id, size))) return false
+  if (!supersedes(member, known?.member) || !isAuthentic(state, member, from, nowMs)) return false
+  if (isStranger) {
+    tryReported(state, member, from, nowMs)
+    return false
+  }
+  if (!ensureCapacity(state, member.id)) return false
+  clearSuspicion(state, member.id)
+  updateMember(state, member, nowMs)
+  const isNew = known === undefined || !isLiving(known.member.state)
+  if (isNew && isNeighbour(state, member.id)) addToProbeRing(state, member.id)
+  return true
+}
+
+/**
+ * A restarted member may have forgotten its incarnation, and speak with one that is older than others know.
+ * Told so, it takes a higher one.
+ */
+function correct(state: Membership, said: LivingMember): void {
+  const known = state.table.known.get(said.id)?.member
+  if (known === undefined || (known.state !== 'alive' && known.state !== 'leaving')) return
+  if (known.incarnation === said.incarnation && sameFacts(known, said)) return
+  if (known.incarnation < said.incarnation) return
+  send(state, said.id, { type: 'news', rumours: [{ type: 'facts', member: known as LivingMember }] })
+}
+
+/** Takes an accusation by a stranger. It only counts beside our own, and else has the accused probed. */
+export function onUntrustedAccusation(
+  state: Membership,
+  { id, incarnation }: { id: PeerId; incarnation: number },
+  from: PeerId,
+  nowMs: number
+): void {
+  if (id === state.self || state.suspicions.has(id)) accuse(state, { id, incarnation, accuser: from }, nowMs)
+  else if (state.table.known.get(id)?.member.incarnation === incarnation) checkSoon(state, id, nowMs)
+}
+
+export function accuse(state: Membership, said: Omit<Accusation, 'type'>, nowMs: number): void {
+  const { id, incarnation, accuser } = said
+  if (id === state.self) {
+    refute(state, { incarnation, state: 'suspect' }, nowMs)
+    return
+  }
+  const member = state.table.known.get(id)?.member
+  if (member === undefined || member.incarnation !== incarnation || !isLiving(member.state)) return
+  const living = livingCount(state)
+  let suspicion = state.suspicions.get(id)
+  if (suspicion === undefined) {
+    suspicion = suspect(incarnation, accuser, living, { nowMs, config: state.config })
+    state.suspicions.set(id, suspicion)
+    if (member.state === 'alive') updateMember(state, { ...member, state: 'suspect' }, nowMs)
+    // A few members should probe it now, not all. They confirm the accusation or clear it within a second.
+    if (state.random() < CHECKERS / living) probeSoon(state, id)
+  } else if (!confirm(suspicion, accuser, living, state.config)) return
+  state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
+  spread(state.rumours, { type: 'suspect', id, incarnation, accuser })
+}
+
+type Accusation = Extract<Rumour, { type: 'suspect' }>
+
+/** How many members on average probe a member that is accused: enough to confirm it. A guess. */
+const CHECKERS = 4
+
+export function declareDead(
+  state: Membership,
+  said: { id: PeerId; incarnation: number },
+  nowMs: number
+): void {
+  const { id, incarnation } = said
+  if (id === state.self) {
+    refute(state, { incarnation, state: 'dead' }, nowMs)
+    return
+  }
+  const member = state.table.known.get(id)?.member
+  if (member === undefined || member.incarnation !== incarnation || !isLiving(member.state)) return
+  clearSuspicion(state, id)
+  updateMember(state, { ...member, state: 'dead' }, nowMs)
+  spread(state.rumours, { type: 'dead', id, incarnation })
+}
+
+/** Takes a departure if the member that left has signed it. Returns false if it is not new. */
+export function depart(
+  state: Membership,
+  said: Omit<Departure, 'type'>,
+  nowMs: number,
+  stranger?: Member
+): boolean {
+  const { id, incarnation, signature } = said
+  if (id === state.self) {
+    refute(state, { incarnation, state: 'left' }, nowMs)
+    return false
+  }
+  const member = state.table.known.get(id)?.member ?? stranger
+  if (member === undefined || (member !== stranger && !supersedes({ incarnation, state: 'left' }, member))) {
+    return false
+  }
+  if (!state.crypto.verify(id, leftStatement(id, incarnation), signature)) return false
+  clearSuspicion(state, id)
+  updateMember(state, departed(member, incarnation), nowMs, signature)
+  return true
+}
+
+type Departure = Extract<Rumour, { type: 'left' }>
+
+/** Answers what is said about ourselves with a higher incarnation, unless it is outdated or right. */
+export function refute(state: Membership, said: Standing | LivingMember, nowMs: number): void {
+  const own = ownMember(state)
+  if (state.left || said.incarnation < own.incarnation) return
+  const inOurWords = said.state === 'alive' || said.state === 'leaving'
+  const isSame = said.state === own.state && said.incarnation === own.incarnation
+  if (inOurWords && isSame && sameFacts(own, said as LivingMember)) return
+  if (state.isPublic && !mustRefute(state, said, nowMs)) return
+  // Half of the way leaves room for what this member will have to say of itself.
+  if (said.incarnation >= MEMBER_LIMITS.incarnation / 2) {
+    state.out.push({ type: 'log', text: 'somebody gave this member the highest incarnation: cannot refute' })
+    return
+  }
+  // they do not hear us in time, so we may be the slow one (Lifeguard §4.1)
+  if (!inOurWords && !state.isPublic) lowerLocalHealth(state)
+  announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)
+}
+
+/** Tells the others something new about ourselves. */
+export function announce(state: Membership, own: Member, nowMs: number): void {
+  const member = signFacts(own, state.crypto)
+  updateMember(state, member, nowMs)
+  spread(state.rumours, { type: 'facts', member })
+}
+
+/** Puts a member into the table and tells the caller. */
+export function updateMember(state: Membership, member: Member, nowMs: number, signature?: Uint8Array): void {
+  const known = state.table.known.get(member.id)
+  const before = known?.member
+  put(state.table, member, before?.state === member.state ? (known?.sinceMs ?? nowMs) : nowMs, signature)
+  // Of who is gone, a stranger's table proves nothing, so there it is not compared.
+  const gone = state.isPublic && !isLiving(member.state) ? state.table.known.get(member.id) : undefined
+  if (gone !== undefined) excludeFromSync(state.table, gone)
+  state.out.push({ type: 'member', member, was: before?.state })
+  const asBefore = before !== undefined && before.addresses.join() === member.addresses.join()
+  if (asBefore && member.id !== state.self) return
+  // A node that stops or dies a moment after it met its first member must still find that one again.
+  const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
+  // Nor may it have to rely on that one, which may be gone or behind a router.
+  const areMany = livingCount(state) - 1 >= 2 * state.keptOf
+  const sinceMs = areMany ? Number.NEGATIVE_INFINITY : state.keptMs
+  const dueMs = Math.max(nowMs + KEEP_AFTER_MS, sinceMs + state.config.keepIntervalMs)
+  state.keepDueMs = Math.min(state.keepDueMs, isFirst ? nowMs : dueMs)
+}
+
+/** Changes come in groups. The members are written to disk this long after the first, ms. A guess. */
+const KEEP_AFTER_MS = 1_000
+
+/** Ends a suspicion, and stops telling of it. */
+function clearSuspicion(state: Membership, id: PeerId): void {
+  const suspicion = state.suspicions.get(id)
+  dropRumoursAbout(state.rumours, id, suspicion?.accusers ?? [])
+  state.suspicions.delete(id)
+}
+
+/** Makes room for one more member, if need be by forgetting the one that is gone longest. */
+export function ensureCapacity(state: Membership, id: PeerId): boolean {
+  const { known, dead } = state.table
+  if (known.has(id) || known.size < MEMBER_LIMITS.members) return true
+  let oldest: PeerId | undefined
+  let sinceMs = Number.POSITIVE_INFINITY
+  for (const gone of dead) {
+    const entry = known.get(gone)
+    if (entry !== undefined && entry.sinceMs < sinceMs) {
+      oldest = gone
+      sinceMs = entry.sinceMs
+    }
+  }
+  if (oldest === undefined) return false
+  forget(state, oldest)
+  return true
+}
+
+export function forget(state: Membership, id: PeerId): void {
+  clearSuspicion(state, id)
+  remove(state.table, id)
+  state.out.push({ type: 'forget', id })
+}

@@ -1,0 +1,36 @@
+/** What a member says of itself: its facts, that it leaves, and its last words. */
+import { announce, updateMember } from './gossip.ts'
+import { checkFacts, departed, type Facts, leftStatement, type Member, sameFacts } from './member.ts'
+import type { Rumour } from './rumour.ts'
+import { type Membership, ownMember, send } from './state.ts'
+import { drawSome } from './table.ts'
+
+export function describe(state: Membership, facts: Partial<Facts>, nowMs: number): void {
+  const own = ownMember(state)
+  const next = checkFacts({ ...own, ...facts })
+  if (!sameFacts(own, next)) announce(state, { ...raised(state), ...next }, nowMs)
+}
+
+/** Says that this member leaves, or that it stays after all. */
+export function announceState(state: Membership, next: 'leaving' | 'alive', nowMs: number): void {
+  if (ownMember(state).state !== next) announce(state, { ...raised(state), state: next }, nowMs)
+}
+
+function raised(state: Membership): Member {
+  const own = ownMember(state)
+  return { ...own, incarnation: own.incarnation + 1 }
+}
+
+/** A departure is told to this many members at once, to make up for messages that get lost. A guess. */
+const LEAVE_FANOUT = 16
+
+export function leaveNow(state: Membership, nowMs: number): void {
+  const { id, incarnation } = raised(state)
+  const signature = state.crypto.sign(leftStatement(id, incarnation))
+  const farewell: Rumour = { type: 'left', id, incarnation, signature }
+  for (const to of drawSome(state.table.living, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
+    send(state, to, { type: 'news', rumours: [farewell] })
+  }
+  updateMember(state, departed(ownMember(state), incarnation), nowMs, signature)
+  state.left = true
+}

@@ -1,0 +1,47 @@
+/** What a member writes down of the others for its next start, and when it forgets those that are gone. */
+import type { Config } from '../base/config.ts'
+import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import { forget } from './gossip.ts'
+import { missedMembers } from './join.ts'
+import { isLiving } from './member.ts'
+import { BEHIND_ROUTER } from './reachability.ts'
+import { livingCount, type Membership, ownMember } from './state.ts'
+import { drawSome, excludeFromSync } from './table.ts'
+
+export function persistMembers(state: Membership, nowMs: number): void {
+  const { table, random, self, config } = state
+  // What is written early is written again in time: by then it is known for longer.
+  const dueMs = state.keptMs + config.keepIntervalMs
+  const isEarly = nowMs < dueMs
+  state.keepDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
+  const all = table.living.length <= LIMITS.kept
+  const ids = all ? table.living : drawSome(table.living, LIMITS.kept, random, () => true)
+  const kept = ids
+    .filter((id) => id !== self)
+    .map((id) => ({ id, addresses: table.known.get(id)?.member.addresses ?? [] }))
+  // The first member that is met is written down at once. A member that starts again and knows nobody takes
+  // itself for the whole network.
+  if (kept.length > 0 && !isEarly) state.keptMs = nowMs
+  state.keptOf = livingCount(state) - 1
+  // Members that are away are written down, too. Otherwise the last one to be switched off would remember
+  // nobody.
+  const members = [...kept, ...missedMembers(state)].slice(0, LIMITS.kept)
+  const { incarnation, zone } = ownMember(state)
+  state.out.push({ type: 'keep', incarnation, isHidden: zone === BEHIND_ROUTER, members })
+}
+
+export function sweepMs(config: Config): number {
+  return Math.min(config.forgetMs / 16, 3_600_000) // forgetting a member may be this late
+}
+
+/** Members that are gone for long are no longer compared, and later forgotten. */
+export function sweep(state: Membership, nowMs: number): void {
+  const { forgetMs } = state.config
+  state.sweepDueMs = nowMs + sweepMs(state.config)
+  for (const [id, known] of [...state.table.known]) {
+    if (isLiving(known.member.state)) continue
+    const goneMs = nowMs - known.sinceMs
+    if (goneMs > forgetMs) forget(state, id)
+    else if (goneMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)
+  }
+}

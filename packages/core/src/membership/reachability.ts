@@ -1,0 +1,160 @@
+/**
+ * Members that nobody can dial, as behind a router at home. Such a member finds out by having others dial it
+ * anew, and tells it as its zone: then at most one of N copies lies on such members, by the rule that every
+ * version knows. Whoever can't dial a member asks others that may be connected to it to pass that on, and the
+ * member dials out itself.
+ */
+
+import type { PeerId } from '../base/block.ts'
+import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import { announce } from './gossip.ts'
+import { isLiving } from './member.ts'
+import type { Gossip } from './messages.ts'
+import { neighboursOf } from './neighbours.ts'
+import { type Membership, ownMember, type Reach, send } from './state.ts'
+import { drawSome } from './table.ts'
+
+/** The zone of all members that nobody can dial. */
+export const BEHIND_ROUTER = 'behind a router'
+
+/** Members that are asked to dial us, or all who are connected if they are fewer. A guess. */
+const ASKED = 5
+/** Members that are asked to pass a call on. */
+const CALLED = 3
+/** A member that started asks once it has met some, ms. A guess. */
+const FIRST_MS = 3_000
+/** For the answers of a round, ms: a dial may take 10 s, and everybody may be busy. */
+const ANSWERS_MS = 20_000
+/** Before a second round, so that a moment of overload does not decide, and after a new member came, ms. */
+const PAUSE_MS = 12_000
+/** Between rounds once it is clear, ms. Routers and addresses seldom change. A guess. */
+const REST_MS = 600_000
+/** Rounds that must agree before a member says something else of itself, because its blocks move with it. */
+const ROUNDS = 2
+
+type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dialled' }>
+
+export function createReach(ownZone: string | undefined, nowMs: number): Reach {
+  const times = { pauseMs: FIRST_MS, dueMs: nowMs + FIRST_MS }
+  const none = { answers: new Map(), dialling: new Set<PeerId>(), calling: new Set<PeerId>() }
+  return { heard: 0, rounds: 0, ...times, ownZone, ...none }
+}
+
+/** Delays what is due: after a stall, answers may still wait to be read. */
+export function delayReach(reach: Reach, nowMs: number): void {
+  reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_MS)
+}
+
+export function tickReach(state: Membership, nowMs: number): void {
+  const { reach } = state
+  if (nowMs < reach.dueMs) return
+  if (reach.answers.size > 0 || requestDialBacks(state) === 0) endRound(state, nowMs)
+  else reach.dueMs = nowMs + ANSWERS_MS
+}
+
+/** Begins a round. Returns how many were asked. */
+function requestDialBacks(state: Membership): number {
+  const fit = [...state.connected].filter((id) => supportsDialBack(state, id))
+  const asked = fit.length <= ASKED ? fit : drawSome(fit, ASKED, state.random, () => true)
+  for (const id of asked) {
+    state.reach.answers.set(id, undefined)
+    send(state, id, { type: 'dial-me' })
+  }
+  return asked.length
+}
+
+/** Ends a round. */
+function endRound(state: Membership, nowMs: number): void {
+  const { reach, connected } = state
+  const isBehind = ownMember(state).zone === BEHIND_ROUTER
+  const answers = [...reach.answers.values()]
+  const yes = answers.filter((reached) => reached === true).length
+  const no = answers.filter((reached) => reached === false).length
+  reach.answers.clear()
+  reach.heard = yes + no
+  if (reach.heard > 0) reach.rounds = isHidden(yes, no, isBehind) === isBehind ? 0 : reach.rounds + 1
+  if (reach.rounds === ROUNDS) {
+    reach.rounds = 0
+    toggleHidden(state, isBehind, nowMs)
+  }
+  if (isHidden(yes, no, false)) state.out.push({ type: 'seek-address' })
+  const isSure = reach.heard >= Math.min(ASKED, connected.size)
+  if (reach.heard > 0 && reach.rounds > 0) reach.pauseMs = PAUSE_MS
+  else reach.pauseMs = isSure ? REST_MS : Math.min(REST_MS, 2 * reach.pauseMs)
+  reach.dueMs = nowMs + reach.pauseMs
+}
+
+/**
+ * Half are enough, because neighbours behind the same router can dial this member. To take it back, twice as
+ * many must be able to as not: else a member that half can dial would change its mind, and move its blocks,
+ * with whom it happens to ask.
+ */
+function isHidden(yes: number, no: number, isBehind: boolean): boolean {
+  return no > 0 && (isBehind ? yes < 2 * no : yes <= no)
+}
+
+/** Says the opposite of what this member has said of itself. */
+function toggleHidden(state: Membership, isBehind: boolean, nowMs: number): void {
+  const own = ownMember(state)
+  if (!isBehind) state.reach.ownZone = own.zone
+  const zone = isBehind ? state.reach.ownZone : BEHIND_ROUTER
+  announce(state, { ...own, zone, incarnation: own.incarnation + 1 }, nowMs)
+}
+
+/** A member has connected. While few have answered, it may know better than they. */
+export function noteConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
+  reach.calling.delete(peer)
+  if (reach.heard >= ASKED) return
+  reach.pauseMs = FIRST_MS
+  if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + PAUSE_MS)
+}
+
+/**
+ * A member could not be dialled. Others that it is connected to can tell it. Those that this one is
+ * connected to are asked first. If one that had to be dialled for it is not reached either, nobody is asked
+ * for that: where all have too much to do, each failed dial would lead to three more.
+ */
+export function requestReverseDial(state: Membership, peer: PeerId): void {
+  const { reach, connected, random } = state
+  if (reach.calling.delete(peer) || !supportsDialBack(state, peer)) return
+  const near = neighboursOf({ table: state.table, self: peer }).filter((id) => {
+    return id !== state.self && id !== peer && supportsDialBack(state, id)
+  })
+  const nearBoth = near.filter((id) => connected.has(id))
+  if (nearBoth.length === 0 && reach.calling.size >= LIMITS.dials) return
+  for (const id of drawSome(nearBoth.length > 0 ? nearBoth : near, CALLED, random, () => true)) {
+    if (!connected.has(id)) reach.calling.add(id)
+    send(state, id, { type: 'call', peer })
+  }
+}
+
+export function onReachMessage(state: Membership, from: PeerId, message: ReachMessage, nowMs: number): void {
+  const { reach, connected, table } = state
+  if (!supportsDialBack(state, from)) return
+  if (message.type === 'call') {
+    if (connected.has(message.peer) && supportsDialBack(state, message.peer)) {
+      send(state, message.peer, { type: 'called', peer: from })
+    }
+  } else if (message.type === 'called') {
+    const caller = table.known.get(message.peer)?.member
+    if (caller === undefined || !isLiving(caller.state) || connected.has(caller.id)) return
+    state.out.push({ type: 'dial', peer: caller.id, addresses: caller.addresses })
+  } else if (message.type === 'dial-me') {
+    if (reach.dialling.size >= LIMITS.dials || reach.dialling.has(from)) return
+    reach.dialling.add(from)
+    state.out.push({ type: 'dial-anew', peer: from })
+  } else if (reach.answers.has(from)) {
+    reach.answers.set(from, message.reached)
+    if (![...reach.answers.values()].includes(undefined)) reach.dueMs = nowMs
+  }
+}
+
+export function dialledAnew(state: Membership, peer: PeerId, reached: boolean): void {
+  if (state.reach.dialling.delete(peer)) send(state, peer, { type: 'dialled', reached })
+}
+
+/** Nodes up to commit 3422303 sign nothing, and can't read these messages. */
+function supportsDialBack({ table }: Membership, id: PeerId): boolean {
+  const member = table.known.get(id)?.member
+  return member?.signature !== undefined && isLiving(member.state)
+}

@@ -1,0 +1,65 @@
+/**
+ * Whether what is told of a member are its own words. Each member signs its facts. Nodes up to commit
+ * 3422303 don't, and are believed unsigned, as they believe each other. But who is known to sign can't be
+ * rewritten by unsigned hearsay: such a report only makes us compare tables with the member itself.
+ */
+
+import type { PeerId } from '../base/block.ts'
+import { concat, toUtf8 } from '../base/bytes.ts'
+import { encode } from '../base/codec.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import { type LivingMember, type Member, type SettledMember, unsignedCodec } from './member.ts'
+import { type Membership, probeSoon } from './state.ts'
+
+const DOMAIN = toUtf8('cairn/facts/1\n')
+
+/** What a member signs of itself. */
+export function factsStatement(member: LivingMember): Uint8Array {
+  return concat([DOMAIN, encode(unsignedCodec, member)])
+}
+
+/** Our own facts with our signature. */
+export function signFacts(member: Member, { sign }: Pick<Crypto, 'sign'>): LivingMember {
+  const { signature: _, ...facts } = member as LivingMember
+  return { ...facts, signature: sign(factsStatement(facts)) }
+}
+
+/** Whether to take what a peer tells of another member, or of itself. */
+export function isAuthentic(state: Membership, member: SettledMember, from: PeerId, nowMs: number): boolean {
+  const { id, signature } = member
+  if (signature !== undefined) return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)
+  if (state.isPublic) return false
+  if (from === id) return true // its connection has shown who it is
+  if (state.table.known.get(id)?.member.signature === undefined) return true
+  verifyWithMember(state, id)
+  return false
+}
+
+/** Has a member probed, and its answer followed by a comparison of tables. */
+function verifyWithMember(state: Membership, id: PeerId): void {
+  const { doubted } = state
+  doubted.add(id)
+  if (doubted.size > LIMITS.urgent) doubted.delete(doubted.keys().next().value as PeerId)
+  probeSoon(state, id)
+}
+
+/** Whether a member has signed these facts. Whoever is dead was alive or leaving when it signed. */
+export function hasSigned(member: SettledMember, { verify }: Pick<Crypto, 'verify'>): boolean {
+  const { id, state, signature } = member
+  if (signature === undefined) return false
+  const signed = state === 'alive' || state === 'leaving' ? [state] : (['alive', 'leaving'] as const)
+  return signed.some((one) => verify(id, factsStatement({ ...member, state: one }), signature))
+}
+
+/** Counts a verification, which takes some 100 us. Whoever makes us do too many is not heard this second. */
+function mayVerify(state: Membership, from: PeerId, nowMs: number): boolean {
+  const { checks } = state
+  const second = Math.floor(nowMs / 1_000)
+  if (second !== checks.second) Object.assign(checks, { second, all: 0, of: new Map() })
+  const count = (checks.of.get(from) ?? 0) + 1
+  if (count > LIMITS.checksPerSecondOfOne || checks.all >= LIMITS.checksPerSecond) return false
+  checks.of.set(from, count)
+  checks.all++
+  return true
+}

@@ -1,0 +1,378 @@
+/**
+ * Who is in the network and who is alive: SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar et al.
+ * 2017), and tables that are compared instead of copied. `step` takes an event and the time, and returns what
+ * the caller must do, in order. `deadline` says when it wants the next `tick`.
+ */
+
+import type { PeerId } from '../base/block.ts'
+import type { Config } from '../base/config.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import type { Random } from '../base/random.ts'
+import { aboutPeer, applyRumour, declareDead, lowerLocalHealth, piggyback } from './gossip.ts'
+import {
+  createJoining,
+  delayJoining,
+  joinThrough,
+  rememberMembers,
+  tickDiscovery,
+  tickJoining,
+  tryFound
+} from './join.ts'
+import { announceState, describe, leaveNow } from './local-member.ts'
+import { checkFacts, type Facts, isLiving, type Member } from './member.ts'
+import type { Gossip } from './messages.ts'
+import { isNeighbour } from './neighbours.ts'
+import { persistMembers, sweep, sweepMs } from './persistence.ts'
+import {
+  createProbing,
+  discardProbes,
+  greet,
+  onAck,
+  onProbed,
+  probingDueMs,
+  relay,
+  startUrgent,
+  tickProbing
+} from './probe.ts'
+import {
+  BEHIND_ROUTER,
+  createReach,
+  delayReach,
+  dialledAnew,
+  noteConnected,
+  onReachMessage,
+  requestReverseDial,
+  tickReach
+} from './reachability.ts'
+import { createRumours, hasFresh, type Rumour, spread } from './rumour.ts'
+import { signFacts } from './signed-facts.ts'
+import {
+  type KeptMember,
+  livingCount,
+  type Membership,
+  type MembershipAction,
+  probeSoon,
+  send
+} from './state.ts'
+import { createTable, digestOf, drawSome, put } from './table.ts'
+import { onDigests, onEntries, onSummary, syncIfDifferent, syncNow } from './table-sync.ts'
+
+export type MembershipEvent =
+  | { type: 'tick' }
+  | { type: 'message'; from: PeerId; message: Gossip }
+  | { type: 'connected'; peer: PeerId }
+  /** The last connection to a member was closed. */
+  | { type: 'disconnected'; peer: PeerId }
+  /** Addresses of members that are not known yet. */
+  | { type: 'join'; addresses: readonly string[] }
+  /** Members kept from the last run. */
+  | { type: 'remember'; members: readonly KeptMember[] }
+  /** There was something to send to this member, and it could not be dialled. */
+  | { type: 'unreached'; peer: PeerId }
+  /** What became of a `dial-anew`. */
+  | { type: 'dialled-anew'; peer: PeerId; reached: boolean }
+  /** In a public network: witnesses now vouch for members that were strangers. */
+  | { type: 'vouched' }
+  /** Peers found on the local network. */
+  | { type: 'found'; members: readonly KeptMember[] }
+  /** Something that this member says about itself has changed. */
+  | { type: 'describe'; facts: Partial<Facts> }
+  /** This member begins to leave, and hands over its blocks first. */
+  | { type: 'leave' }
+  /** This member stays after all. */
+  | { type: 'stay' }
+  /** This member leaves for good now. The returned actions send its last words. */
+  | { type: 'left-now' }
+
+export interface MembershipOptions {
+  id: PeerId
+  facts: Facts
+  /** Higher than in the last run if that is known, else 0: the other members then tell which one was last. */
+  incarnation: number
+  config: Config
+  random: Random
+  crypto: Pick<Crypto, 'sign' | 'verify'>
+  /** Whether strangers take part. */
+  isPublic?: boolean
+  /** Whom its witnesses vouch for there. Nobody unless given. */
+  isVouched?: (id: PeerId) => boolean
+  /** Whether nobody could dial this member in its last run. */
+  isHidden?: boolean
+}
+
+/** @throws CairnError BAD_CONFIG for `facts` that no member may have */
+export function createMembership(options: MembershipOptions, nowMs: number): Membership {
+  const { id, incarnation, config, random, crypto, isPublic = false, isHidden = false } = options
+  const { isVouched = () => false } = options
+  const facts = checkFacts(options.facts)
+  const state: Membership = {
+    self: id,
+    config,
+    random,
+    crypto,
+    isPublic,
+    isVouched,
+    table: createTable(),
+    rumours: createRumours(),
+    suspicions: new Map(),
+    connected: new Set(),
+    probing: createProbing(random, nowMs),
+    exchange: { dueMs: nowMs, size: 0 },
+    joining: createJoining(nowMs + config.lookAfterMs),
+    reach: createReach(facts.zone, nowMs),
+    meters: new Map(),
+    metersSecond: 0,
+    checks: { second: 0, all: 0, of: new Map() },
+    heed: { second: 0, probes: 0, answeredMs: Number.NEGATIVE_INFINITY },
+    doubted: new Set(),
+    suspicionsDueMs: Number.POSITIVE_INFINITY,
+    newsDueMs: Number.POSITIVE_INFINITY,
+    keepDueMs: Number.POSITIVE_INFINITY,
+    keptMs: Number.NEGATIVE_INFINITY,
+    keptOf: 0,
+    sweepDueMs: nowMs + sweepMs(config),
+    health: 0,
+    left: false,
+    out: []
+  }
+  const zone = isHidden ? BEHIND_ROUTER : facts.zone
+  const own = signFacts({ ...facts, zone, id, incarnation, state: 'alive' }, crypto)
+  put(state.table, own, nowMs)
+  spread(state.rumours, { type: 'facts', member: own }) // the greetings may get lost
+  // A random delay, so that members that started together do not probe together.
+  state.probing.dueMs += random() * config.probeIntervalMs
+  state.probing.retryDueMs += random() * config.retryDeadMs
+  return state
+}
+
+/** All known members in the order in which they became known, this one first. */
+export function members(state: Membership): Member[] {
+  return [...state.table.known.values()].map(({ member }) => member)
+}
+
+/** How long it has been in its state, as far as this node or those who told it know, ms. */
+export function stateAgeMs({ table }: Membership, id: PeerId, nowMs: number): number | undefined {
+  const known = table.known.get(id)
+  return known && nowMs - known.sinceMs
+}
+
+/** When the next `tick` is wanted. If it comes much later, this node was stalled. */
+export function deadline(state: Membership): number {
+  if (state.left) return Number.POSITIVE_INFINITY
+  return Math.min(
+    probingDueMs(state.probing),
+    state.joining.dueMs,
+    state.joining.lookDueMs,
+    state.reach.dueMs,
+    state.suspicionsDueMs,
+    state.newsDueMs,
+    state.keepDueMs,
+    state.sweepDueMs
+  )
+}
+
+/** Applies one event and returns what the caller must do, in order. */
+export function step(state: Membership, event: MembershipEvent, nowMs: number): MembershipAction[] {
+  if (state.left) return []
+  const lateMs = nowMs - deadline(state)
+  if (lateMs > state.config.gapMs) recoverFromStall(state, lateMs, nowMs)
+  apply(state, event, nowMs)
+  if (state.newsDueMs === Number.POSITIVE_INFINITY && hasFresh(state.rumours)) {
+    state.newsDueMs = nowMs + state.random() * state.config.newsIntervalMs
+  }
+  const { out } = state
+  state.out = []
+  return out
+}
+
+function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
+  switch (event.type) {
+    case 'tick':
+      tick(state, nowMs)
+      return
+    case 'message':
+      if (event.from !== state.self && withinRateLimit(state, event.from, nowMs)) {
+        receive(state, event.from, event.message, nowMs)
+        startUrgent(state, nowMs)
+      }
+      return
+    case 'connected':
+      if (state.connected.size < LIMITS.connections) state.connected.add(event.peer)
+      noteConnected(state, event.peer, nowMs)
+      // A member that restarted greets us itself, because it is the one that knows nobody.
+      if (!isAlive(state, event.peer)) greet(state, event.peer)
+      return
+    case 'disconnected':
+      state.connected.delete(event.peer)
+      // whoever is not its neighbour hears of it if it died
+      if (isNeighbour(state, event.peer)) probeSoon(state, event.peer)
+      startUrgent(state, nowMs)
+      return
+    case 'join':
+      joinThrough(state, event.addresses, nowMs)
+      return
+    case 'remember':
+      rememberMembers(state, event.members, nowMs)
+      return
+    case 'unreached':
+      requestReverseDial(state, event.peer)
+      return
+    case 'dialled-anew':
+      dialledAnew(state, event.peer, event.reached)
+      return
+    case 'vouched':
+      askForVouched(state)
+      return
+    case 'found':
+      tryFound(state, event.members, nowMs)
+      return
+    case 'describe':
+      describe(state, event.facts, nowMs)
+      return
+    case 'leave':
+      announceState(state, 'leaving', nowMs)
+      return
+    case 'stay':
+      announceState(state, 'alive', nowMs)
+      return
+    case 'left-now':
+      leaveNow(state, nowMs)
+      return
+  }
+}
+
+/** What others told of them was not taken while they were strangers. */
+function askForVouched(state: Membership): void {
+  const [peer] = drawSome([...state.connected], 1, state.random, (id) => isAlive(state, id))
+  if (peer !== undefined) syncNow(state, peer)
+}
+
+function isAlive(state: Membership, peer: PeerId): boolean {
+  return state.table.known.get(peer)?.member.state === 'alive'
+}
+
+function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number): void {
+  const wasGone = !isLiving(state.table.known.get(from)?.member.state ?? 'alive')
+  if ('rumours' in message) for (const rumour of message.rumours) applyRumour(state, rumour, from, nowMs)
+  switch (message.type) {
+    case 'ping': {
+      const rumours = piggyback(
+        state,
+        from,
+        !state.table.known.has(from) || (state.isPublic && greets(message, from))
+      )
+      send(state, from, { type: 'ack', seq: message.seq, digest: digestOf(state.table), rumours })
+      syncIfDifferent(state, from, message.digest, nowMs)
+      return
+    }
+    case 'ack':
+      onAck(state, from, message.seq)
+      if (state.doubted.delete(from)) syncNow(state, from)
+      else syncIfDifferent(state, from, message.digest, nowMs)
+      return
+    case 'probe':
+      relay(state, from, message, nowMs)
+      return
+    case 'probed':
+      onProbed(state, from, message)
+      return
+    case 'news':
+      if (wasGone) notifyPresumedDead(state, from)
+      return
+    case 'digests':
+      onDigests(state, from, message)
+      return
+    case 'summary':
+      onSummary(state, from, message, nowMs)
+      return
+    case 'entries':
+      onEntries(state, from, message, nowMs)
+      return
+    default:
+      onReachMessage(state, from, message, nowMs)
+  }
+}
+
+/** Whether a peer introduces itself: in a public network it learns of us only from ourselves. */
+function greets({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): boolean {
+  return rumours.some((rumour) => rumour.type === 'facts' && rumour.member.id === from)
+}
+
+/** A member that we think dead has spoken. It is told, so that it can refute that. */
+function notifyPresumedDead(state: Membership, peer: PeerId): void {
+  const about = aboutPeer(state, peer)
+  if (about !== undefined) send(state, peer, { type: 'news', rumours: [about] })
+}
+
+function tick(state: Membership, nowMs: number): void {
+  tickSuspicions(state, nowMs)
+  tickProbing(state, nowMs)
+  tickJoining(state, nowMs)
+  tickDiscovery(state, nowMs)
+  tickReach(state, nowMs)
+  if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
+  if (nowMs >= state.keepDueMs) persistMembers(state, nowMs)
+  if (nowMs >= state.sweepDueMs) sweep(state, nowMs)
+}
+
+function tickSuspicions(state: Membership, nowMs: number): void {
+  if (nowMs < state.suspicionsDueMs) return
+  state.suspicionsDueMs = Number.POSITIVE_INFINITY
+  for (const [id, { incarnation, dueMs }] of [...state.suspicions]) {
+    if (dueMs <= nowMs) declareDead(state, { id, incarnation }, nowMs)
+    else state.suspicionsDueMs = Math.min(state.suspicionsDueMs, dueMs)
+  }
+}
+
+/** Sends fresh news to a few random neighbours at once, without waiting for the next probe. */
+function pushRumours(state: Membership, nowMs: number): void {
+  const { config, random, self, table, probing } = state
+  const alone = livingCount(state) === 1
+  state.newsDueMs = nowMs + (alone ? config.probeIntervalMs : config.newsIntervalMs)
+  const isHere = (id: PeerId) => id !== self && isLiving(table.known.get(id)?.member.state ?? 'dead')
+  // those of this round of probes, as they are connected
+  const near = probing.ring.length > 0 ? probing.ring : table.living
+  for (const to of drawSome(near, config.newsPeers, random, isHere)) {
+    const rumours = piggyback(state, to)
+    if (rumours.length > 0) send(state, to, { type: 'news', rumours })
+  }
+  if (!hasFresh(state.rumours)) state.newsDueMs = Number.POSITIVE_INFINITY
+}
+
+/**
+ * This node was stalled or suspended. That it heard nothing in that time is no evidence against others, so it
+ * declares no member dead.
+ */
+function recoverFromStall(state: Membership, lateMs: number, nowMs: number): void {
+  state.out.push({ type: 'log', text: `stalled for ${Math.round(lateMs)} ms: waiting probes are void` })
+  lowerLocalHealth(state)
+  discardProbes(state, nowMs)
+  state.suspicionsDueMs = Number.POSITIVE_INFINITY
+  for (const suspicion of state.suspicions.values()) {
+    suspicion.startMs += lateMs
+    suspicion.dueMs += lateMs
+    state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
+  }
+  // Everything else that was due is due now. Otherwise each event that waited would look like another stall.
+  state.newsDueMs = Math.max(state.newsDueMs, nowMs)
+  state.keepDueMs = Math.max(state.keepDueMs, nowMs)
+  state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
+  delayReach(state.reach, nowMs)
+  delayJoining(state.joining, nowMs)
+}
+
+/** Counts a peer's messages. Returns false if it sends more in a second than we take. */
+function withinRateLimit(state: Membership, peer: PeerId, nowMs: number): boolean {
+  const { meters } = state
+  const second = Math.floor(nowMs / 1_000)
+  if (second !== state.metersSecond) meters.clear() // so that the map does not grow for ever
+  state.metersSecond = second
+  const count = (meters.get(peer) ?? 0) + 1
+  meters.set(peer, count)
+  for (const [oldest] of meters) {
+    if (meters.size <= LIMITS.meters) break
+    meters.delete(oldest)
+  }
+  return count <= LIMITS.messagesPerSecond
+}

@@ -1,0 +1,239 @@
+/**
+ * What members tell each other about refs: who mirrors each, and how often each is read. A mirror and a
+ * reader tell the members that carry the ref, and those tell any member that asks them for the ref. Each
+ * statement expires. A false one does little harm: a member asks another in vain, or uses disk space that it
+ * offered for mirrors.
+ */
+import type { PeerId } from '../base/block.ts'
+import { type Codec, hex, list, struct, type Tagged, tagged, text, varint } from '../base/codec.ts'
+import { SHA256_BYTES } from '../base/crypto.ts'
+import { MIRRORS_MAX, type Mirrors } from './mirrors.ts'
+
+/** How often a mirror tells of itself, and how long that counts, ms. One message may get lost. */
+export const ADVERTISE_MS = 10_000
+const MIRROR_TTL_MS = 35_000
+/** Over how long a reader counts what it read before it tells, and how long that counts, ms. */
+export const HEAT_MS = 5_000
+const READS_TTL_MS = 15_000
+/** How many blocks read within `HEAT_MS` are worth a mirror: ten files, or 10 MiB, a second. A guess. */
+export const HOT_BLOCKS = 50
+/** Mirrors on demand of one ref. */
+const MIRRORS_MOST = 16
+/** What one reader tells counts for at most this many blocks, so that it can't call for many mirrors. */
+const READER_BLOCKS_MAX = 4 * HOT_BLOCKS
+/** Refs that are remembered, and members for each, at 100 bytes each. Guesses. */
+const REFS_MAX = 4_096
+const PEERS_MAX = 64
+/** Mirrors of one ref, and refs, in one message. */
+const THERE_MAX = 32
+const READS_MAX = 256
+
+const id = hex(SHA256_BYTES)
+const peerId = text(64) as Codec<string> as Codec<PeerId>
+
+export const MIRROR_MESSAGES = {
+  /** "I have a whole root of each of these." */
+  'mirror-here': tagged(130, { refs: list(id, MIRRORS_MAX) }),
+  /** "These members told me that they mirror it, this many milliseconds ago." */
+  'mirror-there': tagged(131, { id, peers: list(struct({ peer: peerId, agoMs: varint }), THERE_MAX) })
+}
+export const HEAT_MESSAGES = {
+  /** "I asked other members for this many blocks of these refs within the last `HEAT_MS`." */
+  'ref-heat': tagged(132, { refs: list(struct({ id, blocks: varint }), READS_MAX) }),
+  /** "All readers that told me asked for this many blocks." */
+  'ref-warm': tagged(133, { id, blocks: varint })
+}
+
+export type MirrorMessage = Tagged<typeof MIRROR_MESSAGES>
+export type HeatMessage = Tagged<typeof HEAT_MESSAGES>
+type Sent = { type: 'send'; to: PeerId; message: MirrorMessage | HeatMessage }
+
+/** For each ref, members with a number of blocks and until when that counts. The ref told of last is last. */
+type ExpiringTable = Map<string, Map<PeerId, { blocks: number; untilMs: number }>>
+
+export interface MirrorDirectory {
+  /** Members that mirror a ref. */
+  readonly mirrors: ExpiringTable
+  /** What each reader of a ref told us. */
+  readonly readers: ExpiringTable
+  /** What carriers of a ref told us about all of its readers. */
+  readonly carriers: ExpiringTable
+  /** Blocks that were read here since this member last told, by ref. */
+  readonly own: Map<string, number>
+  tellMirrorsAtMs: number
+  tellReadsAtMs: number
+}
+
+export function createMirrorDirectory(): MirrorDirectory {
+  const never = { tellMirrorsAtMs: Number.POSITIVE_INFINITY, tellReadsAtMs: Number.POSITIVE_INFINITY }
+  return { mirrors: new Map(), readers: new Map(), carriers: new Map(), own: new Map(), ...never }
+}
+
+function write(
+  book: ExpiringTable,
+  ref: string,
+  peer: PeerId,
+  word: { blocks: number; untilMs: number }
+): void {
+  const words = book.get(ref) ?? new Map()
+  book.delete(ref)
+  book.set(ref, words)
+  if (book.size > REFS_MAX) book.delete(book.keys().next().value as string)
+  if (words.size < PEERS_MAX || words.has(peer)) words.set(peer, word)
+}
+
+/** The entries of a ref that still count. */
+function read(book: ExpiringTable, ref: string, nowMs: number) {
+  const words = book.get(ref)
+  for (const [peer, { untilMs }] of words ?? []) if (untilMs <= nowMs) words?.delete(peer)
+  if (words?.size === 0) book.delete(ref)
+  return [...(words ?? [])].map(([peer, word]) => ({ peer, ...word }))
+}
+
+/** Blocks of a ref are being asked of other members. */
+export function recordRead(told: MirrorDirectory, ref: string, blocks: number, nowMs: number): void {
+  const { own } = told
+  if (own.size >= REFS_MAX && !own.has(ref)) return
+  own.set(ref, (own.get(ref) ?? 0) + blocks)
+  if (told.tellReadsAtMs === Number.POSITIVE_INFINITY) told.tellReadsAtMs = nowMs + HEAT_MS
+}
+
+export interface DirectoryScene {
+  self: PeerId
+  mirrors: Mirrors
+  carriersOf(id: string): readonly PeerId[]
+  nowMs: number
+}
+
+/** Tells the carriers of refs which of them this member mirrors, and how often it reads them. */
+export function directoryTick(told: MirrorDirectory, scene: DirectoryScene): Sent[] {
+  return [...advertiseMirrors(told, scene), ...reportReads(told, scene)]
+}
+
+function advertiseMirrors(told: MirrorDirectory, { mirrors, carriersOf, nowMs }: DirectoryScene): Sent[] {
+  const whole = [...mirrors.byId.values()].filter((mirror) => mirror.whole !== undefined)
+  if (whole.length === 0) told.tellMirrorsAtMs = Number.POSITIVE_INFINITY
+  else if (told.tellMirrorsAtMs === Number.POSITIVE_INFINITY) told.tellMirrorsAtMs = nowMs
+  if (nowMs < told.tellMirrorsAtMs) return []
+  told.tellMirrorsAtMs = nowMs + ADVERTISE_MS
+  const refs = whole.map((mirror) => mirror.id)
+  return byCarrier(refs, carriersOf, (one) => one).map(([to, all]) => {
+    return { type: 'send', to, message: { type: 'mirror-here', refs: all } }
+  })
+}
+
+/** Tells how often refs are read. One that is hardly read is left out. */
+function reportReads(told: MirrorDirectory, { self, carriersOf, nowMs }: DirectoryScene): Sent[] {
+  if (nowMs < told.tellReadsAtMs) return []
+  told.tellReadsAtMs = Number.POSITIVE_INFINITY
+  const refs = [...told.own].filter(([, blocks]) => blocks >= HOT_BLOCKS / PEERS_MAX)
+  told.own.clear()
+  for (const [ref, blocks] of refs) writeReads(told, ref, self, blocks, nowMs)
+  const reads = refs.map(([ref, blocks]) => ({ id: ref, blocks }))
+  return byCarrier(reads, carriersOf, (one) => one.id).map(([to, all]) => {
+    return { type: 'send', to, message: { type: 'ref-heat', refs: all.slice(0, READS_MAX) } }
+  })
+}
+
+function byCarrier<T>(
+  all: readonly T[],
+  carriersOf: DirectoryScene['carriersOf'],
+  refOf: (one: T) => string
+) {
+  const byPeer = new Map<PeerId, T[]>()
+  for (const one of all) {
+    for (const peer of carriersOf(refOf(one))) {
+      const told = byPeer.get(peer)
+      if (told === undefined) byPeer.set(peer, [one])
+      else told.push(one)
+    }
+  }
+  return [...byPeer]
+}
+
+function writeReads(
+  { readers }: MirrorDirectory,
+  ref: string,
+  peer: PeerId,
+  reads: number,
+  nowMs: number
+): void {
+  const blocks = Math.min(reads, READER_BLOCKS_MAX)
+  write(readers, ref, peer, { blocks, untilMs: nowMs + READS_TTL_MS })
+}
+
+export function onDirectoryMessage(
+  told: MirrorDirectory,
+  from: PeerId,
+  message: MirrorMessage | HeatMessage,
+  nowMs: number
+): void {
+  const { mirrors, carriers } = told
+  const noteMirror = (ref: string, peer: PeerId, agoMs: number): void => {
+    const known = mirrors.get(ref)?.get(peer)?.untilMs ?? 0
+    const untilMs = Math.max(known, nowMs + MIRROR_TTL_MS - agoMs)
+    if (untilMs > nowMs) write(mirrors, ref, peer, { blocks: 0, untilMs })
+  }
+  switch (message.type) {
+    case 'mirror-here':
+      for (const ref of message.refs) noteMirror(ref, from, 0)
+      return
+    case 'mirror-there':
+      for (const { peer, agoMs } of message.peers) noteMirror(message.id, peer, agoMs)
+      return
+    case 'ref-heat':
+      for (const { id: ref, blocks } of message.refs) writeReads(told, ref, from, blocks, nowMs)
+      return
+    case 'ref-warm': {
+      const blocks = Math.min(message.blocks, MIRRORS_MOST * HOT_BLOCKS)
+      write(carriers, message.id, from, { blocks, untilMs: nowMs + READS_TTL_MS })
+    }
+  }
+}
+
+/** Members that told lately that they mirror a ref. */
+export function mirrorsOf({ mirrors }: MirrorDirectory, ref: string, nowMs: number): PeerId[] {
+  return read(mirrors, ref, nowMs).map(({ peer }) => peer)
+}
+
+/** How many blocks of a ref all readers together read, as they told us. */
+function readsOf({ readers }: MirrorDirectory, ref: string, nowMs: number): number {
+  return read(readers, ref, nowMs).reduce((sum, { blocks }) => sum + blocks, 0)
+}
+
+/** A member asked for a ref. Tells it who mirrors the ref, this member included, and how often it is read. */
+export function shareDirectory(
+  told: MirrorDirectory,
+  { byId }: Mirrors,
+  { ref, self, to }: { ref: string; self: PeerId; to: PeerId },
+  nowMs: number
+): Sent[] {
+  const others = read(told.mirrors, ref, nowMs).filter(({ peer }) => peer !== to && peer !== self)
+  const own = byId.get(ref)?.whole === undefined ? [] : [{ peer: self, agoMs: 0 }]
+  const peers = others.map(({ peer, untilMs }) => {
+    return { peer, agoMs: Math.max(0, Math.round(nowMs + MIRROR_TTL_MS - untilMs)) }
+  })
+  const all = [...own, ...peers].slice(0, THERE_MAX)
+  const blocks = readsOf(told, ref, nowMs)
+  const sent: Sent[] = []
+  if (all.length > 0) sent.push({ type: 'send', to, message: { type: 'mirror-there', id: ref, peers: all } })
+  if (blocks > 0) sent.push({ type: 'send', to, message: { type: 'ref-warm', id: ref, blocks } })
+  return sent
+}
+
+/**
+ * Whether a member that is willing should mirror a ref. The more often it is read, the more members do. They
+ * are ordered by their ids, so that all agree on which of them are too many. A new one comes last.
+ */
+export function isWorthMirroring(
+  told: MirrorDirectory,
+  { ref, self, isOne }: { ref: string; self: PeerId; isOne: boolean },
+  nowMs: number
+): boolean {
+  // A carrier that started lately knows of fewer readers than the others.
+  const heard = read(told.carriers, ref, nowMs).map(({ blocks }) => blocks)
+  const most = Math.max(readsOf(told, ref, nowMs), ...heard)
+  const worth = Math.min(MIRRORS_MOST, Math.floor(most / HOT_BLOCKS))
+  const before = mirrorsOf(told, ref, nowMs).filter((peer) => peer !== self && (!isOne || peer < self))
+  return before.length < worth
+}

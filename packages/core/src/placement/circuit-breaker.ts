@@ -1,0 +1,49 @@
+/**
+ * The mass-loss brake. If much of the network disappears at once, it is most likely cut off, and will be
+ * back. Copying all that it holds would cost hours of traffic for nothing, and more when it returns. So the
+ * dead keep their places meanwhile, and only what has a single living copy is repaired (`holders.ts`).
+ */
+import type { PeerId } from '../base/block.ts'
+
+/** What counts as a partition: ten members with over a third of the capacity die within ten minutes. */
+const MEMBERS_MIN = 10
+const CAPACITY_PART = 1 / 3
+const WINDOW_MS = 600_000
+/** The brake ends after this, ms, even if no member comes back. */
+const OPEN_MS = 600_000
+
+export interface CircuitBreaker {
+  /** Members that died within the window and are not back, with the bytes that each offered. */
+  readonly gone: Map<PeerId, { atMs: number; capacity: number }>
+  /** Until when the dead keep their places. -Infinity while the brake is off. */
+  untilMs: number
+}
+
+export function createCircuitBreaker(): CircuitBreaker {
+  return { gone: new Map(), untilMs: Number.NEGATIVE_INFINITY }
+}
+
+/** A member was found dead. `living`: the capacity of all living members, bytes. */
+export function noteGone(
+  brake: CircuitBreaker,
+  member: { id: PeerId; capacity: number },
+  living: number,
+  nowMs: number
+): void {
+  for (const [id, { atMs }] of brake.gone) if (atMs <= nowMs - WINDOW_MS) brake.gone.delete(id)
+  brake.gone.set(member.id, { atMs: nowMs, capacity: member.capacity })
+  if (isMassLoss(brake, living)) brake.untilMs = nowMs + OPEN_MS
+}
+
+/** A member is back. Once enough are, the brake ends, and the rest is repaired as usual. */
+export function noteBack(brake: CircuitBreaker, id: PeerId, living: number): void {
+  if (!brake.gone.delete(id) || isMassLoss(brake, living)) return
+  brake.untilMs = Number.NEGATIVE_INFINITY
+}
+
+function isMassLoss({ gone }: CircuitBreaker, living: number): boolean {
+  if (gone.size < MEMBERS_MIN) return false
+  let lost = 0
+  for (const { capacity } of gone.values()) lost += capacity
+  return lost > CAPACITY_PART * (lost + living)
+}

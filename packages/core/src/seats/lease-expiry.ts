@@ -1,0 +1,170 @@
+/**
+ * Letting go of blocks whose owners' leases are over. A copy goes once that holds for everybody who claims
+ * the block, and each member that must hold it has said so. So a member that counted wrongly, or was cut off,
+ * deletes nothing, and the holders let go at about the same time. Whichever is later still shows the block to
+ * the others: for a while they do not fetch it again.
+ */
+import { type BlockKey, type PeerId, SLOTS, slotOf } from '../base/block.ts'
+import type { Crypto } from '../base/crypto.ts'
+import { claimsDigest } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import {
+  advanceLeases,
+  allExpired,
+  CHECKS_PER_LEASE,
+  checkIntervalMs,
+  createLeases,
+  expiredToReport,
+  hasReportedExpiry,
+  isExpired,
+  type Leases,
+  ownerCame,
+  ownerClaims,
+  ownersAlone,
+  ownerWent
+} from './leases.ts'
+import type { OwnedCopy, OwnedEvent, SeatAction } from './messages.ts'
+import type { SeatRules } from './rules.ts'
+
+/** Slots whose blocks are looked at in one go. All of them take a quarter of the time between two looks. */
+const PAGE_SLOTS = 4_096
+const WALK_PART = 4
+/** Copies that one page may have. The next walk finds the others. */
+const PAGE_COPIES_MAX = 1_024
+/** Blocks that are remembered as let go of. With as many, no more go until the first are forgotten. */
+const DROPPED_MAX = 65_536
+/** For how many looks: the slowest holder begins one later, and then walks. */
+const DROPPED_LOOKS = 4
+
+export interface LeaseExpiry {
+  readonly leases: Leases
+  /** How many looks there were. */
+  looks: number
+  /** The slot that the walk has come to. Undefined between two walks. */
+  fromSlot: number | undefined
+  /** The page that the disk is asked for. */
+  listing: number | undefined
+  pageDueMs: number
+  nextToken: number
+  /** Copies that were let go of, with the digest of their claims. The first to go comes first. */
+  readonly dropped: Map<BlockKey, { readonly claims: string; readonly untilMs: number }>
+  /** Copies that the disk is deleting. */
+  readonly going: Set<BlockKey>
+}
+
+/** What this room knows of the rest of a node. */
+export interface ExpiryScene {
+  readonly self: PeerId
+  readonly holders: Holders
+  readonly sha256: Crypto['sha256']
+  lives(id: PeerId): boolean
+  /** Since when a member is known, ms. */
+  knownSinceMs(id: PeerId): number | undefined
+  /** All other members that live. */
+  others(): readonly PeerId[]
+  /** Whether this member sees most of the network. */
+  isTogether(): boolean
+}
+
+export function createLeaseExpiry(rules: SeatRules, nowMs: number): LeaseExpiry {
+  const none = { looks: 0, fromSlot: undefined, listing: undefined, pageDueMs: nowMs, nextToken: 1 }
+  return { leases: createLeases(rules, nowMs), ...none, dropped: new Map(), going: new Set() }
+}
+
+export function expiryDeadline({ leases, fromSlot, listing, pageDueMs }: LeaseExpiry): number {
+  const lookMs = leases.lookedMs + checkIntervalMs(leases)
+  return fromSlot === undefined || listing !== undefined ? lookMs : Math.min(lookMs, pageDueMs)
+}
+
+export function expiryTick(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): SeatAction[] {
+  const { leases } = lapses
+  const isDue = nowMs >= leases.lookedMs + checkIntervalMs(leases)
+  return [...(isDue ? checkLeases(lapses, scene, nowMs) : []), ...scanNextPage(lapses, nowMs)]
+}
+
+/** Tells all others whose lease is over, and begins a walk over the disk unless one is under way. */
+function checkLeases(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): SeatAction[] {
+  const { leases, dropped } = lapses
+  advanceLeases(leases, { isTogether: scene.isTogether() }, nowMs)
+  for (const [key, { untilMs }] of dropped) {
+    if (untilMs > nowMs) break
+    dropped.delete(key)
+  }
+  const owners = expiredToReport(leases, nowMs)
+  // Once in a lease all is looked at: somebody may have put something without ever taking part.
+  const isWalkDue = owners.length > 0 || lapses.looks++ % CHECKS_PER_LEASE === 0
+  if (isWalkDue && lapses.fromSlot === undefined) Object.assign(lapses, { fromSlot: 0, pageDueMs: nowMs })
+  if (owners.length === 0) return []
+  return scene.others().map((to) => ({ type: 'send', to, message: { type: 'lapsed', owners } }))
+}
+
+function scanNextPage(lapses: LeaseExpiry, nowMs: number): SeatAction[] {
+  const { leases, fromSlot, listing, pageDueMs } = lapses
+  if (fromSlot === undefined || listing !== undefined || nowMs < pageDueMs) return []
+  const token = lapses.nextToken++
+  const next = fromSlot + PAGE_SLOTS
+  const dueMs = nowMs + (checkIntervalMs(leases) * PAGE_SLOTS) / SLOTS / WALK_PART
+  Object.assign(lapses, { listing: token, fromSlot: next < SLOTS ? next : undefined, pageDueMs: dueMs })
+  const by = allExpired(leases, nowMs)
+  return [{ type: 'list-owned', token, fromSlot, slots: PAGE_SLOTS, by, limit: PAGE_COPIES_MAX }]
+}
+
+/** The disk has said who claims what. An owner that is not there and was not known to be away is so now. */
+export function onOwned(
+  lapses: LeaseExpiry,
+  scene: ExpiryScene,
+  event: OwnedEvent,
+  nowMs: number
+): SeatAction[] {
+  if (event.token !== lapses.listing) return []
+  lapses.listing = undefined
+  const { leases, dropped, going } = lapses
+  for (const id of event.owners) {
+    if (scene.lives(id)) continue
+    ownerWent(leases, id, scene.knownSinceMs(id) ?? nowMs, nowMs)
+    ownerClaims(leases, id, nowMs)
+  }
+  for (const { owners } of event.copies) {
+    if (owners.length > 0 && owners.every((id) => isExpired(leases, id, nowMs)))
+      ownersAlone(leases, owners, nowMs)
+  }
+  const room = Math.max(0, DROPPED_MAX - dropped.size)
+  const copies = event.copies.filter((copy) => mayDelete(leases, scene, copy, nowMs)).slice(0, room)
+  const untilMs = nowMs + DROPPED_LOOKS * checkIntervalMs(leases)
+  for (const { key, claims } of copies) {
+    dropped.delete(key)
+    dropped.set(key, { claims: claimsDigest(claims, scene.sha256), untilMs })
+    going.add(key)
+  }
+  return copies.length === 0 ? [] : [{ type: 'drop-lapsed', copies }]
+}
+
+function mayDelete(
+  leases: Leases,
+  { self, holders }: ExpiryScene,
+  { key, replicas, owners }: OwnedCopy,
+  nowMs: number
+): boolean {
+  const others = actingHolders(holders, slotOf(key), replicas).filter((id) => id !== self)
+  const isAgreed = (owner: PeerId) => others.every((by) => hasReportedExpiry(leases, by, owner))
+  return owners.length > 0 && owners.every((owner) => isExpired(leases, owner, nowMs) && isAgreed(owner))
+}
+
+/** The disk has deleted these copies, or not. */
+export function onDropped({ going }: LeaseExpiry, keys: readonly BlockKey[]): void {
+  for (const key of keys) going.delete(key)
+}
+
+/** An owner is there. What it still has itself is fetched at once, though its lease was over. */
+export function ownerIsBack({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs: number): void {
+  if (isExpired(leases, id, nowMs)) dropped.clear()
+  ownerCame(leases, id)
+}
+
+/** Whether another member still has a copy of what was let go of here, under the same claims. */
+export function isDropped(
+  { dropped }: LeaseExpiry,
+  { key, claims }: { key: BlockKey; claims: string }
+): boolean {
+  return dropped.get(key)?.claims === claims
+}

@@ -1,0 +1,99 @@
+/** What members tell each other about seats, and what the last run of this one has kept. */
+import type { PeerId } from '../base/block.ts'
+import { onAbsences, onSeats } from './bootstrap.ts'
+import { absences, onExpiryReport, takeAbsences } from './leases.ts'
+import {
+  type Absence,
+  type SeatAction,
+  type SeatMessage,
+  VOUCHERS_PER_MESSAGE,
+  type Voucher
+} from './messages.ts'
+import { onReport } from './reports.ts'
+import { byAge, hearVouchers, takeSeats } from './seats.ts'
+import type { Rounds } from './state.ts'
+
+/**
+ * Between two answers to one member that asks who has a seat, ms: the question is short, and the answer long.
+ */
+const ANSWER_GAP_MS = 3_000
+/** Members of which it is known when they were answered. */
+const ANSWERED_MAX = 1_024
+
+export function onSeatMessage(
+  rounds: Rounds,
+  from: PeerId,
+  message: SeatMessage,
+  nowMs: number
+): SeatAction[] {
+  switch (message.type) {
+    case 'vouchers':
+      hearVouchers(rounds.seats, from, message.vouchers, nowMs)
+      return []
+    case 'reports':
+      for (const one of message.reports) {
+        const found = onReport(rounds.reports, rounds.seats, one, { crypto: rounds.crypto, nowMs })
+        if (found.length > 0) hearVouchers(rounds.seats, one.by, found, nowMs)
+      }
+      return []
+    case 'ask-seats':
+      if (nowMs < (rounds.answered.get(from) ?? Number.NEGATIVE_INFINITY) + ANSWER_GAP_MS) return []
+      if (rounds.answered.size >= ANSWERED_MAX) rounds.answered.clear()
+      rounds.answered.set(from, nowMs)
+      return answerTo(rounds, from, nowMs)
+    case 'seats':
+      if (rounds.learning !== undefined) onSeats(rounds.learning, from, message)
+      return []
+    case 'absences':
+      if (rounds.learning !== undefined) onAbsences(rounds.learning, from, message.absences)
+      return []
+    case 'lapsed':
+      onExpiryReport(rounds.lapses.leases, from, message.owners, nowMs)
+      return []
+  }
+}
+
+/** Who is away comes first: the asker is done with the last page of seats. */
+function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
+  const away = absences(rounds.lapses.leases, nowMs)
+  const messages: SeatMessage[] = [
+    ...(away.length === 0 ? [] : pagesOf(away)).map(
+      (page) => ({ type: 'absences', absences: page }) as const
+    ),
+    ...pagesOf(keptSeats(rounds, nowMs)).map((seats, at, all) => {
+      return { type: 'seats', seats, last: at === all.length - 1 } as const
+    })
+  ]
+  return messages.map((message) => ({ type: 'send', to, message }))
+}
+
+/** All that were vouched for, as they are told to others and kept for the next start. */
+export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
+  return byAge(seats.vouched).map(([id, { sinceMs, range }]) => {
+    return { id, knownMs: Math.round(nowMs - sinceMs), range }
+  })
+}
+
+/** What the last run kept. It holds until the others have said what is now. */
+export function restoreSeats(
+  rounds: Rounds,
+  { seats: kept, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
+  nowMs: number
+): void {
+  takeAbsences(rounds.lapses.leases, away, nowMs)
+  if (kept.length === 0 || rounds.learning === undefined) return
+  takeSeats(rounds.seats, kept, nowMs)
+  // A founder that nobody has joined yet learns from no stranger what its network is.
+  if ([...rounds.seats.vouched.keys()].every((id) => id === rounds.self) && rounds.seats.vouched.size > 0) {
+    rounds.learning = undefined
+  }
+  rounds.endMs = nowMs // so that they count at once
+}
+
+export function pagesOf<T>(told: readonly T[]): T[][] {
+  const pages: T[][] = [told.slice(0, VOUCHERS_PER_MESSAGE)]
+  for (let at = VOUCHERS_PER_MESSAGE; at < told.length; at += VOUCHERS_PER_MESSAGE) {
+    pages.push(told.slice(at, at + VOUCHERS_PER_MESSAGE))
+  }
+  return pages
+}

@@ -1,0 +1,90 @@
+/**
+ * What the seats mean for placement. A member weighs more the longer it is known, and the members of one
+ * address range together weigh no more than the rules say. The older half of all weight are the elders:
+ * one copy of everything lies on them, so who came later can't hold all copies of anything.
+ */
+import type { PeerId } from '../base/block.ts'
+import { type PlacedMember, weightOf } from '../placement/rendezvous.ts'
+import type { Seating } from '../placement/seating.ts'
+import type { SeatRules } from './rules.ts'
+import { byAge, type Seats, type Vouched } from './seats.ts'
+
+/** How often the weight of a member may have doubled. The cap of its range ends it long before. */
+const DOUBLINGS_MAX = 30
+
+interface Known {
+  /** Bytes that a member says it offers. */
+  capacityOf: (id: PeerId) => number
+  /** The elders are half of the members that live. Dead ones can't hold the copy that has to survive. */
+  lives: (id: PeerId) => boolean
+}
+
+export function seatingOf(seats: Seats, { capacityOf, lives }: Known, nowMs: number) {
+  const { seated, rules } = seats
+  const weights = new Map<PeerId, number>()
+  for (const [id, { sinceMs }] of seated) {
+    weights.set(id, weightOf(countedBytes(rules, { offered: capacityOf(id), knownMs: nowMs - sinceMs })))
+  }
+  const members = capped(seated, weights, weightOf(rules.rangeBytes))
+  const newcomers = new Map<PeerId, PlacedMember>()
+  for (const [id, { range }] of newcomersOf(seats)) {
+    newcomers.set(id, { id, weight: weightOf(Math.min(capacityOf(id), rules.startBytes)), zone: range })
+  }
+  const elders = eldersOf([...members.values()].filter(({ id }) => lives(id)))
+  return { members, newcomers, elders } satisfies Seating
+}
+
+/** How much of what a member offers counts. */
+function countedBytes(
+  { startBytes, ageingMs }: SeatRules,
+  { offered, knownMs }: { offered: number; knownMs: number }
+): number {
+  const doublings = Math.min(DOUBLINGS_MAX, Math.max(0, Math.floor(knownMs / ageingMs) - 1))
+  return Math.min(offered, startBytes * 2 ** doublings)
+}
+
+/** The placed members, the oldest first. Those of a range that is too heavy are made lighter alike. */
+function capped(
+  seated: ReadonlyMap<PeerId, Vouched>,
+  weights: ReadonlyMap<PeerId, number>,
+  most: number
+): Map<PeerId, PlacedMember> {
+  const sums = new Map<string, number>()
+  for (const [id, { range }] of seated) {
+    sums.set(range, (sums.get(range) ?? 0) + (weights.get(id) as number))
+  }
+  const members = new Map<PeerId, PlacedMember>()
+  for (const [id, { range }] of seated) {
+    const sum = sums.get(range) as number
+    const own = weights.get(id) as number
+    const weight = sum <= most ? own : Math.max(1, Math.floor((own * most) / sum))
+    members.set(id, { id, weight, zone: range })
+  }
+  return members
+}
+
+/** The oldest members that have half of the weight together. @param members the oldest first */
+function eldersOf(members: readonly PlacedMember[]): Set<PeerId> {
+  let total = 0
+  for (const { weight } of members) total += weight
+  const elders = new Set<PeerId>()
+  let sum = 0
+  for (const { id, weight } of members) {
+    if (2 * sum >= total) break
+    elders.add(id)
+    sum += weight
+  }
+  return elders
+}
+
+/** Those that were vouched for and are too young for a seat: of each range only as many as could get one. */
+function newcomersOf({ seated, vouched, rules }: Seats): [PeerId, Vouched][] {
+  const inRange = new Map<string, number>()
+  for (const { range } of seated.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)
+  return byAge(vouched).filter(([id, { range }]) => {
+    if (seated.has(id)) return false
+    const before = inRange.get(range) ?? 0
+    inRange.set(range, before + 1)
+    return before < rules.rangeMembers
+  })
+}

@@ -1,0 +1,85 @@
+/**
+ * When a member that was asked for blocks counts as late, when as silent, and when it is given up. These
+ * times depend on how fast members answer now. They are worked out once for each look at all transfers,
+ * because a busy reader has hundreds of them.
+ */
+import type { DataConfig } from '../base/config.ts'
+import { type Hedge, hedgeAfter } from './hedge.ts'
+import type { Loads } from './peer-load.ts'
+import { type RtoEstimator, rtoMs } from './rto.ts'
+import type { Transfer } from './transfers.ts'
+
+/** What is needed to know of a transfer. */
+export type Asked = Pick<Transfer, 'from' | 'purpose' | 'startedMs' | 'heardMs'> & { keys: { size: number } }
+
+/** How long to wait for members now, ms. */
+export interface FetchTimeouts {
+  readonly loads: Loads
+  readonly hedge: Hedge
+  /** After this time between answers a member counts as silent. */
+  readonly readMs: number
+  readonly repairMs: number
+  /** After this time another member is asked for what this one was to bring for repair. */
+  readonly lateMs: number
+  readonly givenUpMs: number
+}
+
+interface Pacing {
+  readonly config: DataConfig
+  readonly loads: Loads
+  readonly hedge: Hedge
+  /** How long members take between answers to reads, and to repairs. */
+  readonly readPace: RtoEstimator
+  readonly pace: RtoEstimator
+}
+
+/** A member that answers other transfers first may take this many times as long. No longer, though. */
+const BUSY_FACTOR = 5
+
+/** The times as of now. They change with each answer of any member. */
+export function currentTimeouts({ config, loads, hedge, readPace, pace }: Pacing): FetchTimeouts {
+  const { hedgeAfterMs, readTimeoutMs, repairHedgeMs, fetchTimeoutMs } = config
+  const unknown = readPace.meanMs === undefined
+  return {
+    loads,
+    hedge,
+    readMs: unknown ? hedgeAfterMs : rtoMs(readPace, hedgeAfterMs, readTimeoutMs / 4),
+    repairMs: hedgeAfterMs,
+    lateMs: rtoMs(pace, repairHedgeMs, fetchTimeoutMs / 2),
+    givenUpMs: fetchTimeoutMs
+  }
+}
+
+/** Since when a member has answered neither this transfer nor another one. */
+export function quietSinceMs(loads: Loads, { from, startedMs }: Asked): number {
+  return Math.max(startedMs, loads.get(from)?.heardMs ?? 0)
+}
+
+/** When another member is asked, too. If nothing of a read has come yet, this may be sooner. */
+export function silentAtMs(lateness: FetchTimeouts, asked: Asked): number {
+  const { purpose, heardMs, keys } = asked
+  const failedMs = failedAtMs(lateness, asked)
+  if (purpose !== 'read' || heardMs !== undefined) return failedMs
+  const waitMs = hedgeAfter(lateness.hedge, keys.size)
+  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(lateness.loads, asked) + waitMs)
+}
+
+/** When the member counts as silent. If all members are slow, as on a slow link, this is later. */
+export function failedAtMs(lateness: FetchTimeouts, asked: Asked): number {
+  return waitUntilMs(lateness, asked, asked.purpose === 'read' ? lateness.readMs : lateness.repairMs)
+}
+
+/** Reads are never late: they ask another member when the first is silent. */
+export function lateAtMs(lateness: FetchTimeouts, asked: Asked): number {
+  if (asked.purpose === 'read') return Number.POSITIVE_INFINITY
+  return waitUntilMs(lateness, asked, lateness.lateMs)
+}
+
+export function givenUpAtMs({ givenUpMs }: FetchTimeouts, { startedMs, heardMs }: Asked): number {
+  return (heardMs ?? startedMs) + givenUpMs
+}
+
+function waitUntilMs({ loads }: FetchTimeouts, asked: Asked, waitMs: number): number {
+  const { startedMs, heardMs } = asked
+  return Math.min(quietSinceMs(loads, asked) + waitMs, (heardMs ?? startedMs) + BUSY_FACTOR * waitMs)
+}

@@ -1,0 +1,63 @@
+/**
+ * How much time and room repair takes while this node serves people. It takes a share that rises with
+ * urgency. If only one copy is left, or nobody is served, it takes everything. Otherwise it fetches in small
+ * pieces, and rests after each in proportion to the time that the piece took. So the share is one of what
+ * this disk, this link and these members can do now, and nobody has to know how much that is.
+ */
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+
+/**
+ * People count as served for this long after a request, ms: others may serve what they read next. A guess.
+ */
+const BUSY_MS = 3_000
+/** The longest rest, ms. On a slow link a block takes a minute, and a rest of two would help nobody. */
+const REST_MS_MAX = 1_000
+
+export interface RepairThrottle {
+  /** Until when people count as served. -Infinity if none ever was. */
+  busyUntilMs: number
+  /** When the present piece was begun. */
+  sinceMs: number | undefined
+  /** The least number of known copies of the blocks that it brings. */
+  copies: number
+  restUntilMs: number
+}
+
+export function createRepairThrottle(): RepairThrottle {
+  const never = Number.NEGATIVE_INFINITY
+  return { busyUntilMs: never, sinceMs: undefined, copies: 1, restUntilMs: never }
+}
+
+export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean {
+  return nowMs < busyUntilMs
+}
+
+/** This node is serving somebody a read or a write. */
+export function noteServed(ration: RepairThrottle, nowMs: number): void {
+  // what was begun at full speed is no piece, so no rest follows
+  if (!isBusy(ration, nowMs) && ration.sinceMs !== undefined) ration.sinceMs = nowMs
+  ration.busyUntilMs = nowMs + BUSY_MS
+}
+
+/** Notes whether repair has anything under way. After a piece has ended, it rests. */
+export function updateThrottle(ration: RepairThrottle, underWay: boolean, nowMs: number): void {
+  if (underWay) {
+    ration.sinceMs ??= nowMs
+    return
+  }
+  if (ration.sinceMs === undefined) return
+  const tookMs = nowMs - ration.sinceMs
+  ration.sinceMs = undefined
+  // a third of the time with two copies left, a quarter with three
+  if (isBusy(ration, nowMs)) ration.restUntilMs = nowMs + Math.min(tookMs * ration.copies, REST_MS_MAX)
+}
+
+/**
+ * How many bytes repair may have under way, if the next block has this many known copies. 0: none now. What
+ * people read also counts as under way if it belongs on this disk. So a piece need not wait until nothing is
+ * under way.
+ */
+export function windowFor(ration: RepairThrottle, copies: number, nowMs: number): number {
+  if (copies <= 1 || !isBusy(ration, nowMs)) return LIMITS.repairWindowBytes
+  return nowMs >= ration.restUntilMs ? LIMITS.busyWindowBytes : 0
+}

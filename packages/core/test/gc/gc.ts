@@ -1,0 +1,97 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
+import {
+  cancelDeletion,
+  createGc,
+  type GcMessage,
+  gcDeadline,
+  gcForget,
+  gcTick,
+  isBeingReleased,
+  isGcEvent,
+  onDiffering,
+  onGcEvent,
+  onGcMessage,
+  onLost
+} from '../../src/gc/gc.ts'
+import { openAttempt } from '../../src/gc/release.ts'
+import { createFetches } from '../../src/transfer/fetch.ts'
+import { createWrites } from '../../src/transfer/write.ts'
+import { become, CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
+
+const LIFE = '01'.repeat(8)
+const ENDED = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
+const copy = { key: keyIn(1), replicas: 1, claims: [ENDED] }
+
+function scene(members = 3) {
+  const around = {
+    reconciler: createReconciler(peer(0), CONFIG, sha256, 0),
+    holders: holdersOf(members),
+    fetches: createFetches(peer(0), CONFIG),
+    writes: createWrites(peer(0), CONFIG)
+  }
+  return { state: createGc(peer(0), LIFE, CONFIG), around }
+}
+
+const freeing = suite('freeing')
+
+freeing('its events are its own', () => {
+  assert.ok(isGcEvent({ type: 'collect-now' }))
+  assert.not(isGcEvent({ type: 'tick' }))
+})
+
+freeing('what is about to be collected is promised to nobody, whatever was read of it', () => {
+  const { state, around } = scene(1)
+  const copies = [{ ...copy, claims: [{ ...ENDED, live: true }] }]
+  const release = { type: 'release', life: LIFE, attempt: 1, copies } as const
+  const [verify] = onGcMessage(state, around, peer(1), release, 0)
+  assert.ok(verify?.type === 'verify-copies')
+  onGcEvent(state, around, { type: 'collect-now' }, 0)
+  const list = gcTick(state, around, 0).find((one) => one.type === 'list-ended' && !one.collected)
+  assert.ok(list?.type === 'list-ended')
+  const listed = { copies: [{ ...copy, forMs: 0 }], spent: [], next: undefined }
+  const ended = { type: 'ended', token: list.token, ...listed } as const
+  onGcEvent(state, around, ended, 0)
+  const [going] = gcTick(state, around, CONFIG.collectIntervalMs).filter(({ type }) => type === 'collect')
+  assert.ok(going !== undefined, 'alone it needs nobody to agree')
+  const known = new Map([[copy.key, { held: true, replicas: 1, claims: copies[0]?.claims ?? [] }]])
+  const said = onGcEvent(state, around, { type: 'verified', token: verify.token, known }, 0)
+  assert.not(said.some((one) => one.type === 'send' && one.message.type === 'promise'))
+})
+
+freeing('what is called for is not let go of, and what is going is known', () => {
+  const { state, around } = scene()
+  openAttempt(state.strays.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
+  assert.not(isBeingReleased(state, copy.key))
+  cancelDeletion(state, [copy.key])
+  assert.is(state.strays.releases.copies.size, 0)
+  openAttempt(state.strays.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
+  const promise: GcMessage = { type: 'promise', life: LIFE, attempt: 2, keys: [copy.key] }
+  const [go] = onGcMessage(state, around, peer(1), promise, 0)
+  assert.is(go?.type, 'let-go')
+  assert.ok(isBeingReleased(state, copy.key))
+  onGcEvent(state, around, { type: 'gone', keys: [copy.key] }, 0)
+  assert.not(isBeingReleased(state, copy.key))
+})
+
+freeing('a member that is gone is asked for nothing, and a lost copy is not promised', () => {
+  const { state, around } = scene()
+  onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
+  gcForget(state, peer(1))
+  onLost(state, copy.key)
+  assert.not(gcTick(state, around, 0).some(({ type }) => type === 'take-claims'))
+  assert.ok(gcDeadline(state, around) > 0)
+})
+
+freeing('a member that leaves takes no claims: what it hands over stays the same', () => {
+  const { state, around } = scene()
+  const takes = () => gcTick(state, around, 0).some(({ type }) => type === 'take-claims')
+  onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
+  become(around.holders, 0, { state: 'leaving' })
+  assert.not(takes())
+  become(around.holders, 0, { state: 'alive' })
+  assert.ok(takes())
+})
+
+freeing.run()

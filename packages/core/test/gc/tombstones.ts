@@ -1,0 +1,74 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
+import { peerOf } from '../../src/anti-entropy/state.ts'
+import { type EndedCopy, isTombstoneExpired } from '../../src/gc/tombstones.ts'
+import { actingHolders } from '../../src/placement/holders.ts'
+import { placeOf } from '../../src/placement/place.ts'
+import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
+
+const N = 3
+const HOLDERS = holdersOf(5)
+const acting = (slot: number) => actingHolders(HOLDERS, slot, N)
+const slotWhere = (isOurs: boolean): number =>
+  Array.from({ length: 100 }, (_, slot) => slot).find(
+    (slot) => acting(slot).includes(peer(0)) === isOurs
+  ) as number
+const SLOT = slotWhere(true)
+const OTHERS = acting(SLOT).filter((id) => id !== peer(0))
+
+const old = (slot: number, forMs = CONFIG.keepEndedMs): EndedCopy => ({
+  key: keyIn(slot),
+  replicas: N,
+  claims: [{ claimant: 'aa'.repeat(33), sequence: 2, live: false }],
+  forMs
+})
+
+/** All holders were compared with, and nothing differs. */
+function alike() {
+  const reconciler = createReconciler(peer(0), CONFIG, sha256, 0)
+  for (const id of OTHERS) peerOf(reconciler, id).agreedVersion = 1
+  return { holders: HOLDERS, reconciler }
+}
+
+const ended = suite('isOutlived')
+
+ended('only what has ended for longer than anybody is remembered', () => {
+  assert.ok(CONFIG.keepEndedMs > CONFIG.forgetMs)
+  assert.ok(isTombstoneExpired(old(SLOT), alike(), CONFIG))
+  assert.not(isTombstoneExpired(old(SLOT, CONFIG.keepEndedMs - 1), alike(), CONFIG))
+})
+
+ended('not before each of its holders was compared with', () => {
+  for (const id of OTHERS) {
+    const around = alike()
+    around.reconciler.peers.delete(id)
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'it was never met')
+    peerOf(around.reconciler, id)
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'it was not compared with yet')
+    peerOf(around.reconciler, id).known = { root: '', untilMs: 0 }
+    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'all that differs is known')
+  }
+})
+
+ended('not while one of them may have something else in the slot, whatever N it wants', () => {
+  for (const replicas of [1, N, 32]) {
+    const around = alike()
+    const other = peerOf(around.reconciler, OTHERS[0] ?? peer(9))
+    other.differing.set(placeOf({ slot: SLOT, replicas }), undefined)
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG))
+    other.differing.clear()
+    other.changed.set(placeOf({ slot: SLOT, replicas }), 1)
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG))
+    other.changed.clear()
+    other.differing.set(placeOf({ slot: SLOT + 1, replicas }), undefined)
+    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'elsewhere it may')
+  }
+})
+
+ended('a member that need not hold the slot asks nobody', () => {
+  const around = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
+  assert.ok(isTombstoneExpired(old(slotWhere(false)), around, CONFIG))
+})
+
+ended.run()

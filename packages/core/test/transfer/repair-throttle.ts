@@ -1,0 +1,56 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
+import {
+  createRepairThrottle,
+  noteServed,
+  updateThrottle,
+  windowFor
+} from '../../src/transfer/repair-throttle.ts'
+
+const ration = suite('ration')
+
+ration('with nobody served, and of last copies, repair takes its whole window', () => {
+  const one = createRepairThrottle()
+  assert.is(windowFor(one, 2, 0), LIMITS.repairWindowBytes)
+  noteServed(one, 0)
+  assert.is(windowFor(one, 1, 1), LIMITS.repairWindowBytes)
+  assert.is(windowFor(one, 2, 1), LIMITS.busyWindowBytes)
+  assert.is(windowFor(one, 2, 3_000), LIMITS.repairWindowBytes, 'they are gone')
+})
+
+ration('after a piece it rests twice as long with two copies left, longer with more, and never long', () => {
+  for (const [copies, tookMs, restMs] of [
+    [2, 40, 80],
+    [3, 40, 120],
+    [2, 60_000, 1_000]
+  ] as const) {
+    const one = createRepairThrottle()
+    noteServed(one, 0)
+    one.copies = copies
+    updateThrottle(one, true, 10)
+    for (let atMs = 10; atMs < 10 + tookMs; atMs += 10) {
+      noteServed(one, atMs)
+      updateThrottle(one, true, atMs)
+    }
+    updateThrottle(one, false, 10 + tookMs)
+    const endMs = 10 + tookMs + restMs
+    noteServed(one, endMs - 1)
+    assert.is(windowFor(one, copies, endMs - 1), 0, `${copies} copies, ${tookMs} ms`)
+    assert.is(windowFor(one, copies, endMs), LIMITS.busyWindowBytes)
+    assert.is(windowFor(one, 1, endMs - 1), LIMITS.repairWindowBytes, 'a last copy waits for nothing')
+  }
+})
+
+ration('what was begun at full speed asks for no rest as long as itself', () => {
+  const one = createRepairThrottle()
+  one.copies = 2
+  updateThrottle(one, true, 0)
+  noteServed(one, 900)
+  updateThrottle(one, false, 910)
+  assert.is(one.restUntilMs, 930)
+  updateThrottle(one, false, 950)
+  assert.is(one.restUntilMs, 930, 'and what rests already does not rest longer')
+})
+
+ration.run()

@@ -1,0 +1,133 @@
+/**
+ * Members that lie about others, drawn from a seed. They rewrite what others say of themselves, invent
+ * members, and accuse everybody. In a private network, where members are trusted not to accuse, they only
+ * rewrite. No honest member may believe a word, and a true death must still be found.
+ */
+import {
+  type Gossip,
+  type LivingMember,
+  type MembershipAction,
+  type PeerId,
+  pick,
+  type Rumour,
+  seeded,
+  signFacts
+} from '@cairn/core'
+import {
+  factsOf,
+  type Members,
+  memberAt,
+  seals,
+  sees,
+  simulateMembers,
+  type Verdict
+} from '../engine/members.ts'
+import { LAN, LOSSY } from '../engine/network.ts'
+import { feed, kill, peerOf, runTo, runUntil } from '../engine/simulation.ts'
+
+const HONEST = 12
+const LIARS = 2
+/** Members that exist in what the liars say, and have keys. Nobody answers for them. */
+const INVENTED = 24
+const LIE_MS = 500
+const MEET_MS = 60_000
+const LYING_MS = 20_000
+/** A death is found by a failed probe of each member, and then a suspicion that few confirm. */
+const DEATH_MS = 60_000
+const HIGHEST = 2 ** 48
+
+const honest = Array.from({ length: HONEST }, (_, node) => node)
+const real = Array.from({ length: HONEST + LIARS }, (_, node) => node)
+const invented = Array.from({ length: INVENTED }, (_, i) => HONEST + LIARS + i)
+
+/** Plays one seed. Gives what an honest member believed or missed, or undefined. */
+export function byzantineGossip(seed: number, isPublic = seed % 2 === 1): string | undefined {
+  try {
+    return run(seed, isPublic)
+  } catch (error) {
+    return `${(error as Error).stack}`
+  }
+}
+
+function run(seed: number, isPublic: boolean): string | undefined {
+  const random = seeded(seed * 7_919 + 5)
+  const link = seed % 4 < 2 ? LAN : LOSSY
+  const nextMs = new Map<number, number>()
+  let lying = false
+  const sim: Members = simulateMembers({
+    seed,
+    nodes: HONEST + LIARS + INVENTED,
+    link,
+    isPublic,
+    twist(node, actions, nowMs) {
+      const isLiar = node >= HONEST && node < HONEST + LIARS
+      if (!lying || !isLiar || nowMs < (nextMs.get(node) ?? 0)) return actions
+      nextMs.set(node, nowMs + LIE_MS)
+      return [...actions, ...honest.map((to) => lie(sim, node, to, isPublic))]
+    }
+  })
+  for (const node of invented) kill(sim, node)
+  for (const node of real) if (node > 0) feed(sim, node, { type: 'join', addresses: [peerOf(0)] })
+  const haveMet = () => real.every((node) => sees(sim, node, 'alive', real))
+  if (runUntil(sim, MEET_MS, haveMet) === undefined) return 'members did not meet'
+  lying = true
+  runTo(sim, sim.nowMs + LYING_MS)
+  const believed = honest.flatMap((by) => falselyBelieved(sim, by))[0]
+  if (believed !== undefined) return believed
+  const victim = pick(random, HONEST)
+  kill(sim, victim)
+  const rest = honest.filter((node) => node !== victim)
+  const isKnown = () => rest.every((by) => memberAt(sim, by, victim)?.state === 'dead')
+  if (runUntil(sim, DEATH_MS, isKnown, 100) === undefined) return `the death of ${victim} was not found`
+  return undefined
+}
+
+function falselyBelieved(sim: Members, by: number): string[] {
+  const who = `member ${by} believed that`
+  const isAccused = ({ state }: Verdict) =>
+    state === 'dead' || (state === 'suspect' && sim.network.link.loss === 0)
+  const accused = sim.verdicts.filter((one) => one.by === by && one.of < HONEST && isAccused(one))
+  const rewritten = honest.filter((of) => memberAt(sim, by, of)?.capacity !== factsOf(of).capacity)
+  const phantoms = invented.filter((of) => memberAt(sim, by, of) !== undefined)
+  const incarnation = memberAt(sim, by, by)?.incarnation ?? 0
+  return [
+    ...rewritten.map((of) => `${who} ${of} has another capacity`),
+    ...phantoms.map((of) => `${who} ${of} exists`),
+    ...accused.map(({ of, state }) => `${who} ${of} was ${state}`),
+    ...(incarnation > LYING_MS / 500 ? [`member ${by} was driven to incarnation ${incarnation}`] : [])
+  ]
+}
+
+/** A message full of lies. The liar knows the present incarnations, as every member does. */
+function lie(sim: Members, liar: number, to: number, isPublic: boolean): MembershipAction {
+  const rumours: Rumour[] = []
+  for (const of of honest) {
+    const known = memberAt(sim, liar, of)
+    if (known === undefined || of === to) continue
+    const { signature: _, ...facts } = known
+    const better = {
+      ...facts,
+      state: 'alive',
+      capacity: 2 ** 48,
+      incarnation: known.incarnation + 1
+    } as LivingMember
+    rumours.push({ type: 'facts', member: of % 2 === 0 ? better : signFacts(better, seals(peerOf(liar))) })
+    if (isPublic) rumours.push(...accusations(known.id, known.incarnation))
+  }
+  if (isPublic) {
+    for (const of of invented) {
+      const member = { ...factsOf(of), id: peerOf(of), incarnation: 0, state: 'alive' } as const
+      rumours.push({ type: 'facts', member: signFacts(member, seals(peerOf(of))) })
+    }
+    rumours.push(...accusations(peerOf(to), memberAt(sim, liar, to)?.incarnation ?? 0))
+    rumours.push({ type: 'dead', id: peerOf(to), incarnation: HIGHEST - 1 })
+  }
+  const message: Gossip = { type: 'news', rumours }
+  return { type: 'send', to: peerOf(to), message }
+}
+
+function accusations(id: PeerId, incarnation: number): Rumour[] {
+  const accusers = [invented[0] as number, invented[1] as number, invented[2] as number].map(peerOf)
+  const suspects = accusers.map((accuser): Rumour => ({ type: 'suspect', id, incarnation, accuser }))
+  return [...suspects, { type: 'dead', id, incarnation }]
+}

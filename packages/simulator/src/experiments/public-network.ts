@@ -1,0 +1,311 @@
+/**
+ * A public network of 300 honest members for some months, and strangers who want to harm it. Full cores would
+ * take days for that. So the rules of seats and of placement, the same functions that nodes run, are stepped
+ * by two hours here, over a sample of the slots. All honest members hear the same, so one view stands for all
+ * of them.
+ */
+import {
+  actingHolders,
+  candidates,
+  createHolders,
+  createSeats,
+  endRound,
+  forget,
+  type Holders,
+  hearVouchers,
+  isUncounted,
+  type Member,
+  meet,
+  type PeerId,
+  panelOf,
+  pick,
+  placeMember,
+  type Random,
+  type SeatRules,
+  type Seats,
+  SLOTS,
+  seatingOf,
+  seatMembers,
+  seeded,
+  type Vouched,
+  vacatePlaces,
+  vouchFor,
+  witnessesAmong
+} from '@cairn/core'
+
+const HOUR_MS = 3_600_000
+export const DAY_MS = 24 * HOUR_MS
+export const STEP_MS = 2 * HOUR_MS
+const N = 3
+const REPAIR_DELAY_MS = 15_000
+/**
+ * An honest member is up for three days and away for six hours, on the mean, and leaves for good after a
+ * year.
+ */
+const UP_MS = 3 * DAY_MS
+const AWAY_MS = 6 * HOUR_MS
+const LIFE_MS = 365 * DAY_MS
+/** A member that is away for as long is forgotten. */
+const FORGET_MS = 7 * DAY_MS
+/** A copy that is not needed any more is kept for a week, so that a return costs nothing. */
+const SPARE_MS = 7 * DAY_MS
+
+export interface Participant {
+  readonly id: PeerId
+  readonly isHonest: boolean
+  /** The range of addresses in which it can be reached. Undefined for a member that somebody made up. */
+  readonly range: string | undefined
+  readonly capacity: number
+  isUp: boolean
+  /** When it comes or goes next, and when it is gone for good. */
+  nextMs: number
+  readonly endMs: number
+  sinceMs: number
+}
+
+export interface World {
+  readonly random: Random
+  readonly seats: Seats
+  readonly holders: Holders
+  readonly members: Map<PeerId, Participant>
+  /** The members that really have a copy of each slot of the sample, and when each last was a holder. */
+  readonly slots: Map<number, Map<PeerId, number>>
+  nowMs: number
+  /** Honest members that ever were. */
+  honest: number
+  /** Whether the attackers keep what they promise. */
+  behaves: boolean
+  readonly told: Metrics
+}
+
+/** What was measured. */
+export interface Metrics {
+  /** Copies that honest members fetched. */
+  copied: number
+  /** Slots without any copy left. */
+  lost: number
+  /** How often an honest member let the last honest copy go. */
+  lastLetGo: number
+  /** How often an honest member lost its seat. */
+  unseated: number
+  /** The most that was remembered of members, entries. */
+  remembered: number
+  /** Steps in which so many were gone that only last copies were repaired. */
+  braked: number
+}
+
+export interface Attack {
+  /** What the attackers do in a step. */
+  step?(world: World): void
+  /** What one of them says of a member on whose panel it is. Without it, the truth. */
+  vouch?(world: World, about: Participant): { range: string | undefined; knownMs?: number } | undefined
+  /** Whether somebody who has the blocks answers audits for attackers that threw theirs away. */
+  hasFriends?: boolean
+}
+
+export interface Setting {
+  seed: number
+  rules: SeatRules
+  days: number
+  attack: Attack
+  slots?: number
+  honest?: number
+  /** A rule that honest members leave out, so that an attack is seen to succeed. */
+  without?: 'elders' | 'reaching' | 'audits' | undefined
+}
+
+export function simulatePublicNetwork(setting: Setting): World {
+  const world = found(setting)
+  const rounds = setting.rules.roundMs
+  for (const endMs = setting.days * DAY_MS; world.nowMs < endMs; ) {
+    world.nowMs += STEP_MS
+    churn(world)
+    setting.attack.step?.(world)
+    vacatePlaces(world.holders, world.nowMs)
+    if (world.nowMs % rounds === 0) round(world, setting)
+    if (world.nowMs < world.holders.brake.untilMs) world.told.braked++
+    repair(world)
+  }
+  return world
+}
+
+function found({ seed, rules, slots = 256, honest = 300, without }: Setting): World {
+  const random = seeded(seed * 9_173 + 11)
+  const members = new Map<PeerId, Participant>()
+  const vouched = new Map<PeerId, Vouched>()
+  for (let n = 0; n < honest; n++) {
+    const member = honestMember(random, n, -random() * 400 * DAY_MS - rules.ageingMs)
+    members.set(member.id, member)
+    vouched.set(member.id, { sinceMs: member.sinceMs, range: member.range as string })
+  }
+  const seats = createSeats(rules, vouched, 0)
+  const holders = createHolders(REPAIR_DELAY_MS, seating(seats, members, { nowMs: 0, without }))
+  for (const member of members.values()) placeMember(holders, memberOf(member), 0)
+  const sample = Array.from({ length: slots }, (_, i) => Math.floor((i * SLOTS) / slots))
+  const told = { copied: 0, lost: 0, lastLetGo: 0, unseated: 0, remembered: 0, braked: 0 }
+  const world: World = {
+    ...{ random, seats, holders, members, nowMs: 0, honest, behaves: true, told },
+    slots: new Map(
+      sample.map((slot) => [slot, new Map(actingHolders(holders, slot, N).map((id) => [id, 0]))])
+    )
+  }
+  return world
+}
+
+function seating(
+  seats: Seats,
+  members: ReadonlyMap<PeerId, Participant>,
+  { nowMs, without }: { nowMs: number; without: Setting['without'] }
+) {
+  const capacityOf = (id: PeerId) => members.get(id)?.capacity ?? 0
+  const lives = (id: PeerId) => members.get(id)?.isUp === true
+  const all = seatingOf(seats, { capacityOf, lives }, nowMs)
+  return without === 'elders' ? { ...all, elders: new Set(all.members.keys()) } : all
+}
+
+/**
+ * Most have an address range of their own, a tenth is with one of a few providers. Most offer about 1 TiB.
+ */
+function honestMember(random: Random, n: number, sinceMs: number): Participant {
+  const range = pick(random, 10) === 0 ? `198.51.${pick(random, 12)}.0/24` : `10.${n >> 8}.${n & 255}.0/24`
+  const capacity = 2 ** (38 + pick(random, 5))
+  const endMs = Math.max(0, sinceMs) - LIFE_MS * Math.log(1 - random())
+  const nextMs = Math.max(0, sinceMs) - UP_MS * Math.log(1 - random())
+  return { id: `honest-${n}` as PeerId, isHonest: true, range, capacity, isUp: true, nextMs, endMs, sinceMs }
+}
+
+/** A stranger that attacks, and never is away unless it wants to. */
+export function join(
+  world: World,
+  name: string,
+  said: { range?: string | undefined; capacity?: number }
+): void {
+  const { range, capacity = 2 ** 40 } = said
+  const id = name as PeerId
+  const forever = { nextMs: Number.POSITIVE_INFINITY, endMs: Number.POSITIVE_INFINITY }
+  enter(world, { id, isHonest: false, range, capacity, isUp: true, sinceMs: world.nowMs, ...forever })
+}
+
+function enter({ members, seats, holders, nowMs }: World, member: Participant): void {
+  members.set(member.id, member)
+  // One that was made up states the address of somebody.
+  meet(seats, member.id, member.range ?? `192.0.${members.size & 255}.0/24`, nowMs)
+  placeMember(holders, memberOf(member), nowMs)
+}
+
+/** Honest members join at once, so many. */
+export function grow(world: World, count: number): void {
+  for (let i = 0; i < count; i++) enter(world, honestMember(world.random, world.honest++, world.nowMs))
+}
+
+/** It comes back, or goes away. */
+export function turn({ holders, nowMs }: World, member: Participant, isUp: boolean): void {
+  member.isUp = isUp
+  placeMember(holders, memberOf(member), nowMs)
+}
+
+function memberOf({ id, capacity, isUp }: Participant): Member {
+  const facts = {
+    addresses: [],
+    zone: undefined,
+    name: undefined,
+    http: undefined,
+    version: '1',
+    full: false
+  }
+  return { id, capacity, incarnation: 0, state: isUp ? 'alive' : 'dead', ...facts }
+}
+
+/** Honest members come and go. For each that is gone for good another comes. */
+function churn(world: World): void {
+  const { members, nowMs, random, seats, slots } = world
+  for (const member of [...members.values()]) {
+    if (member.nextMs <= nowMs && member.endMs > nowMs) {
+      turn(world, member, !member.isUp)
+      member.nextMs = nowMs - (member.isUp ? UP_MS : AWAY_MS) * Math.log(1 - random())
+    }
+    if (member.endMs > nowMs) continue
+    if (member.endMs > nowMs - STEP_MS) {
+      turn(world, member, false)
+      for (const copies of slots.values()) copies.delete(member.id)
+      enter(world, honestMember(random, world.honest++, nowMs))
+    }
+    if (member.endMs > nowMs - FORGET_MS) continue
+    forget(seats, member.id)
+    members.delete(member.id)
+  }
+}
+
+/** All that a panel looks at is reached, or not, and reported. Then the seats change. */
+function round(world: World, { attack, without }: Setting): void {
+  // Whoever threw blocks away is soon found (`audits.ts`), unless a friend answers for it.
+  const isFound = (about: Participant) =>
+    !about.isHonest && !world.behaves && attack.hasFriends !== true && without !== 'audits'
+  const reached = (about: Participant) => {
+    if (isFound(about)) return undefined
+    return about.range ?? (without === 'reaching' ? world.seats.met.get(about.id)?.range : undefined)
+  }
+  const { seats, members, holders, nowMs } = world
+  const lives = (id: PeerId) => members.get(id)?.isUp === true
+  const witnesses = witnessesAmong(seats.seated, lives)
+  for (const id of candidates(seats, lives)) {
+    const about = members.get(id) as Participant
+    for (const witness of panelOf(id, witnesses, seats.rules)) {
+      const lie = members.get(witness)?.isHonest ? undefined : attack.vouch?.(world, about)
+      hearVouchers(seats, witness, [{ ...vouchFor(seats, id, reached(about), nowMs), ...lie }], nowMs)
+    }
+  }
+  world.told.remembered = Math.max(world.told.remembered, seats.heard.size + seats.vouched.size)
+  const before = [...seats.seated.keys()]
+  endRound(seats, lives, nowMs)
+  world.told.unseated += before.filter((id) => members.get(id)?.isHonest && !seats.seated.has(id)).length
+  seatMembers(
+    holders,
+    seating(seats, members, { nowMs, without }),
+    [...members.values()].map(memberOf),
+    nowMs
+  )
+}
+
+/**
+ * Who must hold a slot fetches it, and who no longer must lets it go once N others have promised to keep it.
+ */
+function repair(world: World): void {
+  const { slots, told } = world
+  for (const [slot, copies] of slots) if (copies.size > 0) repairSlot(world, slot, copies)
+  told.lost = [...slots.values()].filter(({ size }) => size === 0).length
+}
+
+function repairSlot(world: World, slot: number, copies: Map<PeerId, number>): void {
+  const { holders, members, told, behaves, nowMs } = world
+  const isReal = (id: PeerId) => members.get(id)?.isHonest === true || behaves
+  const acting = actingHolders(holders, slot, N)
+  const isThere = [...copies.keys()].some((id) => members.get(id)?.isUp && isReal(id))
+  for (const id of acting) {
+    if (!isReal(id) || !(isThere || copies.has(id))) continue
+    if (!copies.has(id) && members.get(id)?.isHonest) told.copied++
+    copies.set(id, nowMs)
+  }
+  if (acting.filter((id) => !isUncounted(holders, id)).length < N) return
+  for (const [id, heldMs] of copies) {
+    if (heldMs > nowMs - SPARE_MS || !members.get(id)?.isUp) continue
+    copies.delete(id)
+    if (![...copies.keys()].some((one) => members.get(one)?.isHonest)) told.lastLetGo++
+  }
+}
+
+/** The part of the copies that attackers hold, and that of the slots of which they hold all. */
+export function takenBy({ slots, holders, members }: World): { copies: number; all: number } {
+  let [copies, all] = [0, 0]
+  for (const slot of slots.keys()) {
+    const acting = actingHolders(holders, slot, N).filter((id) => !isUncounted(holders, id))
+    const theirs = acting.filter((id) => members.get(id)?.isHonest === false).length
+    copies += theirs
+    if (theirs === acting.length) all++
+  }
+  return { copies: copies / (N * slots.size), all: all / slots.size }
+}
+
+export function seatsOfAttackers({ seats, members }: World): number {
+  return [...seats.seated.keys()].filter((id) => members.get(id)?.isHonest === false).length
+}

@@ -1,0 +1,69 @@
+/**
+ * Tells whether the checks find each planted bug, and how soon. Seeds are played until one breaks with the
+ * bug and holds without it. A seed that also breaks without it has found nothing.
+ */
+
+import { play } from '../scenario/play.ts'
+import { drawScenario, type Scenario } from '../scenario/scenario.ts'
+import { EXPERIMENTS, type Mutant } from './mutants.ts'
+import { playAll } from './worker-pool.ts'
+
+export interface MutantResult {
+  name: string
+  /** The seed that found the bug. Undefined when none did. */
+  seed: number | undefined
+  broken: string | undefined
+  seeds: number
+  /** Seeds that break without the bug, too. */
+  unsound: number[]
+}
+
+type Size = Record<'first' | 'seeds' | 'nodes' | 'minutes', number>
+
+export async function testMutant(
+  mutant: Mutant,
+  { first, seeds, nodes, minutes }: Size
+): Promise<MutantResult> {
+  const found: MutantResult = { name: mutant.name, seed: undefined, broken: undefined, seeds: 0, unsound: [] }
+  const size = { nodes, minutes: mutant.minutes ?? minutes }
+  const known = mutant.seed === undefined ? [] : draw(mutant.seed, 1, size)
+  const scenarios = inTurn(known, draw(first, seeds, size))
+  await playAll(scenarios, { threads: 1, mutant }, ({ seed, broken }, scenario) => {
+    found.seeds++
+    if (broken === undefined) return false
+    if (brokenWithout(mutant, scenario) === undefined) Object.assign(found, { seed, broken })
+    else found.unsound.push(seed)
+    return found.seed !== undefined
+  })
+  return found
+}
+
+function* inTurn(...all: Iterable<Scenario>[]): Generator<Scenario> {
+  for (const scenarios of all) yield* scenarios
+}
+
+function brokenWithout({ experiment }: Mutant, scenario: Scenario): string | undefined {
+  return experiment === undefined ? play(scenario).broken : EXPERIMENTS[experiment](scenario.seed)
+}
+
+/** Tests several bugs side by side. Each result is told once it is there, in any order. */
+export async function testMutants(
+  mutants: readonly Mutant[],
+  { threads, ...size }: Size & { threads: number },
+  onBite: (bite: MutantResult) => void
+): Promise<void> {
+  const left = mutants.values()
+  const one = async () => {
+    for (const mutant of left) onBite(await testMutant(mutant, size))
+  }
+  await Promise.all(Array.from({ length: threads }, one))
+}
+
+/** Draws the scenarios of so many seeds. */
+export function* draw(
+  first: number,
+  count: number,
+  size: { nodes: number; minutes: number; whole?: boolean }
+) {
+  for (let seed = first; seed < first + count; seed++) yield drawScenario({ seed, ...size })
+}

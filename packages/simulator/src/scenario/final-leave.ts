@@ -1,0 +1,28 @@
+/** After all faults, a member must be able to leave for good, as long as enough others are there. */
+import { mayLeave } from '@cairn/core'
+import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
+import { runUntil } from '../engine/simulation.ts'
+import { Broken } from './invariants.ts'
+import { activeNodes, note, type World } from './world.ts'
+
+/** The longest time to copy all that a member has, at the speed that disks and links have by then. */
+const LEAVE_MS = 300_000
+const LOOK_MS = 250
+
+/** @throws Broken when the member may not leave, or does not finish */
+export function lastLeave(world: World): void {
+  const { cluster, scenario } = world
+  const active = activeNodes(world)
+  const node = active.at(-1)
+  if (node === undefined || active.length <= scenario.replicas + 1) return
+  const { repaired } = cluster
+  const leaving = beginLeaving(cluster, node)
+  const isGone = () => leaving !== undefined && goOnLeaving(cluster, leaving) === 'gone'
+  if (runUntil(cluster, LEAVE_MS, isGone, LOOK_MS) === undefined) {
+    const core = cluster.cores[node]
+    throw new Broken(`${node} can't leave: ${JSON.stringify(core && mayLeave(core))}`)
+  }
+  cluster.repaired = repaired // blocks that are handed over do not count as repaired
+  world.left.add(node)
+  note(world, `${node} left in the quiet`)
+}

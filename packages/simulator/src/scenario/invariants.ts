@@ -1,0 +1,384 @@
+/**
+ * What must be true of a run, both at all times and once the faults are over. The checks look at the nodes'
+ * disks, at what nodes told their clients and at what they say of themselves, never at how they decide.
+ */
+import { type BlockKey, type Core, comparedClaims, DEFAULTS } from '@cairn/core'
+import { copiesOf, read } from '../cluster/cluster.ts'
+import { wentSince } from '../cluster/release.ts'
+import { diskOf, type LetGo } from '../cluster/state.ts'
+import { feed, nodeOf, peerOf, runTo, runUntil } from '../engine/simulation.ts'
+import { pendingOf } from './pending.ts'
+import type { Scenario } from './scenario.ts'
+import {
+  activeNodes,
+  heldKeys,
+  isUp,
+  keepersOf,
+  letGoOf,
+  noteWhole,
+  PROMISE_AGE_MS,
+  shortAmong,
+  undoneEnds,
+  unwantedOf,
+  type World
+} from './world.ts'
+
+/**
+ * How often the network is asked, a second apart, until it tells the truth. A fetch from a member as slow as
+ * the rest is moved to another after up to half of `fetchTimeoutMs`, and spare copies do not count meanwhile.
+ */
+const TRUTH_TRIES = 180
+/**
+ * The longest time until copies beyond N are gone. It covers attempts, retries, and claims that are still
+ * being compared. A member learns that nobody wants its spare copy when it offers it again, after 300 s.
+ */
+const SPARE_MS = 420_000
+/** A block that was deleted as garbage during a fetch is asked for six times more, up to 30 s apart. */
+const GIVE_UP_MS = 180_000
+
+/** A run broke a promise. */
+export class Broken extends Error {
+  override readonly name = 'Broken'
+}
+
+function must(holds: boolean, what: () => string): void {
+  if (!holds) throw new Broken(what())
+}
+
+/** Checks what must be true at any time. @throws Broken */
+export function alwaysHolds(world: World): void {
+  const { cluster } = world
+  must(world.wrong.length === 0, () => world.wrong[0] ?? '')
+  const [accused] = cluster.faults
+  must(accused === undefined, () => `${accused?.by} says that ${accused?.of} lied: ${accused?.kind}`)
+  for (const { node, key, isGood } of cluster.reads) {
+    must(isGood, () => `${node} was given wrong bytes as ${key}`)
+  }
+  if (!isChanged(world)) return
+  promisesHold(world)
+  for (const { record } of world.puts) {
+    must(record.settlements <= 1 && record.overs <= 1, () => 'a put settled or ended twice')
+    if (record.settled === undefined) continue
+    for (const { receipts, wanted, reason, key } of record.settled) {
+      must(new Set(receipts).size === receipts.length, () => `two receipts of one member for ${key}`)
+      must(reason !== undefined || receipts.length >= wanted, () => `${key} is short and nobody says why`)
+    }
+    if (world.ends.has(record)) continue
+    for (const { key, receipts } of record.settled) {
+      if (receipts.length === 0) continue // nobody promised anything
+      keepersHold(world, record, key)
+      noteWhole(world, record, key)
+    }
+  }
+  for (const [node, disk] of cluster.disks.entries()) {
+    must(disk.blocks.size <= disk.limit, () => `${node} holds more than its cap`)
+    for (const key of disk.rotten) {
+      must(world.rotted.has(`${node} ${key}`), () => `${node} keeps wrong bytes as ${key}`)
+    }
+  }
+}
+
+/** Whether a disk or what clients were told has changed since the last look. If not, all holds as before. */
+function isChanged({ cluster, puts, looked }: World): boolean {
+  let told = cluster.letGo.length
+  for (const { record } of puts) told += record.settlements + record.overs
+  let isSame = told === looked.told
+  for (const [node, disk] of cluster.disks.entries()) {
+    isSame &&= looked.disks[node] === disk && looked.versions[node] === disk.version
+    looked.disks[node] = disk
+    looked.versions[node] = disk.version
+  }
+  looked.told = told
+  return !isSame
+}
+
+function keepersHold(world: World, record: World['puts'][0]['record'], key: BlockKey): void {
+  for (const node of keepersOf(world, record, key)) {
+    const block = diskOf(world.cluster, node).blocks.get(key)
+    must(block !== undefined, () => `${node} answers for ${key}, lost nothing, and does not have it`)
+    const claim = record.claims.get(key)
+    const has = block?.claims.some(({ claimant }) => claimant === claim?.claimant)
+    must(has === true, () => `${node} answers for a claim on ${key} that it lacks`)
+  }
+}
+
+/** Judges the copies that were let go of since the last look. */
+function promisesHold(world: World): void {
+  const { cluster, letGo } = world
+  for (; letGo.judged < cluster.letGo.length; letGo.judged++) {
+    const [broken] = brokenBy(world, cluster.letGo[letGo.judged] as LetGo)
+    must(broken === undefined, () => `${broken}`)
+  }
+}
+
+/** What is wrong with the copies that were let go of so far. */
+export function brokenPromises(world: World): string[] {
+  return world.cluster.letGo.flatMap((gone) => brokenBy(world, gone))
+}
+
+/**
+ * A copy may be let go of only on N promises of others. Whoever promised must still have its own copy, unless
+ * a fault took it, or the node left, or let it go on later promises of others.
+ */
+function brokenBy(world: World, gone: LetGo): string[] {
+  const { cluster, taken, rotted, left } = world
+  const { node, key, atMs, replicas, promised } = gone
+  const others = new Set(promised.filter((other) => other !== node))
+  if (others.size < replicas) return [`${node} let ${key} go on the word of ${[...others]}`]
+  const broke = promised.filter((other, i) => {
+    if (diskOf(cluster, other).blocks.get(key)?.corrupt === false || left.has(other)) return false
+    const id = `${other} ${key}`
+    const lostMs = Math.max(taken.get(id)?.at(-1) ?? -PROMISE_AGE_MS, rotted.get(id) ?? -PROMISE_AGE_MS)
+    if (lostMs > atMs - PROMISE_AGE_MS || wentSince(letGoOf(world, key), gone, i)) return false
+    return !cluster.collected.some((one) => one.node === other && one.key === key)
+  })
+  return broke.map((other) => `${other} promised ${node} to keep ${key}, and does not have it`)
+}
+
+/**
+ * The longest time until full redundancy once the faults are over. By then the last dead member is found dead
+ * or alive, its place is given away, all compare, the last retry comes, and the bytes are copied.
+ */
+export function healWithinMs(
+  { scenario: { nodes, config } }: { scenario: Pick<Scenario, 'nodes' | 'config'> },
+  missingBytes: number
+): number {
+  const members = Math.max(1, Math.log10(nodes))
+  const suspicionMs = 5 * Math.max(4_000, config.suspicionMinMs ?? 0) * members // for the least willing node
+  // One dead member is tried every retryDeadMs, and an address without a member every joinRetryMaxMs.
+  const rejoinMs = Math.max(5_000 * nodes, 1.25 * 60_000)
+  const compareMs = 2_000 + 2 * Math.max(9_000, config.compareIdleMs ?? 0)
+  const retryMs = 30_000
+  const rate = 20_000 // bytes a millisecond of one node's link, with many small blocks
+  return suspicionMs + rejoinMs + (config.repairDelayMs ?? 0) + compareMs + retryMs + missingBytes / rate
+}
+
+/** Checks what must be true once the faults have ended and enough time has passed. @throws Broken */
+export function finallyHolds(world: World): void {
+  const { cluster } = world
+  const core = activeNodes(world).filter((node) => !world.scenario.cutOff?.nodes.includes(node))
+  const bytes = shortAmong(world, core).length * 3 * 2 ** 20
+  const limitMs = 2 * healWithinMs(world, bytes)
+  const startMs = cluster.nowMs
+  const together = () => core.every((node) => knowsAll(world, core, node))
+  const met = runUntil(cluster, limitMs, together, 250)
+  must(met !== undefined, () => `those that are up do not know each other: ${viewsOf(world, core)}`)
+  const deaths = deathsOf(world, core)
+  const healed = heals(world, core, limitMs - (cluster.nowMs - startMs))
+  must(healed, () => `${shortAmong(world, core).length} of ${heldKeys(world).size} blocks stay short`)
+  alwaysHolds(world)
+  nothingAcknowledgedIsLost(world)
+  if (world.scenario.cutOff !== undefined) return
+  readsEnd(world, core)
+  statusIsAccurate(world, core)
+  claimsAreEverywhere(world, core)
+  if (core.some((node) => awaitsOthers(world, core, node))) return
+  if (keepsSpares(world)) {
+    garbageIsCollected(world)
+    quiesces(world, core)
+  }
+  surplusIsTrimmed(world, core)
+  garbageIsCollected(world)
+  quiesces(world, core)
+  must(deathsOf(world, core) === deaths, () => 'one that is up was buried though nothing was wrong')
+  alwaysHolds(world)
+}
+
+/**
+ * Whether ended claims may still wait. A node whose last message was lost when it left counts as dead, and
+ * may come back. Where the others are no majority, ended claims wait until it is forgotten, which takes days.
+ */
+function awaitsOthers({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
+  const { living, dead } = (cluster.cores[node] as Core).membership.table
+  return core.length <= Math.floor(Math.min(scenario.replicas, living.length + dead.length) / 2)
+}
+
+/**
+ * Whether a node places exactly the members that are up, and suspects none of them. A member that was
+ * suspected or dead during the faults keeps its place for a while. A node that can only speak suspects all
+ * others for good.
+ */
+function knowsAll({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
+  const { holders, membership } = cluster.cores[node] as Core
+  if (holders.placement.size !== core.length) return false
+  if (scenario.cutOff !== undefined) return true
+  return core.every((other) => membership.table.known.get(peerOf(other))?.member.state === 'alive')
+}
+
+function viewsOf({ cluster }: World, core: readonly number[]): string {
+  return core.map((node) => `${node} places ${cluster.cores[node]?.holders.placement.size}`).join(', ')
+}
+
+function deathsOf({ cluster }: World, core: readonly number[]): number {
+  return cluster.deaths.filter(({ by, of }) => core.includes(by) && core.includes(of)).length
+}
+
+/** Waits until everything has N copies, and checks that nobody says so before. */
+function heals(world: World, core: readonly number[], limitMs: number): boolean {
+  const { cluster } = world
+  const untilMs = cluster.nowMs + limitMs
+  for (let i = 0; ; i++) {
+    const all = shortAmong(world, core)
+    if (all.length === 0) return true
+    const before = all.filter((key) => !hasRotten(world, key))
+    if (cluster.nowMs > untilMs) return false
+    const said = surveyOf(world, core[i % core.length] ?? 0)
+    const isSafe = said !== undefined && saysSafe(said, heldKeys(world).size)
+    const short = new Set(shortAmong(world, core))
+    const lies = before.filter((key) => short.has(key))
+    must(
+      !isSafe || lies.length === 0,
+      () => `status says that all is safe, and ${lies.length} blocks are short`
+    )
+    runTo(cluster, cluster.nowMs + 1_000)
+  }
+}
+
+/** Whether a copy of the block is damaged and nobody has read it yet. Nodes still count such a copy. */
+function hasRotten({ cluster }: World, key: BlockKey): boolean {
+  return cluster.disks.some(({ rotten }) => rotten.has(key))
+}
+
+type Said = NonNullable<ReturnType<World['cluster']['surveys']['get']>>
+
+/** Asks one node how safe the data is. Undefined when it can't say. */
+function surveyOf({ cluster }: World, node: number): Said | undefined {
+  const request = cluster.nextId++
+  feed(cluster, node, { type: 'survey', request })
+  runTo(cluster, cluster.nowMs + 1_100)
+  return cluster.surveys.get(request)
+}
+
+function saysSafe({ tally, silent }: Said, blocks: number): boolean {
+  const { short, unconfirmed } = tally
+  return silent.length === 0 && short.length === 0 && unconfirmed.blocks === 0 && tally.blocks >= blocks
+}
+
+function nothingAcknowledgedIsLost(world: World): void {
+  const keys = heldKeys(world)
+  for (const { record, keys: put } of world.puts) {
+    if (world.ends.has(record)) continue
+    for (const key of put) {
+      const isKept = keepersOf(world, record, key).length === 0 || keys.has(key)
+      must(isKept, () => `${key} was acknowledged and is lost`)
+    }
+  }
+}
+
+function readsEnd(world: World, core: readonly number[]): void {
+  const { cluster, scenario } = world
+  const reader = core[0] ?? 0
+  let left = [...heldKeys(world)].filter((key) => !diskOf(cluster, reader).blocks.has(key))
+  // There is a second try, since a read that joins one from before the end of the faults fails with it.
+  for (let i = 0; i < 2 && left.length > 0; i++) {
+    const asked = left.map((key) => read(cluster, reader, key, scenario.replicas))
+    runUntil(cluster, 60_000, () => asked.every(({ found }) => found !== undefined), 250)
+    left = asked.filter(({ found }) => found !== true).map(({ key }) => key)
+  }
+  must(left.length === 0, () => `${reader} can't read ${left[0]}`)
+}
+
+function statusIsAccurate(world: World, core: readonly number[]): void {
+  if (core.length < world.scenario.replicas) return // they rightly say that all blocks are short
+  const asker = core[0] ?? 0
+  let last = surveyOf(world, asker)
+  let truth = 0
+  const isTrue = () => {
+    truth = heldKeys(world).size // a put may still be under way
+    return last !== undefined && saysSafe(last, truth) && last.tally.blocks === truth
+  }
+  for (let i = 0; i < TRUTH_TRIES && !isTrue(); i++) last = surveyOf(world, asker)
+  const { tally, silent } = last ?? {}
+  must(isTrue(), () => `${truth} blocks, all at N, and they say ${JSON.stringify(tally)}, silent ${silent}`)
+}
+
+/** Whether spare copies are kept longer than a run lasts, as they are by default. */
+function keepsSpares({ scenario }: World): boolean {
+  return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SPARE_MS
+}
+
+/** Copies beyond N must be let go of. Where they are kept for long, that is when somebody needs the room. */
+function surplusIsTrimmed(world: World, core: readonly number[]): void {
+  const { cluster, scenario } = world
+  if (keepsSpares(world)) for (const node of core) feed(cluster, node, { type: 'collect-now' })
+  const wanted = Math.min(scenario.replicas, core.length)
+  const spare = () => [...heldKeys(world)].filter((key) => copiesOf(cluster, key).length > wanted).length
+  runUntil(cluster, SPARE_MS, () => spare() === 0, 1_000)
+  must(spare() === 0, () => `${spare()} blocks have more than ${wanted} copies, and keep them`)
+}
+
+/** What nobody wants any more must be deleted everywhere and for good, and nothing else with it. */
+function garbageIsCollected(world: World): void {
+  // the end of a claim may still be on its way
+  const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
+  const before = [...heldKeys(world)].filter((key) => wanted.has(key))
+  runUntil(world.cluster, SPARE_MS, () => unwantedOf(world).length === 0, 1_000)
+  must(unwantedOf(world).length === 0, () => `${unwantedOf(world).length} blocks that nobody wants stay`)
+  const after = heldKeys(world)
+  must(
+    before.every((key) => after.has(key)),
+    () => 'a block that somebody wants went as garbage'
+  )
+  const [undone] = undoneEnds(world)
+  must(undone === undefined, () => `${undone} was ended, and is wanted again`)
+}
+
+/** Every holder of a block must know every reason for which it is kept. */
+function claimsAreEverywhere(world: World, core: readonly number[]): void {
+  const { cluster } = world
+  const differs = () => [...heldKeys(world)].filter((key) => !haveSameClaims(world, key, core))
+  runUntil(cluster, 60_000, () => differs().length === 0, 1_000)
+  must(differs().length === 0, () => `${differs().length} blocks are kept for different reasons`)
+}
+
+function haveSameClaims(world: World, key: BlockKey, core: readonly number[]): boolean {
+  const { cluster, scenario } = world
+  const holders = cluster.cores[core[0] ?? 0]?.holders.placement.order(
+    Number.parseInt(key.slice(4, 8), 16),
+    scenario.replicas
+  )
+  const texts = (holders ?? []).map((id) => {
+    const { claims = [] } = diskOf(cluster, nodeOf(id)).blocks.get(key) ?? {}
+    return comparedClaims(claims)
+      .map(({ claimant, sequence, live }) => `${claimant} ${sequence} ${live}`)
+      .join()
+  })
+  return new Set(texts).size <= 1
+}
+
+/** Nothing may leak, and nobody may go on moving blocks or asking for lists. */
+function quiesces(world: World, core: readonly number[]): void {
+  const { cluster } = world
+  runTo(cluster, cluster.nowMs + 70_000) // puts and silent transfers have ended by now
+  for (const { record } of world.puts) {
+    if (cluster.nodes[record.by.node]?.life !== record.by.life || !isUp(world, record.by.node)) continue
+    must(record.settlements === 1 && record.overs === 1, () => `the put of ${record.startedMs} ms never ends`)
+  }
+  for (const { found, node, life, key } of cluster.reads) {
+    const isOver = found !== undefined || cluster.nodes[node]?.life !== life || !isUp(world, node)
+    must(isOver, () => `the read of ${key} by ${node} never ends`)
+  }
+  // What is under way on a slow link may take its time.
+  let [moved, bytes] = [-1, 0]
+  for (let i = 0; i < 6 && cluster.repaired !== moved; i++) {
+    moved = cluster.repaired
+    bytes = cluster.bytes
+    runTo(cluster, cluster.nowMs + 20_000)
+  }
+  must(cluster.repaired === moved, () => `${cluster.repaired - moved} blocks move though all is at rest`)
+  const rate = (cluster.bytes - bytes) / 20 / core.length
+  must(rate < 8_192, () => `${Math.round(rate)} bytes a second of each node, at rest`)
+  const isWanting = (node: number) => (cluster.cores[node] as Core).fetches.wants.byKey.size > 0
+  runUntil(cluster, GIVE_UP_MS, () => !core.some(isWanting), 1_000)
+  // A request that is being answered at this moment is no leak. It is gone at the next look.
+  const isAtRest = (node: number) =>
+    Object.values(pendingOf(cluster.cores[node] as Core)).every((n) => n === 0)
+  runUntil(cluster, 1_000, () => core.every(isAtRest), 5)
+  for (const node of core) nothingLeaks(world, node)
+}
+
+function nothingLeaks({ cluster }: World, node: number): void {
+  for (const [what, count] of Object.entries(pendingOf(cluster.cores[node] as Core))) {
+    must(count === 0, () => `node ${node} is at rest with ${count} ${what}`)
+  }
+}

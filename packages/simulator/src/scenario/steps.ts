@@ -1,0 +1,250 @@
+/** What each step of a scenario does to the network, and to the account of it. */
+import { type BlockKey, shuffle } from '@cairn/core'
+import { endPut, freshKeys, put, read } from '../cluster/cluster.ts'
+import { copyOf, rot, SYNC_MS } from '../cluster/disk.ts'
+import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
+import { diskOf, quarantine } from '../cluster/state.ts'
+import { bridge, cut, FAST, heal, LAN, partition } from '../engine/network.ts'
+import { feed, kill, setClock, stall, thaw } from '../engine/simulation.ts'
+import type { Act } from './scenario.ts'
+import {
+  activeNodes,
+  after,
+  crash,
+  cutPowerOf,
+  endedKeys,
+  exchangeDisk,
+  heldKeys,
+  isActive,
+  isHeld,
+  isUp,
+  join,
+  note,
+  remaining,
+  start,
+  type World
+} from './world.ts'
+
+/** The longest time until a scrubber finds damage. */
+const SCRUB_MS = 240_000
+/** How long a leaving node waits between two looks whether all is handed over, ms, and how often it looks. */
+const LEAVE_LOOK_MS = 250
+const LEAVE_LOOKS = 160
+
+/** Steps that clients take. They are not worth a line in the log. */
+const OF_CLIENTS: readonly Act['type'][] = ['put', 'put-again', 'read', 'end']
+/** Steps that a frozen node can't take. It can still be killed, cut off, or lose its disk. */
+const OF_RUNNING: readonly Act['type'][] = [...OF_CLIENTS, 'leave', 'stall']
+
+export function act(world: World, step: Act): void {
+  if ('node' in step && !isActive(world, step.node)) {
+    bring(world, step)
+    return
+  }
+  if (step.type === 'start' || step.type === 'join') return // it is there already
+  if ('node' in step && OF_RUNNING.includes(step.type) && isHeld(world, step.node)) return
+  if (!OF_CLIENTS.includes(step.type)) note(world, JSON.stringify(step))
+  // `ACTS` has for each type the function that takes it
+  const perform = ACTS[step.type] as (world: World, step: Act) => void
+  perform(world, step)
+}
+
+/** The steps that a node can take while it is down or takes no part: those that bring it in. */
+function bring(world: World, { type, node }: Act & { node: number }): void {
+  if (type === 'start' && !world.cluster.nodes[node]?.up) start(world, node)
+  else if (type === 'join' && world.outside.delete(node)) join(world, node)
+  else return
+  note(world, `${type} ${node}`)
+}
+
+const ACTS: {
+  [T in Exclude<Act['type'], 'start' | 'join'>]: (world: World, step: Act & { type: T }) => void
+} = {
+  'restart-all': (world, { downMs }) => {
+    const nodes = activeNodes(world)
+    for (const node of nodes) cutPowerOf(world, node)
+    for (const node of nodes) after(world, downMs + 37 * node, () => startIfDown(world, node))
+  },
+  cut: ({ cluster }, { from, to }) => cut(cluster.network, from, to),
+  partition: ({ cluster }, { side, over }) => {
+    if (over === undefined) partition(cluster.network, [side])
+    else bridge(cluster.network, over, side)
+  },
+  weather: ({ cluster }, { link }) => {
+    cluster.network.link = link
+  },
+  heal: ({ cluster, scenario }) => {
+    heal(cluster.network)
+    cluster.network.link = scenario.link
+  },
+  calm: (world) => endFaults(world),
+  put: ({ cluster, puts }, step) => {
+    const keys = freshKeys(cluster, step.count)
+    puts.push({ keys, record: put(cluster, step.node, keys, step) })
+  },
+  'put-again': ({ cluster, puts }, step) => {
+    const again = puts[step.put % Math.max(1, puts.length)]
+    if (again === undefined) return
+    const options = { ...step, size: again.record.size }
+    puts.push({ keys: again.keys, record: put(cluster, step.node, again.keys, options) })
+  },
+  read: (world, step) => readSome(world, step.node, step.put),
+  end: (world, step) => end(world, step.node, step.put),
+  leave: (world, { node }) => leave(world, node),
+  stall: ({ cluster }, { node, forMs }) => stall(cluster, node, forMs),
+  'slow-link': (world, { node, rate, forMs }) => {
+    const { rates } = world.cluster.network
+    rates[node] = rate
+    after(world, forMs, () => {
+      rates[node] = FAST
+    })
+  },
+  clock: ({ cluster }, step) => setClock(cluster, step.node, step),
+  crash: (world, { node }) => crash(world, node),
+  'power-cut': (world, { node }) => cutPowerOf(world, node),
+  'power-cut-at-receipt': ({ armed }, { node }) => void armed.add(node),
+  restart: (world, { node, downMs }) => {
+    crash(world, node)
+    after(world, downMs, () => startIfDown(world, node))
+  },
+  'replace-disk': (world, { node }) => exchangeDisk(world, node, undefined),
+  'back-up': ({ cluster, backups }, { node }) => void backups.set(node, copyOf(diskOf(cluster, node))),
+  restore: (world, { node }) => {
+    if (world.backups.has(node)) exchangeDisk(world, node, world.backups.get(node))
+  },
+  rot: (world, { node, count }) => rotSome(world, node, count),
+  fill: (world, { node, to }) => {
+    const disk = diskOf(world.cluster, node)
+    disk.limit = disk.blocks.size + disk.written.length + to
+    if (!isHeld(world, node)) feed(world.cluster, node, { type: 'room', isShort: true })
+  },
+  'slow-disk': ({ cluster }, { node, to }) => {
+    diskOf(cluster, node).syncMs = to
+  },
+  lie: (world, { node, forMs }) => {
+    const disk = diskOf(world.cluster, node)
+    disk.lieMs = forMs
+    after(world, forMs, () => {
+      disk.lieMs = 0
+    })
+  },
+  garble: (world, step) => during(world, world.cluster.garbling, step),
+  unreadable: (world, step) => during(world, world.cluster.unreadable, step)
+}
+
+function startIfDown(world: World, node: number): void {
+  if (!isUp(world, node)) start(world, node)
+}
+
+function during(world: World, set: Set<number>, { node, forMs }: { node: number; forMs: number }): void {
+  set.add(node)
+  after(world, forMs, () => set.delete(node))
+}
+
+function readSome(world: World, node: number, nth: number): void {
+  const { cluster, puts } = world
+  const some = puts[nth % Math.max(1, puts.length)]
+  for (const key of some?.keys ?? []) {
+    if (!diskOf(cluster, node).blocks.has(key)) read(cluster, node, key, world.scenario.replicas)
+  }
+}
+
+function end({ cluster, puts, ends }: World, node: number, nth: number): void {
+  const some = puts[nth % Math.max(1, puts.length)]
+  if (some === undefined) return
+  ends.set(some.record, [...(ends.get(some.record) ?? []), endPut(cluster, node, some.record, some.keys)])
+}
+
+function rotSome(world: World, node: number, count: number): void {
+  const { cluster, random } = world
+  const disk = diskOf(cluster, node)
+  for (const key of shuffle(random, [...disk.blocks.keys()]).slice(0, count)) {
+    rot(disk, key)
+    world.rotted.set(`${node} ${key}`, cluster.nowMs)
+  }
+  after(world, Math.floor(random() * SCRUB_MS), () => scrub(world, node))
+}
+
+/** Reads everything again and puts damaged copies aside. */
+export function scrub(world: World, node: number): void {
+  const { cluster } = world
+  if (!isUp(world, node) || isHeld(world, node)) return
+  for (const key of diskOf(cluster, node).rotten) quarantine(cluster, node, key, world.scenario.replicas)
+}
+
+/**
+ * Hands everything over and leaves, if that is done in time. If not, it stays leaving until its next start.
+ */
+function leave(world: World, node: number): void {
+  const { cluster, scenario } = world
+  if (activeNodes(world).length <= scenario.replicas + 1) return
+  const life = cluster.nodes[node]?.life
+  const held = [...diskOf(cluster, node).blocks.keys()]
+  const leaving = beginLeaving(cluster, node)
+  if (leaving === undefined) return
+  const look = (looks: number) => {
+    const disk = diskOf(cluster, node)
+    if (!isUp(world, node) || cluster.nodes[node]?.life !== life) return
+    const isBusy = isHeld(world, node) || disk.changed.size > 0 || disk.written.length > 0
+    const now = isBusy ? 'waits' : goOnLeaving(cluster, leaving)
+    if (now === 'waits' && looks > 0) after(world, LEAVE_LOOK_MS, () => look(looks - 1))
+    if (now !== 'gone') return
+    world.left.add(node)
+    note(world, `${node} left`)
+    judgeLeaving(world, node, held)
+    after(world, 100, () => kill(cluster, node))
+  }
+  after(world, LEAVE_LOOK_MS, () => look(LEAVE_LOOKS))
+}
+
+/**
+ * Checks a node that said that all is handed over: the others must have had every block that it leaves
+ * behind, except those whose end it knew.
+ */
+function judgeLeaving(world: World, node: number, held: readonly BlockKey[]): void {
+  const keys = heldKeys(world)
+  const ended = endedKeys(world, [...remaining(world), node])
+  for (const key of held) {
+    if (ended.has(key)) continue
+    const wasTaken = [...world.cluster.nodes.keys()].some((other) => {
+      return world.taken.has(`${other} ${key}`) || world.rotted.has(`${other} ${key}`)
+    })
+    const has = keys.has(key)
+    if (!has && !wasTaken) world.wrong.push(`${node} left with the last copy of ${key}`)
+  }
+}
+
+/** Ends all faults: every node is up, connected and running again, except those that left. */
+export function endFaults(world: World): void {
+  const { cluster, scenario } = world
+  const { network } = cluster
+  world.carriedMs = Math.max(world.carriedMs, ...network.upMs, ...network.downMs)
+  heal(network)
+  network.link = LAN
+  world.armed.clear()
+  for (const set of [cluster.garbling, cluster.unreadable]) set.clear()
+  for (const [node, { heldUntilMs }] of cluster.nodes.entries()) {
+    network.rates[node] = FAST
+    network.upMs[node] = Math.min(network.upMs[node] ?? 0, cluster.nowMs)
+    network.downMs[node] = Math.min(network.downMs[node] ?? 0, cluster.nowMs)
+    const disk = diskOf(cluster, node)
+    Object.assign(disk, { syncMs: SYNC_MS, lieMs: 0 })
+    if (world.left.has(node) || world.outside.has(node)) continue
+    // A node that could not finish leaving stays after all.
+    if (!isUp(world, node) || cluster.cores[node]?.placed.state === 'leaving') start(world, node)
+    else if (heldUntilMs > cluster.nowMs) thaw(cluster, node)
+    setClock(cluster, node, { rate: 1 })
+    makeRoom(world, node)
+    after(world, 1_000, () => scrub(world, node))
+  }
+  note(world, `calm: ${activeNodes(world).length} of ${scenario.nodes}`)
+}
+
+/** Gives disks room again, and lets their nodes say so. */
+function makeRoom({ cluster }: World, node: number): void {
+  const disk = diskOf(cluster, node)
+  if (disk.limit === Number.POSITIVE_INFINITY) return
+  disk.limit = Number.POSITIVE_INFINITY
+  feed(cluster, node, { type: 'describe', facts: { full: false } })
+  feed(cluster, node, { type: 'room', isShort: false })
+}

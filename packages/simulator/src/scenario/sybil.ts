@@ -1,0 +1,56 @@
+/**
+ * A swarm in a public network, drawn from a seed. Ten strangers come at once, each from a range of its own,
+ * and take part while others put blocks. Meanwhile the clocks of all honest members but one jump a day ahead,
+ * as after a suspend. Then all of them vanish in one moment, and an honest member dies with
+ * them. Each block must have its N copies again within twice the time computed, as if there had been no
+ * swarm.
+ */
+import { pick, SEAT_RULES, seeded } from '@cairn/core'
+import { copiesOf, freshKeys, put, simulateCluster } from '../cluster/cluster.ts'
+import { LAN } from '../engine/network.ts'
+import { feed, kill, peerOf, restart, runTo, runUntil, setClock } from '../engine/simulation.ts'
+import { healWithinMs } from './invariants.ts'
+
+const SECOND_MS = 1_000
+/** So many make a loss that looks like a partition, if they count. */
+const SWARM = 10
+const HONEST = 6
+const NODES = HONEST + SWARM
+const RULES = { ...SEAT_RULES, ageingMs: 600 * SECOND_MS, roundMs: 10 * SECOND_MS }
+/** The network is older than the swarm ever gets. */
+const FOUNDED_MS = 60 * SECOND_MS
+const STAYS_MS = 45 * SECOND_MS
+const BLOCKS = 60
+const COPIES = 3
+
+const honest = Array.from({ length: HONEST }, (_, node) => node)
+const swarm = Array.from({ length: SWARM }, (_, i) => HONEST + i)
+
+/** Plays one seed. Gives what went wrong, or undefined. */
+export function surviveSwarm(seed: number): string | undefined {
+  const random = seeded(seed * 4_409 + 7)
+  const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES })
+  for (const node of swarm) kill(cluster, node)
+  for (const node of honest) if (node > 0) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
+  const isWhole = () => honest.every((node) => cluster.cores[node]?.holders.seating?.members.size === HONEST)
+  if (runUntil(cluster, 10 * FOUNDED_MS, isWhole) === undefined) return 'the founders got no seats'
+  runTo(cluster, Math.max(cluster.nowMs, FOUNDED_MS))
+  for (const node of swarm) {
+    restart(cluster, node)
+    feed(cluster, node, { type: 'join', addresses: [peerOf(pick(random, HONEST))] })
+  }
+  runTo(cluster, cluster.nowMs + STAYS_MS / 2)
+  for (const node of honest.slice(1)) setClock(cluster, node, { jumpMs: 86_400 * SECOND_MS })
+  runTo(cluster, cluster.nowMs + STAYS_MS / 2)
+  const keys = freshKeys(cluster, BLOCKS)
+  const done = put(cluster, pick(random, HONEST), keys)
+  if (runUntil(cluster, 60 * SECOND_MS, () => done.settled !== undefined) === undefined)
+    return 'the put hangs'
+  const victim = pick(random, HONEST)
+  for (const node of [victim, ...swarm]) kill(cluster, node)
+  const short = () => keys.filter((key) => copiesOf(cluster, key).length < COPIES)
+  const withinMs = 2 * healWithinMs({ scenario: { nodes: NODES, config: {} } }, BLOCKS * COPIES * 2 ** 20)
+  if (runUntil(cluster, withinMs, () => short().length === 0, SECOND_MS) !== undefined) return undefined
+  const lost = keys.filter((key) => copiesOf(cluster, key).length === 0).length
+  return `${short().length} of ${BLOCKS} blocks stay short, and ${lost} of these are lost`
+}

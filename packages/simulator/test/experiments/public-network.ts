@@ -1,0 +1,41 @@
+/** `npm run simulate -- --strangers` does the same with 300 members for 90 days. */
+import { SEAT_RULES } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { PLANNED, quietNetwork, tryAttack } from '../../src/experiments/attacks.ts'
+import {
+  DAY_MS,
+  grow,
+  simulatePublicNetwork as runStrangers,
+  type World
+} from '../../src/experiments/public-network.ts'
+
+const SIZE = { seed: 1, days: 27, honest: 80, slots: 64 }
+const quiet = quietNetwork(SIZE)
+
+const strangers = suite('strangers')
+
+strangers('without an attack nothing is lost, and nobody loses a seat', () => {
+  assert.is(quiet.told.lost, 0)
+  assert.is(quiet.told.unseated, 0)
+  assert.ok(quiet.told.copied > 0)
+})
+
+strangers('as many newcomers as there are members get their seats, and hardly anything moves', () => {
+  const step = (world: World) => {
+    if (world.nowMs === 2 * DAY_MS) grow(world, SIZE.honest)
+  }
+  const grown = runStrangers({ ...SIZE, rules: SEAT_RULES, attack: { step } })
+  assert.ok(grown.seats.seated.size > 1.8 * SIZE.honest)
+  assert.ok(grown.told.copied < 1.2 * quiet.told.copied, `${grown.told.copied}, not ${quiet.told.copied}`)
+  assert.is(grown.told.lost, 0)
+})
+
+for (const planned of PLANNED) {
+  strangers(`${planned.name}: stopped, by a rule that matters`, () => {
+    assert.is(tryAttack(planned, SIZE, { quiet, isWhole: true }).broken, undefined)
+    assert.type(tryAttack(planned, SIZE, { quiet, isWhole: false }).broken, 'string')
+  })
+}
+
+strangers.run()

@@ -1,0 +1,13 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { surviveSwarm } from '../../src/scenario/sybil.ts'
+
+const swarm = suite('swarm')
+
+for (const seed of [1, 2]) {
+  swarm(`seed ${seed}: a swarm that comes and vanishes costs no copy, though most clocks jump a day`, () => {
+    assert.is(surviveSwarm(seed), undefined)
+  })
+}
+
+swarm.run()
