@@ -5,8 +5,8 @@
 import module from 'node:module'
 import { join } from 'node:path'
 import { cacheFolder } from './local/caches.ts'
-import { tooOldText } from './local/least.ts'
-import { newerNode, runOn } from './local/newer-node.ts'
+import { newerNode, runOn } from './local/node-fallback.ts'
+import { tooOldText } from './local/node-version.ts'
 
 function launch(): void {
   const tooOld = tooOldText('cairn')

@@ -72,7 +72,7 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
     lent: async () => (await import('./commands/lent.ts')).addLent,
     refuse: async () => (await import('./commands/refuse.ts')).addRefuse,
     config: async () => (await import('./commands/config.ts')).addConfig,
-    service: async () => (await import('./commands/boot.ts')).addBoot
+    service: async () => (await import('./commands/autostart.ts')).addAutostart
   },
   'Programs:': {
     token: async () => (await import('./commands/token.ts')).addToken,

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { keptText } from '../src/commands/kept.ts'
+import { keptText } from '../src/commands/ls-roots.ts'
 import { width } from '../src/output/format.ts'
 
 const list = suite('the list of what is kept')

@@ -11,7 +11,7 @@ import type { Command } from 'commander'
 import { ownCommand } from '../local/own-command.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, size } from '../output/format.ts'
-import { NOT_AT_ONCE } from '../output/refs.ts'
+import { GC_DELAY_NOTE } from '../output/refs.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type GlobalOptions, type Program, type Session } from '../session/session.ts'
 
@@ -220,5 +220,5 @@ async function remove({ out, signal, ...session }: Session, name: string): Promi
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
-  out.note(NOT_AT_ONCE)
+  out.note(GC_DELAY_NOTE)
 }

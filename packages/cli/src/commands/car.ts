@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { writeWhole } from '../local/write-whole.ts'
+import { writeAtomically } from '../local/atomic-write.ts'
 import { EXIT } from '../output/failure.ts'
 import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -41,7 +41,9 @@ async function exportCar(session: Session, what: string, command: Command): Prom
     for await (const chunk of chunks) await out.bytes(chunk)
     return
   }
-  const bytes = await writeWhole(output, chunks, (done) => out.live.show(() => `exporting: ${size(done)}`))
+  const bytes = await writeAtomically(output, chunks, (done) =>
+    out.live.show(() => `exporting: ${size(done)}`)
+  )
   out.result({ cid, path: output, size: bytes }, () => `${output}  ${size(bytes)}`)
 }
 

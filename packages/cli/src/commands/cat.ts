@@ -3,9 +3,9 @@ import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand } from '../output/format.ts'
-import { reach } from '../session/link.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveSource } from '../session/source.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
 
 export function addCat(root: Command, program: Program): void {
@@ -28,7 +28,7 @@ export function addCat(root: Command, program: Program): void {
 /** Writes a file, or a range of it, to stdout no faster than it is read there. */
 export async function writeContent(session: Session, text: string, range?: ByteRange): Promise<void> {
   const { signal } = session
-  const { client, what } = await reach(session, text)
+  const { client, what } = await resolveSource(session, text)
   const { cid } = await find(what, client, signal)
   const getBlock = withRoot(cid, blocksOf(client, signal))
   const { type, size = 0 } = await stat(cid, getBlock)

@@ -5,10 +5,10 @@ import type { Command } from 'commander'
 import { plural, size } from '../output/format.ts'
 import { parseHash } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { type TakeFlags, takeTree } from '../trees/taken.ts'
+import { type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { treeFlags } from './options.ts'
 
-interface CidFlags extends TakeFlags {
+interface CidFlags extends SelectionFlags {
   hash?: ReturnType<typeof parseHash>
 }
 
@@ -23,7 +23,7 @@ export function addCid(root: Command, program: Program): void {
 
 async function cid({ out, signal }: Session, path: string, command: Command): Promise<void> {
   const { hash, ...flags } = command.opts<CidFlags>()
-  const taken = takeTree({ ...flags, strict: true })
+  const taken = selectFiles({ ...flags, strict: true })
   const options = hash === undefined ? {} : { hash }
   const blocks =
     path === '-'

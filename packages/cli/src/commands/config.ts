@@ -6,11 +6,11 @@ import type { Command } from 'commander'
 import { parse } from 'smol-toml'
 import { safe, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
-import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/known-settings.ts'
 import type { LendingLimits } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { keyOf, SETTINGS_FILE, type Settings } from '../session/settings.ts'
-import { ifThere, readText } from '../session/text.ts'
+import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/settings-table.ts'
+import { ifThere, readText } from '../session/text-file.ts'
 
 export function addConfig(root: Command, program: Program): void {
   const config = root.command('config').summary('settings: init, show').helpCommand(false)

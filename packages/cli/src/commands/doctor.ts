@@ -3,7 +3,7 @@ import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
-import { isHereOnly } from '../session/addresses.ts'
+import { isLoopbackOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addDoctor(root: Command, program: Program): void {
@@ -52,7 +52,7 @@ export function diagnose({ seen, ports, told }: Outlook): Diagnosis {
     const some = `${reaching.length} of ${plural(seen.length, 'member')} reached it by a new connection`
     return { isReached: true, advice: [some] }
   }
-  if (told.length > 0 && isHereOnly(told)) {
+  if (told.length > 0 && isLoopbackOnly(told)) {
     const how = 'start it so: cairn stop; cairn start --listen 0.0.0.0:4001'
     return { isReached: false, advice: ['it listens to this machine alone', how] }
   }

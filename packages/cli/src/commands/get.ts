@@ -7,9 +7,9 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, operand, plural, quoted, rate, safe, size } from '../output/format.ts'
 import { getLine, meter } from '../output/progress.ts'
-import { reach } from '../session/link.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
 import { writeContent } from './cat.ts'
@@ -68,7 +68,7 @@ async function get(session: Session, what: string, command: Command): Promise<vo
 async function toDisk(session: Session, text: string, { output, force, check }: GetFlags): Promise<void> {
   const { out, signal } = session
   const startedMs = performance.now()
-  const { client, what, name: called } = await reach(session, text)
+  const { client, what, name: called } = await resolveSource(session, text)
   const { cid, name } = await find(what, client, signal)
   const getBlock = withRoot(cid, blocksOf(client, signal))
   const { dagSize, type } = await stat(cid, getBlock)

@@ -1,6 +1,6 @@
 /** `cairn invite`: the one string that lets another machine join. */
 import type { Command } from 'commander'
-import { isHereOnly, LISTEN_HINT } from '../session/addresses.ts'
+import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { act, type Program } from '../session/session.ts'
 
 export function addInvite(root: Command, program: Program): void {
@@ -15,7 +15,7 @@ export function addInvite(root: Command, program: Program): void {
         const client = await session.client()
         const invite = await client.invite()
         session.out.result({ invite }, () => invite)
-        if (isHereOnly((await client.node()).addresses)) {
+        if (isLoopbackOnly((await client.node()).addresses)) {
           session.out.warn(
             'only nodes on this machine can use it: this one listens to nobody else\n' +
               `  for others, start it so and invite again: cairn stop; cairn start ${LISTEN_HINT}`

@@ -7,7 +7,7 @@ import { findNetwork, placesOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
-import { behind, goesBehind } from './behind.ts'
+import { detach, shouldDetach } from './detach.ts'
 import { nodeFlags, nodePlan } from './options.ts'
 
 export function addJoin(root: Command, program: Program): void {
@@ -26,7 +26,7 @@ export function addJoin(root: Command, program: Program): void {
     )
   nodeFlags(command).action(
     act(program, async (session, given: string | undefined, command: Command) => {
-      if (goesBehind(command)) return behind(session, given === '-' ? await readInvite(session) : undefined)
+      if (shouldDetach(command)) return detach(session, given === '-' ? await readInvite(session) : undefined)
       const plan = await nodePlan(session, command)
       if (given === undefined) {
         session.out.note('looking for a member on the local network')

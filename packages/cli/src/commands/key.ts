@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import { keyNames, readSeed, writeSeed } from '../session/keys.ts'
 import { ownSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { addPhrase } from './phrase.ts'
+import { addPhrase } from './key-phrase.ts'
 
 export function addKey(root: Command, program: Program): void {
   const key = root

@@ -3,10 +3,10 @@ import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe, size } from '../output/format.ts'
-import { reach } from '../session/link.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveSource } from '../session/source.ts'
 import { blocksOf, cidText, find } from '../trees/dag.ts'
-import { listKept } from './kept.ts'
+import { listKept } from './ls-roots.ts'
 
 export function addLs(root: Command, program: Program): void {
   root
@@ -32,7 +32,7 @@ interface Line {
 async function ls(session: Session, text: string | undefined): Promise<void> {
   if (text === undefined) return listKept(session)
   const { out, signal } = session
-  const { client, what } = await reach(session, text)
+  const { client, what } = await resolveSource(session, text)
   const getBlock = blocksOf(client, signal)
   const { cid, root, name } = await find(what, client, signal)
   const leftOut: string[] = []

@@ -7,7 +7,7 @@ import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { formatPeers } from '../session/peers-file.ts'
-import { showRules } from '../session/rules.ts'
+import { showRules } from '../session/seat-rules.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addNetwork(root: Command, program: Program): void {

@@ -3,7 +3,6 @@
 import { given, LIFETIME_MAX_MS } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import type { NodePlan } from '../local/run-node.ts'
-import { variableOf } from '../session/known-settings.ts'
 import {
   collect,
   type LendingLimits,
@@ -17,8 +16,9 @@ import {
   parseReplicas,
   parseSize
 } from '../session/parse.ts'
-import { type RuleFlags, rulesOf } from '../session/rules.ts'
+import { type RuleFlags, rulesOf } from '../session/seat-rules.ts'
 import { type Session, setting } from '../session/session.ts'
+import { variableOf } from '../session/settings-table.ts'
 
 /** Linux's largest process id. */
 const PID_MAX = 2 ** 22

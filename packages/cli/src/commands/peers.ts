@@ -1,8 +1,8 @@
 /** `cairn peers`: the members as this node sees them. */
 import type { AuditState, PeerInfo } from '@cairn/client'
 import type { Command } from 'commander'
+import { faultText } from '../output/event-log.ts'
 import { safe, size } from '../output/format.ts'
-import { faultText } from '../output/tell.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addPeers(root: Command, program: Program): void {

@@ -2,7 +2,7 @@
 import { CairnError, given, isRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
-import { NOT_AT_ONCE } from '../output/refs.ts'
+import { GC_DELAY_NOTE } from '../output/refs.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { lifetimeOption } from './options.ts'
@@ -80,5 +80,5 @@ async function removePin(session: Session, what: string, command: Command): Prom
     })
   }
   session.out.result({ removed: cid.toString() }, () => `no longer pinned: ${cid}`)
-  session.out.note(NOT_AT_ONCE)
+  session.out.note(GC_DELAY_NOTE)
 }

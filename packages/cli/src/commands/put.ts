@@ -7,24 +7,24 @@ import { walkPath } from '@cairn/blocks/fs'
 import type { Client, Put, PutResult, RefSetOptions, RefWithReceipts } from '@cairn/client'
 import { given } from '@cairn/core'
 import { type Command, Option } from 'commander'
-import { measure } from '../local/measure.ts'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
+import { measure } from '../local/tree-size.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { meter, putLine } from '../output/progress.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
-import { encrypts } from '../session/encrypting.ts'
-import { expectedOf } from '../session/expected.ts'
+import { encrypts } from '../session/encryption-choice.ts'
+import { expectedOf } from '../session/expected-digests.ts'
 import { parseAck, parseHash, parseName } from '../session/parse.ts'
 import { act, type Program, type Session, setting } from '../session/session.ts'
-import { ignoring } from '../trees/ignored.ts'
-import { type TakeFlags, type Taken, takeTree } from '../trees/taken.ts'
-import { noteNamesakes } from './namesakes.ts'
+import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
+import { ignoring } from '../trees/ignore-rules.ts'
+import { noteNamesakes } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 
-export interface PutFlags extends TakeFlags {
+export interface PutFlags extends SelectionFlags {
   ack: ReturnType<typeof parseAck>
   cache?: boolean
   digests?: DigestName[]
@@ -84,7 +84,7 @@ async function put(session: Session, path: string, command: Command): Promise<nu
   const encrypt = await encrypts(session, command)
   const client = await session.client()
   const startedMs = performance.now()
-  const taken = takeTree(flags)
+  const taken = selectFiles(flags)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
   const { name, upload, total, cache } = await begin({
     client,
@@ -116,7 +116,7 @@ interface Begin {
   session: Session
   command: Command
   path: string
-  taken: Taken
+  taken: FileSelection
   receipts: ReceiptFile | undefined
 }
 
@@ -220,7 +220,7 @@ interface Report {
   /** The ref that points to it now. */
   named: RefWithReceipts | undefined
   cache: StatCache | undefined
-  taken: Taken
+  taken: FileSelection
 }
 
 function refOptions(session: Session, command: Command): RefSetOptions {

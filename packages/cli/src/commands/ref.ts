@@ -7,7 +7,7 @@ import { duration, plural, quoted, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import { parseCount, parseName, parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { noteNamesakes } from './namesakes.ts'
+import { noteNamesakes } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
 import { addRefHistory } from './ref-history.ts'
 

@@ -5,7 +5,7 @@ import type { Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
-import { NOT_AT_ONCE } from '../output/refs.ts'
+import { GC_DELAY_NOTE } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { statesOf } from './backup.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
@@ -25,7 +25,7 @@ async function remove(session: Session, what: string, command: Command): Promise
     const told = await removeObjects(session, client, { what, ...meant })
     const { name, removed, objects } = told
     out.result(told, () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`)
-    return out.note(NOT_AT_ONCE)
+    return out.note(GC_DELAY_NOTE)
   }
   const told = await removeMeant(client, { what, meant, flags, signal })
   const name = told.name === undefined ? '' : `${safe(told.name)}  `
@@ -38,7 +38,7 @@ async function remove(session: Session, what: string, command: Command): Promise
   if (isPart(meant, flags)) {
     out.note(`that was its pin; ${safe(meant.ref.name)} still keeps it, until the same command comes again`)
   }
-  out.note(NOT_AT_ONCE)
+  out.note(GC_DELAY_NOTE)
 }
 
 /** Whether a part of what a name points to now is meant, and no pin. */

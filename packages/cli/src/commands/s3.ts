@@ -8,7 +8,7 @@ import type { Command } from 'commander'
 import { untilOrphan } from '../local/run-node.ts'
 import { runS3 } from '../local/run-s3.ts'
 import { safe } from '../output/format.ts'
-import { encrypts } from '../session/encrypting.ts'
+import { encrypts } from '../session/encryption-choice.ts'
 import { collect, parsePort } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 

@@ -5,9 +5,9 @@ import type { Command } from 'commander'
 import { findNetwork, placesOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
-import { rulesOf } from '../session/rules.ts'
+import { rulesOf } from '../session/seat-rules.ts'
 import { act, type Program } from '../session/session.ts'
-import { behind, goesBehind } from './behind.ts'
+import { detach, shouldDetach } from './detach.ts'
 import { creation, nodeFlags, nodePlan, replicasOption, type StartOptions, settable } from './options.ts'
 
 export function addStart(root: Command, program: Program): void {
@@ -34,7 +34,7 @@ export function addStart(root: Command, program: Program): void {
           hint: 'leave one of them out'
         })
       }
-      if (goesBehind(command)) return behind(session)
+      if (shouldDetach(command)) return detach(session)
       const plan = await nodePlan(session, command)
       return runNode(
         join === undefined

@@ -1,10 +1,10 @@
 /** `cairn status`: a verdict first, then the reason, then the figures; of the network or of one CID. */
 import type { Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import type { Command } from 'commander'
+import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { forecastText } from '../output/tell.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { scrubText } from './scrub.ts'
 

@@ -14,7 +14,7 @@ import {
   TESTNET_NODES_MAX,
   type Testnet
 } from '../local/testnet.ts'
-import { runPart } from '../local/testnet-part.ts'
+import { runWorker } from '../local/testnet-worker.ts'
 import { duration, plural, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
 import { parseCount, parseDuration, parseSize } from '../session/parse.ts'
@@ -60,7 +60,7 @@ export function addTestnet(root: Command, program: Program): void {
     .action(act(program, run))
   testnet
     .command('part', { hidden: true })
-    .action(act(program, async ({ out, signal }) => runPart(out.streams, signal)))
+    .action(act(program, async ({ out, signal }) => runWorker(out.streams, signal)))
 }
 
 async function run(session: Session, text: string, command: Command): Promise<number> {

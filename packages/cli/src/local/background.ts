@@ -23,7 +23,7 @@ const TAIL_LINES = 6
 /** Set for the process that outlives: it has the same arguments, `-d` among them. */
 const MARK = 'CAIRN_DETACHED'
 
-export const isBehind = (): boolean => process.env[MARK] === '1'
+export const isDetached = (): boolean => process.env[MARK] === '1'
 
 export interface Started extends Running {
   log: string
@@ -33,7 +33,7 @@ export interface Started extends Running {
  * @param args as they were typed
  * @throws CairnError with what the node said when it ended and for its exit code, TIMEOUT
  */
-export async function startBehind(
+export async function startDetached(
   home: string,
   args: readonly string[],
   { signal, stdin }: { signal: AbortSignal; stdin?: string | undefined }

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
-import { ifThere, readText } from '../session/text.ts'
+import { ifThere, readText } from '../session/text-file.ts'
 
 /** Files of known members that ship with Cairn, by the name of their network. None lasts yet. */
 const SHIPPED: Readonly<Record<string, string>> = {}

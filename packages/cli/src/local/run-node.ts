@@ -8,17 +8,17 @@ import { setYoung } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
 import type { ServingFiles } from '@cairn/gateway'
 import type { CairnNode, NodeOptions } from '@cairn/node'
+import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe } from '../output/format.ts'
-import { offerLines } from '../output/offer.ts'
 import type { Output } from '../output/output.ts'
-import { tellEvents } from '../output/tell.ts'
-import { isHereOnly, LISTEN_HINT } from '../session/addresses.ts'
+import { offerLines } from '../output/quota.ts'
+import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import type { FilesAddress } from '../session/parse.ts'
 import { needSecret, secretsOf } from '../session/secret.ts'
 import type { Receivers } from './alert-delivery.ts'
-import { noteMount, refuseUnmounted } from './mounted.ts'
+import { noteMount, refuseUnmounted } from './mount-check.ts'
 import { type RunningS3, reportS3, runS3 } from './run-s3.ts'
 
 type OfNode =
@@ -93,7 +93,7 @@ export interface RunOptions {
 export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Promise<number> {
   const startedMs = performance.now()
   setYoung(YOUNG_BYTES)
-  const { createNode, optimizeLater, serveNode } = await import('./parts.ts')
+  const { createNode, optimizeLater, serveNode } = await import('./node-imports.ts')
   optimizeLater()
   if (plan.anew !== true) await refuseUnmounted(plan.home)
   const node = await createNode(nodeOptions(plan))
@@ -118,7 +118,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       })
       report(node, { served, files: files?.url, startedMs, out })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
-      const own = tellEvents(node.events(), out)
+      const own = logEvents(node.events(), out)
       const over = new AbortController()
       const { home, notify: receivers } = plan
       const watching = receivers && { home, receivers, out, signal: over.signal }
@@ -277,7 +277,7 @@ function report(
     out.result(value, () => '')
     return
   }
-  const isOnlyHere = network.rules === undefined && isHereOnly(node.addresses())
+  const isOnlyHere = network.rules === undefined && isLoopbackOnly(node.addresses())
   const inviting = isOnlyHere ? `cairn start ${LISTEN_HINT}` : 'cairn invite'
   out.note(
     [

@@ -13,7 +13,7 @@ import { CairnError, DEFAULTS } from '@cairn/core'
 import type { NodeOptions } from '@cairn/node'
 import { CLUSTER_FOLDER } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
-import { type Cost, ownCost, type PartNews, type PartOrder } from './testnet-part.ts'
+import { type Cost, ownCost, type WorkerCommand, type WorkerEvent } from './testnet-worker.ts'
 
 /**
  * How many nodes share a process. With more they wait for each other, and other processors have nothing to
@@ -107,7 +107,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
   const waiting = new Map<number, () => void>()
   const parts = Math.min(count, Math.max(availableParallelism(), Math.ceil(count / NODES_A_PART)))
   let costs: { heard: Cost[]; done: (costs: Cost[]) => void } | undefined
-  const hear = (news: PartNews): void => {
+  const hear = (news: WorkerEvent): void => {
     if ('cost' in news) {
       costs?.heard.push(news.cost)
       if (costs?.heard.length === parts) costs.done(costs.heard)
@@ -125,7 +125,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
   broken.promise.catch(() => {}) // it is told to the callers that wait for nodes
   const children = Array.from({ length: parts }, () => openPart(hear))
   for (const child of children) child.once('exit', (code, by) => broken.reject(ended(by ?? `code ${code}`)))
-  const order = async (nodes: readonly number[], orderOf: (k: number) => PartOrder): Promise<void> => {
+  const order = async (nodes: readonly number[], orderOf: (k: number) => WorkerCommand): Promise<void> => {
     const left = nodes.values()
     const one = async () => {
       for (const k of left) {
@@ -151,7 +151,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
         costs = { heard: [], done }
       })
       for (const child of children)
-        child.stdin?.write(`${JSON.stringify({ tell: 'cost' } satisfies PartOrder)}\n`)
+        child.stdin?.write(`${JSON.stringify({ tell: 'cost' } satisfies WorkerCommand)}\n`)
       const all = [ownCost(), ...(await Promise.race([told, broken.promise]))]
       return { cpuS: sumOf(all, 'cpuS'), bytes: sumOf(all, 'bytes') }
     },
@@ -171,7 +171,7 @@ const YOUNG = '--max-semi-space-size=64'
 const sumOf = (costs: readonly Cost[], what: keyof Cost): number =>
   costs.reduce((sum, cost) => sum + cost[what], 0)
 
-function openPart(hear: (news: PartNews) => void): ChildProcess {
+function openPart(hear: (news: WorkerEvent) => void): ChildProcess {
   const { command, args } = ownCommand()
   const child = spawn(command, [...args, 'testnet', 'part'], {
     env: { ...process.env, NODE_OPTIONS: [process.env.NODE_OPTIONS, YOUNG].filter(Boolean).join(' ') },
@@ -179,7 +179,7 @@ function openPart(hear: (news: PartNews) => void): ChildProcess {
     detached: true
   })
   void (async () => {
-    for await (const line of createInterface({ input: child.stdout })) hear(JSON.parse(line) as PartNews)
+    for await (const line of createInterface({ input: child.stdout })) hear(JSON.parse(line) as WorkerEvent)
   })()
   return child
 }

@@ -4,7 +4,7 @@ import type { Pin, Ref, RefReceiptInfo, Replaced } from '@cairn/client'
 import { operand, safe, size } from './format.ts'
 
 /** Said after something was removed. */
-export const NOT_AT_ONCE =
+export const GC_DELAY_NOTE =
   'What nothing else keeps is deleted on every node, some minutes from now (cairn gc).'
 
 /** `acknowledged by amber-fox 12:00:01.120, iron-owl 12:00:01.123`. */

@@ -9,7 +9,7 @@ import { setMode } from '@cairn/blocks/fs'
 import type { RefMemory } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { makeHome } from './home.ts'
-import { ifThere } from './text.ts'
+import { ifThere } from './text-file.ts'
 
 const NAME = /^[\w.-]{1,64}$/
 const ENDING = '.key'

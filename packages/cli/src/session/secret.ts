@@ -10,7 +10,7 @@ import { CairnError, equalBytes } from '@cairn/core'
 import type { Output } from '../output/output.ts'
 import { CLUSTER_FOLDER } from './home.ts'
 import { makeKeysFolder } from './keys.ts'
-import { ifThere } from './text.ts'
+import { ifThere } from './text-file.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 

@@ -17,7 +17,7 @@ import {
   parseListen,
   parseSize
 } from './parse.ts'
-import { ifThere, readText } from './text.ts'
+import { ifThere, readText } from './text-file.ts'
 
 export interface Settings {
   /** The URLs of the nodes that commands talk to. */

@@ -3,7 +3,7 @@ import { lstat, readlink, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileBlocks, type GetBlock, hashOf, type TreeEntry, type WalkEntry, walk } from '@cairn/blocks'
 import { diskPath, sameContent, walkPath } from '@cairn/blocks/fs'
-import { ignoring } from './ignored.ts'
+import { ignoring } from './ignore-rules.ts'
 
 type Cid = WalkEntry['cid']
 

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { dnsRecords, findNetwork } from '../../src/local/find-network.ts'
 import { formatPeers, parsePeers } from '../../src/session/peers-file.ts'
-import { rulesOf, showRules } from '../../src/session/rules.ts'
+import { rulesOf, showRules } from '../../src/session/seat-rules.ts'
 import { withDns } from '../support/dns.ts'
 import { inTempFolder } from '../support/run.ts'
 

@@ -48,7 +48,7 @@ function memberText({ name, state, was }: Extract<NodeEvent, { type: 'member' }>
 }
 
 /** Tells until the node ends; resolves with the last error that it told, if there was one. */
-export async function tellEvents(events: AsyncIterable<NodeEvent>, out: Output): Promise<string | undefined> {
+export async function logEvents(events: AsyncIterable<NodeEvent>, out: Output): Promise<string | undefined> {
   let lastError: string | undefined
   for await (const event of events) {
     if (event.type === 'log' && event.level === 'error') lastError = event.text

@@ -4,9 +4,9 @@ import { basename } from 'node:path'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
 import { plural, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { IGNORE_FILE, ignoring } from './ignored.ts'
+import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
 
-export interface TakeFlags {
+export interface SelectionFlags {
   hidden?: boolean
   exclude?: string[]
   preserve?: boolean
@@ -18,7 +18,7 @@ export interface Unread {
   readonly why: string
 }
 
-export interface Taken {
+export interface FileSelection {
   /** The options for `walkPath`. */
   readonly how: WalkPathOptions
   /** What vanished or could not be read. Only the first are named. */
@@ -36,12 +36,12 @@ const UNREAD_NAMED_MAX = 20
 /** How many are remembered for `--json`, at some 200 bytes each. */
 const UNREAD_MAX = 100_000
 
-export function takeTree({
+export function selectFiles({
   hidden = false,
   exclude = [],
   preserve = false,
   strict = false
-}: TakeFlags): Taken {
+}: SelectionFlags): FileSelection {
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   let modes = 0

@@ -1,7 +1,7 @@
 /** Writes what comes in pieces to a file of a name, which never holds half of it. */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
-import { ifThere } from '../session/text.ts'
+import { ifThere } from '../session/text-file.ts'
 
 /**
  * A link stays one, and its file is replaced. A pipe or a device is written to as it is: what took its place
@@ -10,7 +10,7 @@ import { ifThere } from '../session/text.ts'
  * @returns how many bytes were written
  * @throws CairnError FILE_EXISTS where a directory is
  */
-export async function writeWhole(
+export async function writeAtomically(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
   onBytes: (done: number) => void

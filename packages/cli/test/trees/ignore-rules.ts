@@ -7,7 +7,7 @@ import { walkPath } from '@cairn/blocks/fs'
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { IGNORE_FILE, ignoring } from '../../src/trees/ignored.ts'
+import { IGNORE_FILE, ignoring } from '../../src/trees/ignore-rules.ts'
 import { inTempFolder } from '../support/run.ts'
 
 const ignored = suite('ignored')

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { atBoot } from '../../src/local/at-boot.ts'
+import { autostartPlan } from '../../src/local/autostart.ts'
 import { writeRunning } from '../../src/session/home.ts'
 import { cairn, inTempFolder } from '../support/run.ts'
 import { inProcess } from '../support/scope.ts'
@@ -20,7 +20,7 @@ const command = ['/opt/my apps/cairn', 'start', '--home', '/disks/50% "new" $HOM
 const ann = { name: 'ann', id: 1000, home: '/users/ann' }
 const root = { name: 'root', id: 0, home: '/root' }
 const asked = (platform: NodeJS.Platform, user = ann) => {
-  const found = atBoot({ platform, name: 'cairn', command, user })
+  const found = autostartPlan({ platform, name: 'cairn', command, user })
   assert.ok(found)
   return found
 }
@@ -102,14 +102,14 @@ boot('launchd and Windows: the same, escaped as each wants it', () => {
   assert.match(task.text, '<Command>/opt/my apps/cairn</Command>')
   assert.match(task.text, '&quot;/disks/50% \\&quot;new\\&quot; $HOME\\x &amp; &lt;co&gt;&quot;</Arguments>')
   assert.is(task.encoding, 'utf16le')
-  assert.is(atBoot({ platform: 'freebsd', name: 'cairn', command, user: ann }), undefined)
+  assert.is(autostartPlan({ platform: 'freebsd', name: 'cairn', command, user: ann }), undefined)
 })
 
 boot('what starts a home is known for that, and for no other', () => {
   const homes = ['/disks/a', '/disks/a b', '/disks/a/b', '/disks', '/a', '/<&>/disks/a', 'C:\\a "b"\\']
   for (const platform of ['linux', 'darwin', 'win32'] as const) {
     const of = (home: string) =>
-      atBoot({ platform, name: 'cairn', command: ['cairn', '--home', home], user: ann })
+      autostartPlan({ platform, name: 'cairn', command: ['cairn', '--home', home], user: ann })
     for (const one of homes)
       for (const other of homes)
         assert.is(of(one)?.isSameHome(of(other)?.text ?? ''), one === other, `${platform} ${one} ${other}`)

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Ignore } from 'ignore'
-import { ifThere, readText } from '../session/text.ts'
+import { ifThere, readText } from '../session/text-file.ts'
 
 export const IGNORE_FILE = '.cairnignore'
 

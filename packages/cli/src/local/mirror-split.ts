@@ -6,7 +6,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifThere } from '../session/text.ts'
+import { ifThere } from '../session/text-file.ts'
 
 export interface Split {
   network: string

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { workLine } from '../../src/output/work.ts'
+import { workLine } from '../../src/output/work-progress.ts'
 
 const work = suite("a node's work")
 

@@ -1,7 +1,7 @@
 import { SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { mayKeep, offerLines } from '../../src/output/offer.ts'
+import { mayKeep, offerLines } from '../../src/output/quota.ts'
 
 const offer = suite('offer')
 

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fitted, width } from '../src/output/format.ts'
-import { isHereOnly } from '../src/session/addresses.ts'
+import { isLoopbackOnly } from '../src/session/addresses.ts'
 import { COMMAND, cairn, cleanEnv, inTempFolder } from './support/run.ts'
 
 const words = suite('words')
@@ -42,9 +42,9 @@ words('help is a command, too, and a missing file is told in words', async () =>
 })
 
 words('a node that listens on loopback alone is known for one that no other machine reaches', () => {
-  assert.ok(isHereOnly(['/ip4/127.0.0.1/tcp/4001', '/ip6/::1/tcp/1/p2p/12D3']))
-  assert.not.ok(isHereOnly(['/ip4/127.0.0.1/tcp/4001', '/ip4/192.168.1.7/tcp/4001']))
-  assert.not.ok(isHereOnly(['/dns4/node.example/tcp/4001']))
+  assert.ok(isLoopbackOnly(['/ip4/127.0.0.1/tcp/4001', '/ip6/::1/tcp/1/p2p/12D3']))
+  assert.not.ok(isLoopbackOnly(['/ip4/127.0.0.1/tcp/4001', '/ip4/192.168.1.7/tcp/4001']))
+  assert.not.ok(isLoopbackOnly(['/dns4/node.example/tcp/4001']))
 })
 
 words('a table is cut to its terminal, what can be missed first, and is whole elsewhere', () => {

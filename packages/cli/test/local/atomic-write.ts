@@ -3,7 +3,7 @@ import { lstat, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/pro
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { writeWhole } from '../../src/local/write-whole.ts'
+import { writeAtomically } from '../../src/local/atomic-write.ts'
 import { inTempFolder } from '../support/run.ts'
 
 const writing = suite('a file that is written whole')
@@ -21,12 +21,12 @@ writing('a link stays a link, and its file is replaced once all is there', () =>
     const [file, link] = [join(folder, 'a.car'), join(folder, 'latest.car')]
     await writeFile(file, 'before')
     await symlink('a.car', link)
-    await writeWhole(link, pieces('half', new Error('gone')), nobody).then(
+    await writeAtomically(link, pieces('half', new Error('gone')), nobody).then(
       () => assert.unreachable(),
       (error) => assert.is(error.message, 'gone')
     )
     assert.is(await readFile(file, 'utf8'), 'before')
-    assert.is(await writeWhole(link, pieces('af', 'ter'), nobody), 5)
+    assert.is(await writeAtomically(link, pieces('af', 'ter'), nobody), 5)
     assert.is(await readFile(file, 'utf8'), 'after')
     assert.ok((await lstat(link)).isSymbolicLink())
     assert.equal(await readdir(folder), ['a.car', 'latest.car'])
@@ -39,7 +39,7 @@ writing('a pipe gets what is written, and stays there', () =>
     const pipe = join(folder, 'pipe')
     execFileSync('mkfifo', [pipe])
     const read = readFile(pipe, 'utf8')
-    await writeWhole(pipe, pieces('all'), nobody)
+    await writeAtomically(pipe, pieces('all'), nobody)
     assert.ok((await lstat(pipe)).isFIFO())
     assert.is(await read, 'all')
   })
@@ -48,7 +48,7 @@ writing('a pipe gets what is written, and stays there', () =>
 writing('a directory is not replaced', () =>
   inTempFolder(async (folder) => {
     await mkdir(join(folder, 'photos'))
-    const write = writeWhole(join(folder, 'photos'), pieces('x'), nobody)
+    const write = writeAtomically(join(folder, 'photos'), pieces('x'), nobody)
     await write.then(
       () => assert.unreachable(),
       ({ code }) => assert.is(code, 'FILE_EXISTS')

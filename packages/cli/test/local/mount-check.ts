@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { mountOf, noteMount, refuseUnmounted } from '../../src/local/mounted.ts'
+import { mountOf, noteMount, refuseUnmounted } from '../../src/local/mount-check.ts'
 
 const mounted = suite('mounted')
 

@@ -1,7 +1,7 @@
 import type { NodeEvent } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { eventText } from '../../src/output/tell.ts'
+import { eventText } from '../../src/output/event-log.ts'
 
 const tell = suite('tell')
 

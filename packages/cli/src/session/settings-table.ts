@@ -4,7 +4,7 @@
  */
 import { keyOf, type Settings } from './settings.ts'
 
-export interface About {
+export interface SettingDefinition {
   about: string
   /** An example, as TOML. */
   example: string
@@ -12,7 +12,7 @@ export interface About {
   without: string
 }
 
-export const SETTINGS: { readonly [K in keyof Required<Settings>]: About } = {
+export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefinition } = {
   listen: {
     about: 'where members reach this node',
     example: '["0.0.0.0:4001"]',

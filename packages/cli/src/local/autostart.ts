@@ -4,7 +4,7 @@
  */
 import { posix, win32 } from 'node:path'
 
-export interface AtBoot {
+export interface AutostartPlan {
   /** The file that tells the system to start the node, and what is in it. */
   path: string
   text: string
@@ -26,7 +26,7 @@ export interface AtBoot {
   note?: string
 }
 
-export interface Asked {
+export interface AutostartRequest {
   platform: NodeJS.Platform
   /** What the system calls it. Each node of a machine has another name. */
   name: string
@@ -36,14 +36,14 @@ export interface Asked {
 }
 
 /** Undefined for a system that has none of the three. */
-export function atBoot(asked: Asked): AtBoot | undefined {
+export function autostartPlan(asked: AutostartRequest): AutostartPlan | undefined {
   if (asked.platform === 'linux') return systemd(asked)
   if (asked.platform === 'darwin') return launchd(asked)
   return asked.platform === 'win32' ? taskScheduler(asked) : undefined
 }
 
 /** systemd.service(5): root's for all, else the user's own, which needs leave to run without a login. */
-function systemd({ name, command, user }: Asked): AtBoot {
+function systemd({ name, command, user }: AutostartRequest): AutostartPlan {
   const isRoot = user.id === 0
   const folder = isRoot ? '/etc/systemd/system' : posix.join(user.home, '.config/systemd/user')
   const systemctl = ['systemctl', ...(isRoot ? [] : ['--user'])]
@@ -94,7 +94,7 @@ function unitWord(word: string): string {
 }
 
 /** launchd.plist(5): root's starts with the machine, a user's with their login. */
-function launchd({ name, command, user }: Asked): AtBoot {
+function launchd({ name, command, user }: AutostartRequest): AutostartPlan {
   const isRoot = user.id === 0
   const label = `store.cairn.${name}`
   const folder = isRoot ? '/Library/LaunchDaemons' : posix.join(user.home, 'Library/LaunchAgents')
@@ -136,7 +136,7 @@ ${words.join('\n')}
 }
 
 /** A task that runs as this user without their password, from the machine's start on. */
-function taskScheduler({ name, command, user }: Asked): AtBoot {
+function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan {
   const [program = '', ...rest] = command
   const path = win32.join(user.home, 'AppData', 'Local', 'cairn', `${name}.xml`)
   const words = rest.map((word) => escaped(`"${word.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`))

@@ -6,8 +6,8 @@ import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleSettings } from '../../src/session/known-settings.ts'
 import { parseSettings } from '../../src/session/settings.ts'
+import { sampleSettings } from '../../src/session/settings-table.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
 const living = suite('living with a node')

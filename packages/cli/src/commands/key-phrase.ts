@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import { keyNames, readSeed } from '../session/keys.ts'
 import { ownSecret, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { readText } from '../session/text.ts'
+import { readText } from '../session/text-file.ts'
 
 const WORDS = 24
 /** How many words of a phrase are shown in one line. */

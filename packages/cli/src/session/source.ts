@@ -2,7 +2,7 @@
 import type { Client } from '@cairn/client'
 import type { Session } from './session.ts'
 
-export interface Reached {
+export interface ResolvedSource {
   client: Client
   /** What is read, as every command takes it. */
   what: string
@@ -11,7 +11,7 @@ export interface Reached {
 }
 
 /** A link needs neither a node here nor a token. @throws CairnError BAD_REQUEST for a part of a link */
-export async function reach(session: Session, text: string): Promise<Reached> {
+export async function resolveSource(session: Session, text: string): Promise<ResolvedSource> {
   const link = /^\s*https?:/i.test(text) ? (await import('@cairn/client')).parseLink(text) : undefined
   if (link === undefined) return { client: await session.client(), what: text, name: undefined }
   const { cid, path } = link

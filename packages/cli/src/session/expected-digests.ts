@@ -4,7 +4,7 @@ import { basename, relative, resolve } from 'node:path'
 import { parseDigest, parseSums, type Sum } from '@cairn/blocks'
 import type { Expect } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifThere, readText } from './text.ts'
+import { ifThere, readText } from './text-file.ts'
 
 /**
  * A digest, or what a tool prints of one file, which may have another name here; of `@FILE` what is in it.

@@ -9,8 +9,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 
-export type PartOrder = { start: number; options: NodeOptions } | { stop: number } | { tell: 'cost' }
-export type PartNews = { up: number } | { down: number } | { failed: number; why: string } | { cost: Cost }
+export type WorkerCommand = { start: number; options: NodeOptions } | { stop: number } | { tell: 'cost' }
+export type WorkerEvent = { up: number } | { down: number } | { failed: number; why: string } | { cost: Cost }
 
 /** What processes took so far: seconds of the processor, and bytes of memory. */
 export interface Cost {
@@ -41,14 +41,14 @@ async function prompt(): Promise<void> {
   }
 }
 
-export async function runPart(
+export async function runWorker(
   { stdin, stdout }: { stdin: NodeJS.ReadableStream; stdout: NodeJS.WritableStream },
   signal: AbortSignal
 ): Promise<void> {
   const { createNode } = await import('@cairn/node')
   const nodes = new Map<number, CairnNode>()
-  const say = (news: PartNews): void => void stdout.write(`${JSON.stringify(news)}\n`)
-  const obey = async (order: Exclude<PartOrder, { tell: 'cost' }>): Promise<void> => {
+  const say = (news: WorkerEvent): void => void stdout.write(`${JSON.stringify(news)}\n`)
+  const obey = async (order: Exclude<WorkerCommand, { tell: 'cost' }>): Promise<void> => {
     const k = 'start' in order ? order.start : order.stop
     try {
       if ('start' in order) {
@@ -70,7 +70,7 @@ export async function runPart(
   let isOver = false
   let last = Promise.resolve()
   lines.on('line', (line) => {
-    const order = JSON.parse(line) as PartOrder
+    const order = JSON.parse(line) as WorkerCommand
     if ('tell' in order) return say({ cost: ownCost() })
     // one after the other: a start is work for the processor, and all of them share one
     last = last.then(async () => {

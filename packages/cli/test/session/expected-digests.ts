@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { expectedOf } from '../../src/session/expected.ts'
+import { expectedOf } from '../../src/session/expected-digests.ts'
 import { inTempFolder } from '../support/run.ts'
 
 const expected = suite('--expect')

@@ -6,12 +6,12 @@ import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { type AtBoot, atBoot } from '../local/at-boot.ts'
+import { type AutostartPlan, autostartPlan } from '../local/autostart.ts'
 import { ownCommand } from '../local/own-command.ts'
 import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { ifThere } from '../session/text.ts'
+import { ifThere } from '../session/text-file.ts'
 import { stopNode } from './stop.ts'
 
 /** A system that has not answered by then never will, ms. */
@@ -23,7 +23,7 @@ interface Flags {
   dryRun?: boolean
 }
 
-export function addBoot(root: Command, program: Program): void {
+export function addAutostart(root: Command, program: Program): void {
   const service = root
     .command('service')
     .summary('start the node with the machine: install, remove, status')
@@ -45,7 +45,7 @@ export function addBoot(root: Command, program: Program): void {
   add('status', 'whether it is installed and runs').action(act(program, status))
 }
 
-function bootOf({ home }: Session, { as: name }: Flags): AtBoot {
+function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
   if (!/^[\w-]+$/.test(name)) {
     throw new CairnError('BAD_REQUEST', `--as takes letters, digits and dashes, not "${name}"`)
   }
@@ -53,7 +53,7 @@ function bootOf({ home }: Session, { as: name }: Flags): AtBoot {
   const { username, uid, homedir } = userInfo()
   const words = [command, ...args, 'start', '--home', home]
   const user = { name: username, id: uid, home: homedir }
-  const found = atBoot({ platform: process.platform, name, command: words, user })
+  const found = autostartPlan({ platform: process.platform, name, command: words, user })
   if (found !== undefined) return found
   throw new CairnError('BAD_REQUEST', `cairn does not know how ${process.platform} starts programs`, {
     hint: `let it run this when the machine starts: ${words.join(' ')}`
@@ -144,6 +144,6 @@ async function isThere(path: string): Promise<boolean> {
   return (await stat(path).catch(() => undefined)) !== undefined
 }
 
-function notInstalled({ path }: AtBoot): CairnError {
+function notInstalled({ path }: AutostartPlan): CairnError {
   return new CairnError('NOT_FOUND', `not installed: there is no ${path}`, { hint: 'cairn service install' })
 }
