@@ -31,7 +31,7 @@ import { selectNodes } from './health/node-selectors.ts'
 import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
-import type { Claimer } from './home/claimer.ts'
+import type { Claimer } from './home/claim-signer.ts'
 import { formatInvite } from './home/network.ts'
 import { sealerOf } from './home/seal.ts'
 import { clientInside } from './in-process/client.ts'
@@ -52,7 +52,7 @@ export interface Life {
   readonly secrets: readonly Uint8Array[] | undefined
 }
 
-export function faceOf(shell: Shell, { notes, closed, disk, stop, secrets }: Life): CairnNode {
+export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secrets }: Life): CairnNode {
   const { id, network, home, core, transport, store } = shell
   const pins = createPins(shell)
   pins.start()

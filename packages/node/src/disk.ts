@@ -1,15 +1,15 @@
 /** What a node opens of its disk at its start: the store, and what watches over it. */
 import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DiskStore, openStore } from '@cairn/store'
-import type { Ending } from './base/ending.ts'
-import { reserveRoom } from './base/room.ts'
+import { registerReserve } from './base/disk-reserve.ts'
+import type { Shutdown } from './base/shutdown.ts'
 import { type Besides, openDamageLog } from './health/damage-log.ts'
 import { scrubOf } from './health/scrub.ts'
 import { keptByOthers } from './health/surplus-replicas.ts'
+import { proverOf } from './home/claim-proofs.ts'
 import type { Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
-import { proverOf } from './home/proofs.ts'
-import { tellLost, tellSaved } from './running.ts'
+import { reportLostBlock, tellSaved } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
 /** The note for a home that has a network and no store. */
@@ -21,7 +21,7 @@ interface DiskParts extends Pick<Shell, 'home' | 'log'> {
   /** The network that this home has from an earlier start. */
   known: Network | undefined
   notes: string[]
-  ending: Ending
+  ending: Shutdown
   /** The parts at work, once there are any. */
   shell(): Shell | undefined
   /** The same. @throws CairnError BUSY before that */
@@ -43,7 +43,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
       damaged++
       const running = shell()
       if (running === undefined) lost.push(one)
-      else tellLost(running, ...one)
+      else reportLostBlock(running, ...one)
     },
     onSaved: (key) => {
       damaged++
@@ -58,7 +58,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     }
   })
   ending.add(() => store.close())
-  reserveRoom(home.path, () => store.giveRoom())
+  registerReserve(home.path, () => store.giveRoom())
   const besides: Besides = async (some) => {
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)
@@ -73,7 +73,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     scrub: scrubOf(store, () => there().usable(), damage.isBesides),
     scrubStatus: () => ({ ...store.scrubStatus(), lost: damaged }),
     opened(running: Shell): void {
-      for (const one of lost) tellLost(running, ...one)
+      for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) tellSaved(running, one)
     }
   }

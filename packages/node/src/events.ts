@@ -7,10 +7,10 @@ import {
   type Message,
   type PeerId
 } from '@cairn/core'
-import { rarely } from './base/rarely.ts'
+import { throttleLog } from './base/log-throttle.ts'
+import { watchForDuplicate } from './net/duplicate-identity.ts'
 import type { Found } from './net/joining.ts'
 import type { TransportEvents } from './net/transport.ts'
-import { watchForTwin } from './net/twin.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
@@ -18,7 +18,7 @@ const TWIN_HINT = 'does another process run with a copy of this home?'
 /** A member that let this node in answers within a second. On a loaded machine it may take ten. */
 const SILENT_MS = 10_000
 
-export function hearTransport(to: {
+export function transportEvents(to: {
   dispatch(event: CoreEvent): void
   log: Shell['log']
   found: Found
@@ -27,8 +27,8 @@ export function hearTransport(to: {
   shell(): Shell | undefined
 }): TransportEvents {
   const { dispatch, log, found } = to
-  const warn = rarely((text) => log('warn', text), monotonicMs)
-  const twin = watchForTwin(to.crypto)
+  const warn = throttleLog((text) => log('warn', text), monotonicMs)
+  const twin = watchForDuplicate(to.crypto)
   let heard = false
   let doubt: NodeJS.Timeout | undefined
   return {

@@ -21,33 +21,33 @@ import type { DiskStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
-import { type Ending, endingOf, withinLimit } from './base/ending.ts'
 import { asCairnError } from './base/errors.ts'
+import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
 import { VERSION } from './base/version.ts'
 import { bulkServer } from './blocks/block-server.ts'
 import { isOutOfSpace } from './blocks/slot-summaries.ts'
 import { incarnationOf } from './blocks/surplus-replicas.ts'
-import { faceOf } from './cairn-node.ts'
+import { createCairnNode } from './cairn-node.ts'
 import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
 import { openDisk } from './disk.ts'
-import { hearTransport } from './events.ts'
+import { transportEvents } from './events.ts'
 import { answerOutlook } from './health/reachability.ts'
-import { claimerOf } from './home/claimer.ts'
+import { claimerOf } from './home/claim-signer.ts'
+import { createLending, keepLending, type Lending } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf } from './home/identity.ts'
-import { createLending, keepLending, type Lending } from './home/lending.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
 import type { Network } from './home/network.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
-import { keptMembers, networkToMake, noteIgnored, settle, stableListen } from './home/settled.ts'
+import { keptMembers, networkToMake, noteIgnored, settle, stableListen } from './home/startup-settings.ts'
 import { followCopies } from './names/copies.ts'
 import { isPublic } from './net/admission.ts'
-import { foundPeers, joinNetwork, tellMoves, toldAddresses } from './net/joining.ts'
-import { patienceOf } from './net/patience.ts'
-import type { BulkServer } from './net/serve.ts'
+import type { BulkServer } from './net/bulk-server.ts'
+import { advertisedAddresses, announceAddressChanges, foundPeers, joinNetwork } from './net/joining.ts'
+import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport, type Transport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { runningShell } from './running.ts'
@@ -85,7 +85,7 @@ export async function createNodeWith(given: NodeOptions, ways: Ways): Promise<Ca
   checkArrays()
   const options = checkOptions(given, Object.keys(DEFAULTS))
   checkConfig(options.config)
-  const ending = endingOf()
+  const ending = createShutdown()
   try {
     const home = await openHome(await pathOf(options.home, ending))
     ending.add(() => home.release())
@@ -96,7 +96,7 @@ export async function createNodeWith(given: NodeOptions, ways: Ways): Promise<Ca
   }
 }
 
-async function pathOf(home: string, ending: Ending): Promise<string> {
+async function pathOf(home: string, ending: Shutdown): Promise<string> {
   if (home !== MEMORY_HOME) return home
   const { path, remove } = await memoryHome()
   ending.add(remove)
@@ -115,7 +115,7 @@ function checkConfig(config: NodeOptions['config']): void {
   }
 }
 
-async function start(options: NodeOptions, home: Home, ending: Ending, ways: Ways): Promise<CairnNode> {
+async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: Ways): Promise<CairnNode> {
   const notes: string[] = home.isPrivate ? [] : [NOT_PRIVATE]
   const known = await home.network()
   const created = known ?? networkToMake(options)
@@ -149,9 +149,9 @@ async function start(options: NodeOptions, home: Home, ending: Ending, ways: Way
     admission: credentials,
     local: settings.local,
     mdns: options.mdns ?? false,
-    patience: patienceOf(options.config),
+    patience: timeoutsOf(options.config),
     bulkPort: options.bulkPort,
-    on: hearTransport({ dispatch: early.dispatch, log, found, crypto, shell: () => shell }),
+    on: transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell }),
     answererOf: (subject) => answerers.get(subject),
     bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
     ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
@@ -195,12 +195,12 @@ async function start(options: NodeOptions, home: Home, ending: Ending, ways: Way
   shell.dispatch({ type: 'join', addresses })
   await takePart(shell, ending)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
-  return faceOf(shell, { notes, closed: ending.closed, disk, stop: ending.end, secrets })
+  return createCairnNode(shell, { notes, closed: ending.closed, disk, stop: ending.end, secrets })
 }
 
 interface LendingParts extends Pick<Shell, 'home' | 'log'> {
   settings: Settings
-  ending: Ending
+  ending: Shutdown
 }
 
 /** Counts what goes to other members, and notes it in the home. */
@@ -216,8 +216,8 @@ function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
 }
 
 /** Tells the other members of this node's addresses, and goes on with its mirrors and names. */
-async function takePart(shell: Shell, ending: Ending): Promise<void> {
-  const stay = tellMoves(shell.transport, shell.dispatch)
+async function takePart(shell: Shell, ending: Shutdown): Promise<void> {
+  const stay = announceAddressChanges(shell.transport, shell.dispatch)
   ending.add(async () => stay())
   shell.mirrors.start()
   shell.changed()
@@ -266,7 +266,7 @@ interface CoreParts {
 function coreOf(parts: CoreParts): Core {
   const { options, settings, network, home, transport, store, refs, founds } = parts
   const facts: Facts = {
-    addresses: toldAddresses(transport),
+    addresses: advertisedAddresses(transport),
     capacity: settings.capacity,
     // Among strangers a node's zone follows from its addresses: its owner's word is not trusted.
     zone: network.genesis === undefined ? settings.zone : undefined,

@@ -2,23 +2,23 @@
 import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, type CoreAction, isError, trustedHeaders } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
-import type { Ending } from './base/ending.ts'
 import { asCairnError } from './base/errors.ts'
 import { roundTrips } from './base/round-trips.ts'
+import type { Shutdown } from './base/shutdown.ts'
 import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { createClockSkewMonitor } from './health/clock-skew.ts'
 import { createOutside } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
-import type { Claimer } from './home/claimer.ts'
+import type { Claimer } from './home/claim-signer.ts'
 import { cryptoOf } from './home/identity.ts'
 import type { MirrorFiles } from './home/mirror-files.ts'
-import { nameOf } from './home/names.ts'
+import { nameOf } from './home/node-names.ts'
 import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
-import { telling } from './net/telling.ts'
+import { createSend } from './net/send.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
@@ -43,7 +43,7 @@ export interface ShellParts
     | 'damage'
   > {
   scrub: CairnNode['scrub']
-  ending: Ending
+  ending: Shutdown
   claimer: Claimer
   refFiles: RefFiles
   mirrorFiles: MirrorFiles
@@ -93,7 +93,7 @@ export function runningShell({
   return {
     outside,
     ...{ ...parts, id: home.identity.id, crypto: cryptoOf(home.identity), uploads, reads },
-    send: telling({ send: transport.send, log, nowMs: monotonicMs }),
+    send: createSend({ send: transport.send, log, nowMs: monotonicMs }),
     roundTrips: roundTrips(),
     clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
     ...{ refs, mirrors, asked, settled, scrubs: createNetworkScrubs(there, scrub) },
@@ -130,7 +130,7 @@ function atMostEvery(ms: number, act: () => void): () => void {
 }
 
 /** A copy was damaged. The core wants the block back, and its slot has changed. */
-export function tellLost(shell: Shell, key: BlockKey, replicas = shell.network.replicas): void {
+export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.network.replicas): void {
   shell.damage.found(key, replicas)
   shell.dispatch({ type: 'lost', key, replicas })
   shell.changed()

@@ -1,14 +1,14 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hearTransport } from '../src/events.ts'
+import { transportEvents } from '../src/events.ts'
 import { foundPeers } from '../src/net/joining.ts'
 
 const events = suite('events')
 
 events('a peer that was refused is named once in the warning', () => {
   const said: string[] = []
-  const { rejected } = hearTransport({
+  const { rejected } = transportEvents({
     dispatch: () => assert.unreachable(),
     log: (_level, text) => void said.push(text),
     found: foundPeers(),

@@ -8,24 +8,24 @@ import { basename, dirname, join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
 import { CairnError, isError } from '@cairn/core'
 import { syncDirectory as syncOne } from '@cairn/store'
-import { withRoom } from './room.ts'
+import { withDiskReserve } from './disk-reserve.ts'
 
 /** Permissions of everybody but the owner. */
 const OTHERS = 0o077
 
-export async function writeWhole(path: string, data: string | Uint8Array, mode = 0o600): Promise<void> {
-  await withRoom(path, () => replaceFile(path, data, { mode, synced: true }))
+export async function writeAtomically(path: string, data: string | Uint8Array, mode = 0o600): Promise<void> {
+  await withDiskReserve(path, () => replaceFile(path, data, { mode, synced: true }))
   await syncDirectory(dirname(path))
 }
 
 /** The same for one of many files in a directory, which the caller syncs once for all of them. */
 export async function writeSynced(path: string, data: string | Uint8Array): Promise<void> {
-  await withRoom(path, () => replaceFile(path, data, { mode: 0o600, synced: true }))
+  await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: true }))
 }
 
 /** The same, also when the process is killed; a power cut at that moment may leave the old file, or none. */
 export async function writeUnsynced(path: string, data: string | Uint8Array): Promise<void> {
-  await withRoom(path, () => replaceFile(path, data, { mode: 0o600, synced: false }))
+  await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: false }))
 }
 
 async function replaceFile(
@@ -89,7 +89,7 @@ async function withFile(
 }
 
 /** The bytes, or undefined when there is no such file. */
-export async function readIfThere(path: string): Promise<Buffer | undefined> {
+export async function readIfExists(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path)
   } catch (cause) {

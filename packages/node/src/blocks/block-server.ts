@@ -12,10 +12,10 @@ import {
   readClaim
 } from '@cairn/core'
 import type { Entry, HeldBlock } from '@cairn/store'
+import { together } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
-import { together } from '../base/gather.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
-import type { Answer, BulkServer } from '../net/serve.ts'
+import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createQuotas, type Quotas } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'

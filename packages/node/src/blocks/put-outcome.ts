@@ -3,7 +3,7 @@ import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, FULL_MARK, type PeerId, type SettledBlock } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
-import { namesOf, newcomersOf } from '../shell/named.ts'
+import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** How many of the blocks with less than N copies are named. */

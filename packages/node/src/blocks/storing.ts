@@ -5,7 +5,7 @@
 import { type BlockKey, FULL_MARK, isDeleting } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
-import type { Answer } from '../net/serve.ts'
+import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Stores entries, one for each key, and says in their order what became of each, once it is durable. */

@@ -9,10 +9,10 @@ import { CairnError, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
-import { nextAnswer } from '../base/next-answer.ts'
+import { coalesce } from '../base/coalesce.ts'
 import { blocksBelow } from '../names/trees.ts'
-import type { Pending } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { Pending } from '../shell/subsystems.ts'
 import { type Batch, madeBefore, NOTES, notesWith, type Outcome } from './batch.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
@@ -70,7 +70,7 @@ export function createCommitter(
   /** What this node's last vote on each name left, so that the next one need not ask for it. */
   const last = new Map<string, BucketRef>()
 
-  const latest = nextAnswer((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
+  const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
 
   const votes: Committer = {
     async look(name) {

@@ -30,7 +30,7 @@ export function isLoopback(address: Multiaddr): boolean {
 /**
  * Addresses that other machines can use, and then loopback. Link-local ones need a zone, and are left out.
  */
-export function tellable(addresses: readonly Multiaddr[]): Multiaddr[] {
+export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
   const usable = addresses.filter((address) => {
     const parts = address.getComponents()
     return !parts.some(({ code, value }) => code === CODE_IP6ZONE || value?.toLowerCase().startsWith('fe80:'))

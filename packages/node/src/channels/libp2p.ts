@@ -10,9 +10,9 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { errnoOf } from '../base/files.ts'
 import { readAddress } from './address.ts'
+import { perHost } from './host-limit.ts'
 import { frugalNoise, signingOnce } from './noise.ts'
-import { perHost } from './per-host.ts'
-import { withRareGrants } from './window.ts'
+import { withBatchedWindowUpdates } from './yamux-window.ts'
 
 const CONNECTIONS_MAX = 1_024
 /**
@@ -66,7 +66,7 @@ export async function makeLibp2p(options: {
     addresses: { listen: [...options.listen] },
     transports: [tcp()],
     connectionEncrypters: [frugalNoise()],
-    streamMuxers: [() => withRareGrants(muxers())],
+    streamMuxers: [() => withBatchedWindowUpdates(muxers())],
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
       inboundConnectionThreshold: INBOUND_A_SECOND_AND_HOST_MAX,

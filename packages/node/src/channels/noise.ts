@@ -16,7 +16,7 @@ import { noise } from '@chainsafe/libp2p-noise'
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto'
 import type { ConnectionEncrypter, Ed25519PrivateKey, SecuredConnection } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
-import { agree, derive, KEY_BYTES, makeKey } from './agreement.ts'
+import { agree, derive, KEY_BYTES, makeKey } from './key-agreement.ts'
 
 const LENGTH_BYTES = 2
 const SHORT = new RangeError('the length of the next message has not come yet')

@@ -18,7 +18,7 @@ import {
 import { readAddress } from './address.ts'
 import type { ByteChannel } from './channel.ts'
 import { STREAMS_A_PROTOCOL_MAX } from './libp2p.ts'
-import type { Gate } from './outside.ts'
+import type { Gate } from './public-addresses.ts'
 import {
   CALL_PROTOCOL,
   createTickets,

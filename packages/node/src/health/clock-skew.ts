@@ -3,8 +3,8 @@
  * time ends by the clock of each member: the owner should know when one is wrong.
  */
 import type { PeerId } from '@cairn/core'
-import type { Clocks } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { Clocks } from '../shell/subsystems.ts'
 
 /**
  * Clocks that differ by more than this are told of, ms. An answer takes less, and so do clocks differ that

@@ -9,9 +9,9 @@ import { cidOfKey } from '@cairn/blocks'
 import type { BlockKey } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
-import { readIfThere, writeWhole } from '../base/files.ts'
-import type { Damage } from '../shell/parts.ts'
+import { readIfExists, writeAtomically } from '../base/files.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { Damage } from '../shell/subsystems.ts'
 
 const FILE = 'damage.json'
 const VERSION = 1
@@ -58,7 +58,7 @@ export async function openDamageLog(
     isNew = false
     const text = `${JSON.stringify(kept)}\n`
     const failed = (error: unknown): void => log('warn', `${path}: ${asCairnError(error).message}`)
-    writing = writing.then(() => writeWhole(path, text)).catch(failed)
+    writing = writing.then(() => writeAtomically(path, text)).catch(failed)
   }
   const look = async (): Promise<void> => {
     const some = [...missing].slice(0, LOOKED_UP_MAX)
@@ -132,7 +132,7 @@ function heal(kept: Kept, key: BlockKey, besides: boolean): void {
 async function read(path: string, log: Shell['log']): Promise<Kept> {
   const none: Kept = { v: VERSION, found: 0, healed: 0, entries: [] }
   try {
-    const bytes = await readIfThere(path)
+    const bytes = await readIfExists(path)
     if (bytes === undefined) return none
     const kept = JSON.parse(bytes.toString()) as Partial<Kept>
     const isSound =

@@ -6,7 +6,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, counted, type Departure, mayLeave, members } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
-import { inquire } from '../shell/ask.ts'
+import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** How often to look what is still to be handed over, ms. */

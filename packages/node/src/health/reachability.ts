@@ -6,11 +6,11 @@
 import type { Outlook } from '@cairn/blocks'
 import { decode, encode, list, optional, type PeerId, struct, text, u16 } from '@cairn/core'
 import { attempt } from '../base/errors.ts'
-import type { Answerer } from '../net/questions.ts'
-import { type Door, openRouter } from '../net/router.ts'
+import type { RpcResponder } from '../net/rpc.ts'
+import { mapPorts, type PortMappings } from '../net/upnp.ts'
 import { monotonicMs } from '../shell/loop.ts'
-import type { Outside } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { Outside } from '../shell/subsystems.ts'
 
 const SUBJECT = 'outlook'
 /** Members that are asked. */
@@ -69,7 +69,7 @@ export function createOutside(shell: () => Shell): Outside {
   let isLooking = false
   let isOver = false
   let told = ''
-  let door: Door | undefined
+  let door: PortMappings | undefined
   let askRouterMs = Number.NEGATIVE_INFINITY
   const close = async (): Promise<void> => {
     await door?.close()
@@ -79,7 +79,7 @@ export function createOutside(shell: () => Shell): Outside {
     const { transport, log } = shell()
     askRouterMs = monotonicMs() + ROUTER_MS
     await close()
-    door = await openRouter(transport.ports())
+    door = await mapPorts(transport.ports())
     if (isOver) await close()
     if (door !== undefined) log('info', `the router lets others in to port ${door.ports.join(', ')}`)
   }
@@ -114,7 +114,7 @@ export function createOutside(shell: () => Shell): Outside {
 /** Answers others, one question of each at a time. */
 export function answerOutlook(shell: Pick<Shell, 'answerers' | 'transport'>): void {
   const under = new Set<PeerId>()
-  const look: Answerer = async (from, content) => {
+  const look: RpcResponder = async (from, content) => {
     const { ports } = decode(question, content)
     const host = shell.transport.hostOf(from)
     if (host === undefined || under.has(from)) return encode(answer, { host, reached: [] })

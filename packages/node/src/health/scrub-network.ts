@@ -9,8 +9,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
-import type { NetworkScrubs } from '../shell/parts.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { NetworkScrubs } from '../shell/subsystems.ts'
 
 /** How often each member is asked, ms. */
 const ASK_MS = 500

@@ -14,7 +14,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { Verdict } from '../api/node.ts'
 import { knownClaims } from '../blocks/known-claims.ts'
-import { namesOf, newcomersOf } from '../shell/named.ts'
+import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
 export interface ReasonInput {

@@ -8,7 +8,7 @@ import { members, type PeerId, safeInMs, type Tally, takersIn } from '@cairn/cor
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
-import { INQUIRY_KEYS, inquire, survey } from '../shell/ask.ts'
+import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
 import type { Answered, Shell } from '../shell/shell.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'

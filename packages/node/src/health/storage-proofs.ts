@@ -21,7 +21,7 @@ import type { CID } from 'multiformats/cid'
 import type { ProofCount, ProofOptions, ProofResult } from '../api/node.ts'
 import { randomFraction } from '../blocks/audits.ts'
 import { reachableBlocks } from '../blocks/dag.ts'
-import { ask } from '../shell/ask.ts'
+import { ask } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
 interface Batch {

@@ -13,7 +13,7 @@ import {
   slotOf,
   type Tally
 } from '@cairn/core'
-import { ask, INQUIRY_KEYS, inquire } from '../shell/ask.ts'
+import { ask, INQUIRY_KEYS, inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Blocks that are asked about one by one. For any others, only their holders count. */

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Access, AccessToken, Right } from '../api/access.ts'
-import { inTurn } from '../base/in-turn.ts'
+import { inTurn } from '../base/serial-queue.ts'
 
 const TOKENS_MAX = 1_000
 const ORIGINS_MAX = 100

@@ -9,16 +9,16 @@ import { join, resolve } from 'node:path'
 import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { Access } from '../api/access.ts'
-import { keepPrivate, makeDirectory, readIfThere, writeWhole } from '../base/files.ts'
+import { keepPrivate, makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
 import { type AccessRecord, createAccess } from './access.ts'
+import { createRefused, type Refused } from './blocklist.ts'
+import type { LendingLimits, LentHours } from './egress-limit.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
 import { decodeGenesis, encodeGenesis, type Genesis } from './genesis.ts'
 import { type Identity, openIdentity, readIdentity } from './identity.ts'
-import type { LendingLimits, LentHours } from './lending.ts'
 import { lockHolder, storeIn, takeLock } from './lock.ts'
-import { nameOf } from './names.ts'
 import { type Network, networkOf } from './network.ts'
-import { createRefused, type Refused } from './refused.ts'
+import { nameOf } from './node-names.ts'
 
 /** The version of the files in a home. A higher one was written by a newer cairn. */
 const HOME_VERSION = 1
@@ -233,10 +233,10 @@ export async function openHome(path: string): Promise<Home> {
 }
 
 async function openToken(path: string): Promise<string> {
-  const kept = await readIfThere(path)
+  const kept = await readIfExists(path)
   if (kept === undefined) {
     const token = randomBytes(TOKEN_BYTES).toString('base64url')
-    await writeWhole(path, `${token}\n`)
+    await writeAtomically(path, `${token}\n`)
     return token
   }
   await keepPrivate(path)
@@ -260,7 +260,7 @@ async function readNetwork(home: string, guard: boolean): Promise<Network | unde
 }
 
 async function writeRecord(home: string, name: string, record: object): Promise<void> {
-  await writeWhole(
+  await writeAtomically(
     join(home, name),
     `${JSON.stringify({ version: HOME_VERSION, ...record }, undefined, 2)}\n`
   )
@@ -268,7 +268,7 @@ async function writeRecord(home: string, name: string, record: object): Promise<
 
 async function readRecord<T>(home: string, name: string, form: z.ZodType<T>): Promise<T | undefined> {
   const path = join(home, name)
-  const content = await readIfThere(path)
+  const content = await readIfExists(path)
   if (content === undefined) return undefined
   const record = parseJson(content, path)
   const said = (record as { version?: unknown } | null)?.version
@@ -303,7 +303,7 @@ function damaged(path: string, why: string, cause?: unknown): CairnError {
 }
 
 export async function writeRunning(home: string, running: Running): Promise<void> {
-  await writeWhole(join(home, 'running.json'), `${JSON.stringify(running)}\n`)
+  await writeAtomically(join(home, 'running.json'), `${JSON.stringify(running)}\n`)
 }
 
 export async function removeRunning(home: string): Promise<void> {
@@ -327,7 +327,7 @@ export interface HomeFacts {
 export async function readHome(path: string): Promise<HomeFacts | undefined> {
   const home = resolve(path)
   const identity = await readIdentity(join(home, 'identity.key'))
-  const token = (await readIfThere(join(home, 'token')))?.toString().trim()
+  const token = (await readIfExists(join(home, 'token')))?.toString().trim()
   if (identity === undefined || token === undefined) return undefined
   const network = await readNetwork(home, false)
   const settings = await readRecord(home, 'node.json', settingsFile)
@@ -347,7 +347,7 @@ function factsOf({ id, open, replicas, genesis }: Network): NonNullable<HomeFact
 async function readRunning(home: string): Promise<Partial<Running>> {
   const pid = await lockHolder(home)
   if (pid === undefined) return {}
-  const content = await readIfThere(join(home, 'running.json'))
+  const content = await readIfExists(join(home, 'running.json'))
   const said = content && runningFile.safeParse(parseJson(content, join(home, 'running.json')))
   // Left by a process that was killed: the one that lives now has not written its own yet.
   if (said === undefined || !said.success || said.data.pid !== pid) return { pid }

@@ -14,7 +14,7 @@ import {
 } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
-import { keepPrivate, readIfThere, writeWhole } from '../base/files.ts'
+import { keepPrivate, readIfExists, writeAtomically } from '../base/files.ts'
 
 /** A seed and a public key in DER, before their 32 bytes (RFC 8410). */
 const SEED_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
@@ -42,13 +42,13 @@ export async function openIdentity(path: string): Promise<Identity> {
     return kept
   }
   const privateKey = await generateKeyPair('Ed25519')
-  await writeWhole(path, privateKeyToProtobuf(privateKey))
+  await writeAtomically(path, privateKeyToProtobuf(privateKey))
   return identityOf(privateKey)
 }
 
 /** The identity in a file, or undefined when there is none. @throws CairnError BAD_CONFIG */
 export async function readIdentity(path: string): Promise<Identity | undefined> {
-  const bytes = await readIfThere(path)
+  const bytes = await readIfExists(path)
   if (bytes === undefined) return undefined
   const hint = 'restore the file from a backup; without it this node is another member'
   try {

@@ -11,8 +11,8 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { dropBallast, type HeldLock, holdLock } from '@cairn/store'
-import { errnoOf, readIfThere, writeWhole } from '../base/files.ts'
-import { forgetReserve, reserveRoom } from '../base/room.ts'
+import { forgetReserve, registerReserve } from '../base/disk-reserve.ts'
+import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 
 const KERNEL_LOCK = '.lock'
 
@@ -36,11 +36,11 @@ export async function takeLock(home: string): Promise<Lock> {
   const highest = await highestNote(home)
   const owner = highest === 0 ? undefined : await readOwner(home, highest)
   if (kernel === undefined) throw locked(home, owner)
-  reserveRoom(home, () => dropBallast(storeIn(home))) // until the store is open, and gives it itself
+  registerReserve(home, () => dropBallast(storeIn(home))) // until the store is open, and gives it itself
   try {
     if (owner !== undefined && owner.kernel !== true && (await isLiving(owner))) throw locked(home, owner)
     const number = highest + 1 // older versions believe the highest
-    await writeWhole(notePath(home, number), `${JSON.stringify(await self())}\n`)
+    await writeAtomically(notePath(home, number), `${JSON.stringify(await self())}\n`)
     await removeBelow(home, number)
     return { release: () => release(home, number, kernel) }
   } catch (cause) {
@@ -101,7 +101,7 @@ async function removeBelow(home: string, number: number): Promise<void> {
  */
 async function release(home: string, number: number, kernel: HeldLock): Promise<void> {
   try {
-    await writeWhole(notePath(home, number), '{}\n')
+    await writeAtomically(notePath(home, number), '{}\n')
   } finally {
     forgetReserve(home)
     await kernel.release()
@@ -119,7 +119,7 @@ async function isLiving(owner: Owner): Promise<boolean> {
 }
 
 async function readOwner(home: string, number: number): Promise<Owner | undefined> {
-  const content = await readIfThere(notePath(home, number))
+  const content = await readIfExists(notePath(home, number))
   const [pid, started, boot, kernel] = ['pid', 'started', 'boot', 'kernel'].map((field) => {
     return fieldOf(content, field)
   })
@@ -146,7 +146,7 @@ async function startOf(pid: number): Promise<string> {
 }
 
 async function bootId(): Promise<string> {
-  return (await readIfThere('/proc/sys/kernel/random/boot_id'))?.toString().trim() ?? ''
+  return (await readIfExists('/proc/sys/kernel/random/boot_id'))?.toString().trim() ?? ''
 }
 
 function exists(pid: number): boolean {

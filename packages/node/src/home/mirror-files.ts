@@ -16,8 +16,8 @@ import {
   toHex
 } from '@cairn/core'
 import * as z from 'zod'
-import { makeDirectory, readIfThere, writeWhole } from '../base/files.ts'
-import { inTurn } from '../base/in-turn.ts'
+import { makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
+import { inTurn } from '../base/serial-queue.ts'
 
 const file = z.object({
   version: z.literal(1),
@@ -57,7 +57,7 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
   const found: MirrorFile[] = []
   for (const entry of (await readdir(directory)).sort()) {
     if (!/^[0-9a-f]{64}\.json$/.test(entry)) continue
-    const bytes = await readIfThere(join(directory, entry))
+    const bytes = await readIfExists(join(directory, entry))
     const one = bytes && readFile(bytes.toString(), join(directory, entry), reading)
     if (one !== undefined) found.push(one)
   }
@@ -72,7 +72,7 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
         bytes: whole.bytes
       }
       const content = { version: 1, ...ref, lagMs, leaseMs, generation, whole: root, removed }
-      return serial(() => writeWhole(join(directory, `${id}.json`), `${JSON.stringify(content)}\n`))
+      return serial(() => writeAtomically(join(directory, `${id}.json`), `${JSON.stringify(content)}\n`))
     }
   }
 }

@@ -10,8 +10,15 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import { errnoOf, makeDirectory, readIfThere, syncDirectory, writeSynced, writeWhole } from '../base/files.ts'
-import { inTurn } from '../base/in-turn.ts'
+import {
+  errnoOf,
+  makeDirectory,
+  readIfExists,
+  syncDirectory,
+  writeAtomically,
+  writeSynced
+} from '../base/files.ts'
+import { inTurn } from '../base/serial-queue.ts'
 import { createRefJournal, DROPPED, readJournals, removeJournals } from './ref-journal.ts'
 
 const NAME = /^([0-9a-f]{64})\.ref$/
@@ -57,7 +64,7 @@ export async function openRefFiles(
   const { states, lost } = await readStates(directory, { network, crypto, log })
   const boot = (await readCount(directory, BOOT_FILE)) + 1
   const restored = (await readCount(directory, RESTORED_FILE)) || undefined
-  await writeWhole(join(directory, BOOT_FILE), `${boot}\n`)
+  await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
   const journal = createRefJournal(directory)
   const pathOf = (id: string) => join(directory, `${id}.ref`)
   /** What the files lack. */
@@ -125,9 +132,9 @@ export async function openRefFiles(
     },
     keepBoot: (next, first) =>
       serial(async () => {
-        if (first !== undefined) await writeWhole(join(directory, RESTORED_FILE), `${first}\n`)
+        if (first !== undefined) await writeAtomically(join(directory, RESTORED_FILE), `${first}\n`)
         await writeFiles()
-        await writeWhole(join(directory, BOOT_FILE), `${next}\n`)
+        await writeAtomically(join(directory, BOOT_FILE), `${next}\n`)
       }),
     async close() {
       isClosed = true
@@ -147,7 +154,7 @@ async function recover(directory: string, about: Pick<Reading, 'network' | 'cryp
   const found = await readJournals(directory)
   for (const [id, bytes] of found) {
     const path = join(directory, `${id}.ref`)
-    const held = await readIfThere(path)
+    const held = await readIfExists(path)
     if (held === undefined) await writeSynced(path, bytes)
     else if (checkRefState(held, about.network, about.crypto) && Buffer.compare(held, bytes) !== 0)
       await writeSynced(path, joinStates(held, bytes, about))
@@ -172,7 +179,7 @@ async function readStates(directory: string, { network, crypto, log }: Reading) 
     const id = NAME.exec(name)?.[1]
     if (id === undefined) continue
     const path = join(directory, name)
-    const bytes = await readIfThere(path)
+    const bytes = await readIfExists(path)
     if (bytes === undefined) continue
     if (checkRefState(bytes, network, crypto)) states.push(bytes)
     else {
@@ -190,13 +197,13 @@ async function readStates(directory: string, { network, crypto, log }: Reading) 
 }
 
 async function isThere(path: string): Promise<boolean> {
-  return (await readIfThere(path)) !== undefined
+  return (await readIfExists(path)) !== undefined
 }
 
 async function readCount(directory: string, name: string): Promise<number> {
   const path = join(directory, name)
   try {
-    const boot = Number((await readIfThere(path))?.toString().trim() ?? 0)
+    const boot = Number((await readIfExists(path))?.toString().trim() ?? 0)
     if (Number.isSafeInteger(boot + 1) && boot >= 0) return boot
   } catch (cause) {
     if (errnoOf(cause) === undefined) throw cause

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { readIfThere, syncDirectory } from '../base/files.ts'
-import { withRoom } from '../base/room.ts'
+import { withDiskReserve } from '../base/disk-reserve.ts'
+import { readIfExists, syncDirectory } from '../base/files.ts'
 
 const FILE = /^\d{8}\.journal$/
 const DIGEST_BYTES = 8
@@ -59,11 +59,11 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): R
       await file?.handle.close()
       file = undefined
       const path = pathOf(number)
-      file = { number, handle: await withRoom(path, () => open(path, 'w', 0o600)) }
+      file = { number, handle: await withDiskReserve(path, () => open(path, 'w', 0o600)) }
     }
     const { handle, number: present } = file as { number: number; handle: FileHandle }
     const size = sizeOf(present)
-    await withRoom(directory, async () => {
+    await withDiskReserve(directory, async () => {
       for (let done = 0; done < bytes.length; ) {
         done += (await handle.write(bytes, done, bytes.length - done, size + done)).bytesWritten
         sizes.set(present, size + done)
@@ -131,7 +131,7 @@ export async function readJournals(directory: string): Promise<Map<string, Uint8
   const found = new Map<string, Uint8Array>()
   for (const name of (await readdir(directory)).sort()) {
     if (!FILE.test(name)) continue
-    const all = (await readIfThere(join(directory, name))) ?? Buffer.alloc(0) // a running node removes them
+    const all = (await readIfExists(join(directory, name))) ?? Buffer.alloc(0) // a running node removes them
     for (let at = 0; at + HEAD_BYTES <= all.length; ) {
       const end = at + HEAD_BYTES + all.readUInt32BE(at + DIGEST_BYTES)
       const record = all.subarray(at, end)

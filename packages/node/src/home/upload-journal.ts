@@ -7,10 +7,10 @@ import { open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'no
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type BlockKey, toHex } from '@cairn/core'
+import { withDiskReserve } from '../base/disk-reserve.ts'
 import { errnoOf, makeDirectory } from '../base/files.ts'
-import { inTurn } from '../base/in-turn.ts'
-import { withRoom } from '../base/room.ts'
-import { openGivenUp } from './given-up.ts'
+import { inTurn } from '../base/serial-queue.ts'
+import { openGivenUp } from './abandoned-uploads.ts'
 
 /** Claims that end at a time. */
 const END_BLOCKS = 512
@@ -62,7 +62,7 @@ export function openUploadJournal(home: string): UploadJournal {
     const head = Buffer.alloc(HEAD_BYTES)
     head.writeDoubleBE(last)
     head[HEAD_BYTES - 1] = replicas
-    await withRoom(path, () => writeFile(path, head, { mode: 0o600 }))
+    await withDiskReserve(path, () => writeFile(path, head, { mode: 0o600 }))
     return last
   }
   const finish = async (upload: string): Promise<void> => {
@@ -90,7 +90,7 @@ export function openUploadJournal(home: string): UploadJournal {
       serial(async () => {
         const begun = heads.get(upload)?.begun ?? (await begin(upload, replicas))
         heads.set(upload, { begun, notedMs: performance.now() })
-        await withRoom(directory, () => append(pathOf(upload), rowsOf(keys)))
+        await withDiskReserve(directory, () => append(pathOf(upload), rowsOf(keys)))
         return begun
       }),
     adopt: (upload) =>

@@ -4,11 +4,11 @@ import type { Client } from '@cairn/client'
 import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/parts'
 import type { PeerId } from '@cairn/core'
 import type { CairnNode, NodeEvent } from '../api/node.ts'
-import { answerInside } from './answers.ts'
+import { inProcessRoutes } from './routes.ts'
 
 export function clientInside(node: Omit<CairnNode, 'client'>, secrets: readonly Uint8Array[] = []): Client {
   const at: NodeAt = { url: node.name, token: undefined, avoidUntilMs: 0, hasAnswered: true }
-  const json: Nodes['anyJson'] = (call) => answerInside(node, call)
+  const json: Nodes['anyJson'] = (call) => inProcessRoutes(node, call)
   const notServed = () => Promise.reject(new RangeError('a node in this process sends no bytes of HTTP'))
   const nodes: Nodes = {
     all: [at],

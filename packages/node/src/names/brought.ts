@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
 import type { BroughtBlocks, RefAsked, RefUpdate } from '../api/refs.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
-import type { Claimer } from '../home/claimer.ts'
+import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import { rootsOf } from './trees.ts'
 

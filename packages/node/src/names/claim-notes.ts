@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { NOTED_ROOTS_MAX, type NotedRoot } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
-import { readIfThere, writeUnsynced } from '../base/files.ts'
+import { readIfExists, writeUnsynced } from '../base/files.ts'
 import { parseCid } from './trees.ts'
 
 /** Roots of one name that are in memory alone: the name's own history has as many. */
@@ -69,7 +69,7 @@ export function openClaimNotes(directory: string): ClaimNotes {
 
 /** A note that can't be read is none: the whole tree is claimed again. */
 async function readTexts(path: string): Promise<Texts> {
-  const content = await readIfThere(path)
+  const content = await readIfExists(path)
   if (content === undefined) return []
   try {
     return notedFile.parse(JSON.parse(content.toString())).claimed

@@ -15,8 +15,8 @@ import {
 } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
+import { together } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
-import { together } from '../base/gather.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 

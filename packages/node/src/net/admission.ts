@@ -3,7 +3,7 @@
  * know the network's secret by an HMAC (RFC 2104) over both peer ids, which the connection has already
  * authenticated, both nonces and the side, so that no proof fits another connection or comes back as the
  * other side's. An open network asks for nothing but its id. Each refusal says why. Networks for strangers
- * have a hello of their own (`strangers.ts`): who says this one to a member of such a network is told to
+ * have a hello of their own (`public-handshake.ts`): who says this one to a member of such a network is told to
  * update.
  *
  *     dialler   opening   { version, role, network?, nonce }

@@ -18,8 +18,8 @@ import {
   readEntries,
   WANT_KEYS_MAX
 } from '../channels/frame.ts'
+import { type Answer, frameCost, UNSIGNED_FROM, WANT_CREDIT_BYTES } from './bulk-server.ts'
 import { type Lane, type LaneOptions, openLane, type Pending } from './lane.ts'
-import { type Answer, frameCost, UNSIGNED_FROM, WANT_CREDIT_BYTES } from './serve.ts'
 
 /**
  * Bytes that a pushed frame has at most: three chunks of 1 MiB with their claims. Each frame is stored,

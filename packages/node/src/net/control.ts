@@ -5,7 +5,7 @@
  */
 import { CairnError, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
-import { createPace, type Pace } from './pace.ts'
+import { createRateLimit, type RateLimit } from './rate-limit.ts'
 
 export const CONTROL_PROTOCOL = '/cairn/control/1'
 export const CONTROL_FRAME_BYTES_MAX = 64 * 1024
@@ -39,7 +39,7 @@ export function createControl(options: {
   deliver(peer: PeerId, bytes: Uint8Array): void
 }): Control {
   const lanes = new Map<PeerId, Lane>()
-  const paces = new Map<PeerId, { pace: Pace; streams: number }>()
+  const paces = new Map<PeerId, { pace: RateLimit; streams: number }>()
   let dropped = 0
 
   const dropOldest = (lane: Lane): void => {
@@ -87,7 +87,7 @@ export function createControl(options: {
       start(peer, lane)
     },
     async receive(peer, channel) {
-      const known = paces.get(peer) ?? { pace: createPace(() => performance.now()), streams: 0 }
+      const known = paces.get(peer) ?? { pace: createRateLimit(() => performance.now()), streams: 0 }
       paces.set(peer, known)
       known.streams++
       try {

@@ -7,9 +7,9 @@ import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { believable, dialError, peerOf, readAddress, withoutPeer } from '../channels/address.ts'
 import type { Role } from './admission.ts'
-import { greet } from './greetings.ts'
+import { dialAnew, isThere } from './dial-probe.ts'
+import { greet } from './handshake.ts'
 import { idOf, isOpen, notOutside, type Peer, peerAt, refusedBy, type State } from './peers.ts'
-import { dialAnew, isThere } from './reach.ts'
 
 /** How long all addresses of one peer have together, ms. A handshake takes 30 ms, under load seconds. */
 const DIAL_MS = 10_000

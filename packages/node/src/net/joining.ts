@@ -173,18 +173,18 @@ function different({ message }: { message: string }): CairnError {
 }
 
 /** The addresses that a member tells others. */
-export function toldAddresses(transport: Pick<Transport, 'addresses'>): string[] {
+export function advertisedAddresses(transport: Pick<Transport, 'addresses'>): string[] {
   return transport.addresses().slice(0, MEMBER_LIMITS.addresses)
 }
 
 /** Tells the others when this node's addresses change. Returns a function that ends that. */
-export function tellMoves(
+export function announceAddressChanges(
   transport: Pick<Transport, 'addresses'>,
   dispatch: (event: CoreEvent) => void
 ): () => void {
-  let told = toldAddresses(transport).join()
+  let told = advertisedAddresses(transport).join()
   const timer = setInterval(() => {
-    const addresses = toldAddresses(transport)
+    const addresses = advertisedAddresses(transport)
     if (addresses.join() === told) return
     told = addresses.join()
     dispatch({ type: 'describe', facts: { addresses } })

@@ -7,7 +7,7 @@ import { CairnError, type PeerId } from '@cairn/core'
 import { type Budget, budget } from '../base/budget.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { bytesOf, type Message, malformed, readMessage } from '../channels/frame.ts'
-import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANTS_MAX } from './serve.ts'
+import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANTS_MAX } from './bulk-server.ts'
 
 /** A transfer without a frame of its own for this many stall times fails, even if others move. A guess. */
 const QUIET_STALLS_MAX = 30

@@ -1,14 +1,14 @@
 /**
  * Connections to other members. They are dialled when needed (`dials.ts`), and nothing is said on them before
- * a hello admits them (`greetings.ts`). One is for control, one for bulk. A peer is connected from its first
+ * a hello admits them (`handshake.ts`). One is for control, one for bulk. A peer is connected from its first
  * admitted connection to the end of its last.
  */
 import type { CairnError, PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
-import { perHost } from '../channels/per-host.ts'
+import { perHost } from '../channels/host-limit.ts'
 import type { Role } from './admission.ts'
 import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
-import { answerHello, awaitHello, roleOf } from './greetings.ts'
+import { answerHello, awaitHello, roleOf } from './handshake.ts'
 import { countOf, type LinkOptions, refusedBy, type State, setAddresses } from './peers.ts'
 
 export const HELLO_MS = 5_000

@@ -6,8 +6,8 @@ import { CairnError, type PeerId } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { readAddress, withoutPeer } from '../channels/address.ts'
-import type { Gate } from '../channels/outside.ts'
-import type { PerHost } from '../channels/per-host.ts'
+import type { PerHost } from '../channels/host-limit.ts'
+import type { Gate } from '../channels/public-addresses.ts'
 import type { Admitted, Credentials, Role } from './admission.ts'
 
 /** How long a peer of another network, or without the secret, is left alone, ms. */

@@ -7,7 +7,7 @@ import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/inte
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Flow } from '../api/flow.ts'
-import { readAddress, tellable, withoutPeer } from '../channels/address.ts'
+import { advertisable, readAddress, withoutPeer } from '../channels/address.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { createLan, isOnLan, type Lan } from '../channels/lan.ts'
 import {
@@ -18,24 +18,18 @@ import {
   STREAMS_A_PROTOCOL_MAX,
   startLibp2p
 } from '../channels/libp2p.ts'
-import { type Gate, gateOf, isOutside } from '../channels/outside.ts'
+import { type Gate, gateOf, isPublicAddress } from '../channels/public-addresses.ts'
 import { streamChannel } from '../channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
 import { createSecure, hostsOf, type Secure } from '../channels/tls-peers.ts'
 import type { Network } from '../home/network.ts'
 import { type Credentials, HELLO_PROTOCOL, isPublic, type Role } from './admission.ts'
 import { type Bulk, createBulk } from './bulk.ts'
+import { type BulkServer, serveBulk, serverBudgets } from './bulk-server.ts'
 import { CONTROL_PROTOCOL, createControl } from './control.ts'
 import { createLinks, HELLO_MS, type Links } from './links.ts'
-import {
-  type Answerer,
-  createQuestions,
-  QUESTION_PROTOCOLS,
-  QUESTIONS_A_PEER_MAX,
-  type Questions
-} from './questions.ts'
-import { type BulkServer, serveBulk, serverBudgets } from './serve.ts'
-import { PUBLIC_HELLO_PROTOCOL } from './strangers.ts'
+import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
+import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type RpcResponder } from './rpc.ts'
 
 export const BULK_PROTOCOL = '/cairn/bulk/1'
 const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
@@ -85,7 +79,7 @@ export interface TransportOptions {
   on: TransportEvents
   bulk: BulkServer
   /** Gives who answers questions about a subject. Undefined if nobody does. */
-  answererOf?: ((subject: string) => Answerer | undefined) | undefined
+  answererOf?: ((subject: string) => RpcResponder | undefined) | undefined
   /** Replaces the channel that a peer is served on. */
   servedOn?: (channel: ByteChannel) => ByteChannel
   /**
@@ -134,7 +128,7 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
   /** Sends a control frame of at most 64 KiB, which may get lost. */
   send(peer: PeerId, bytes: Uint8Array): void
   /** A member's answer to a question; undefined if it knows no such. @throws CairnError UNREACHABLE */
-  ask: Questions['ask']
+  ask: Rpc['ask']
   /**
    * Whether this node may ask for members on the local network. Not if no other machine could reach it. In an
    * open network not on its own, because that lets in whoever hears of it.
@@ -168,7 +162,7 @@ export async function openTransport(options: TransportOptions): Promise<Transpor
   const named = (all: Multiaddr[]) => all.map((address) => `${withoutPeer(address)}/p2p/${id}`)
   const addresses = () => named(parts.own())
   // who asks on the local network is in this house
-  const here = () => named(tellable(libp2p.services.listeners.addresses()))
+  const here = () => named(advertisable(libp2p.services.listeners.addresses()))
   const lan = lanOf(options, { self: id, addresses: here, links, gate: parts.gate })
   if (options.mdns === true) lan.look('always')
   return transportOf(options, parts, { addresses, lan })
@@ -185,8 +179,8 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
   const isStrict = () => options.local !== true && isPublic(credentials)
   const gate = gateOf(isStrict)
   const listened = (): Multiaddr[] => {
-    const all = tellable(libp2p.services.listeners.addresses())
-    return isStrict() ? all.filter(isOutside) : all
+    const all = advertisable(libp2p.services.listeners.addresses())
+    return isStrict() ? all.filter(isPublicAddress) : all
   }
   let learned: Multiaddr[] = []
   const own = (): Multiaddr[] => [...listened(), ...learned]
@@ -194,7 +188,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
     lacksAddress: () => isStrict() && listened().length === 0,
     learned(addresses: readonly string[]) {
       const read = addresses.map(readAddress).filter((one) => one !== undefined)
-      learned = outlook.lacksAddress() ? read.filter(isOutside) : []
+      learned = outlook.lacksAddress() ? read.filter(isPublicAddress) : []
     }
   }
   const greeted = (stream: Stream, connection: Connection) => links.greeted(stream, connection)
@@ -240,7 +234,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
     rejected: on.rejected,
     stallMs: limits.bulkStallMs
   })
-  const questions = createQuestions({
+  const questions = createRpc({
     connection: (peer) => links.connection(peer, 'control'),
     answererOf: options.answererOf ?? (() => undefined)
   })

@@ -5,7 +5,7 @@
  */
 import { type Member, members } from '@cairn/core'
 import { readAddress, withoutPeer } from '../channels/address.ts'
-import { providerOf } from '../channels/outside.ts'
+import { providerOf } from '../channels/public-addresses.ts'
 import type { Shell } from './shell.ts'
 
 /** With `/p2p`, the best first. As many as an invite has room for. */

@@ -4,12 +4,12 @@ import type { Store } from '@cairn/store'
 import type { NodeEvent } from '../api/node.ts'
 import type { Broadcast } from '../base/broadcast.ts'
 import type { RoundTrips } from '../base/round-trips.ts'
-import type { Claimer } from '../home/claimer.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import type { Lending } from '../home/egress-limit.ts'
 import type { Home } from '../home/home.ts'
-import type { Lending } from '../home/lending.ts'
 import type { Network } from '../home/network.ts'
-import type { Answerer } from '../net/questions.ts'
-import type { Tell } from '../net/telling.ts'
+import type { RpcResponder } from '../net/rpc.ts'
+import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport.ts'
 import type {
   Clocks,
@@ -20,7 +20,7 @@ import type {
   Outside,
   Reads,
   Uploads
-} from './parts.ts'
+} from './subsystems.ts'
 
 export interface Shell {
   readonly id: PeerId
@@ -37,9 +37,9 @@ export interface Shell {
   readonly store: Store
   readonly transport: Transport
   /** Sends a message to another member. */
-  readonly send: Tell
+  readonly send: Send
   /** Who answers the questions of other members, by subject. */
-  readonly answerers: Map<string, Answerer>
+  readonly answerers: Map<string, RpcResponder>
   readonly uploads: Uploads
   readonly reads: Reads
   readonly damage: Damage

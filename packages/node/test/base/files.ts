@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { errnoOf, keepPrivate, syncDirectory, writeWhole } from '../../src/base/files.ts'
+import { errnoOf, keepPrivate, syncDirectory, writeAtomically } from '../../src/base/files.ts'
 import { temporary } from '../support/home.ts'
 
 const files = suite('files')
@@ -60,8 +60,8 @@ files('a directory is synced once for all who ask while that waits', async () =>
     assert.is(await syncsOf(path, many), 2, 'the one that ran when the others came, and theirs')
     assert.is(await syncsOf(path, many), 2)
     const name = (n: number) => join(path, `file-${n}`)
-    assert.is(await syncsOf(path, () => writeWhole(name(0), 'text')), 2, 'the file and its directory')
-    await Promise.all(Array.from({ length: 50 }, (_, n) => writeWhole(name(n), `${n}`)))
+    assert.is(await syncsOf(path, () => writeAtomically(name(0), 'text')), 2, 'the file and its directory')
+    await Promise.all(Array.from({ length: 50 }, (_, n) => writeAtomically(name(n), `${n}`)))
     assert.is((await readdir(path)).length, 50, 'nothing else is left')
     assert.is(await readFile(name(49), 'utf8'), '49')
   } finally {

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { agreedAddresses } from '../../src/health/reachability.ts'
-import { createLending } from '../../src/home/lending.ts'
+import { createLending } from '../../src/home/egress-limit.ts'
 import { blocksOf, eventually, openNodes, uploadOn } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 

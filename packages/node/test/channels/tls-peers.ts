@@ -16,7 +16,7 @@ import { CALL_PROTOCOL, TICKET_PROTOCOL, ticketCodec } from '../../src/channels/
 import { connectChannel } from '../../src/channels/tls.ts'
 import { type Network, newNetwork } from '../../src/home/network.ts'
 import { HELLO_PROTOCOL, hearHello } from '../../src/net/admission.ts'
-import { serveBulk, serverBudgets } from '../../src/net/serve.ts'
+import { serveBulk, serverBudgets } from '../../src/net/bulk-server.ts'
 import { BULK_PROTOCOL } from '../../src/net/transport.ts'
 import { codeOf, keyOf, openPair, openPeer, until } from '../support/peers.ts'
 import { openRaw } from '../support/raw.ts'

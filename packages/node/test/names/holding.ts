@@ -5,8 +5,8 @@ import type { RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createRefClaims } from '../../src/names/ref-claims.ts'
-import type { Pending } from '../../src/shell/parts.ts'
 import type { Shell } from '../../src/shell/shell.ts'
+import type { Pending } from '../../src/shell/subsystems.ts'
 import { temporary } from '../support/home.ts'
 
 const holding = suite('claims before a vote')

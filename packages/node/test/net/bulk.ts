@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { OutEntry } from '../../src/channels/frame.ts'
 import { type Got, PUSH_FRAME_BYTES } from '../../src/net/bulk.ts'
-import { type Answer, PUSH_CREDIT_BYTES, WANT_CREDIT_BYTES } from '../../src/net/serve.ts'
+import { type Answer, PUSH_CREDIT_BYTES, WANT_CREDIT_BYTES } from '../../src/net/bulk-server.ts'
 import {
   codeOf,
   entryOf,

@@ -5,7 +5,7 @@ import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { OutEntry } from '../../src/channels/frame.ts'
 import { type Network, newNetwork } from '../../src/home/network.ts'
 import type { Credentials } from '../../src/net/admission.ts'
-import type { BulkServer } from '../../src/net/serve.ts'
+import type { BulkServer } from '../../src/net/bulk-server.ts'
 import {
   openTransport,
   type Transport,

@@ -1,0 +1,41 @@
+/**
+ * One question for many callers that ask the same. An answer that is already on its way may be older than a
+ * new call, so all who ask meanwhile share the next one. While several share each, the next question waits a
+ * little: then more of them do.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+
+interface Asking<T> {
+  readonly now: Promise<T>
+  readonly beganMs: number
+  next: Promise<T> | undefined
+  /** Callers that wait for the next. */
+  waiting: number
+}
+
+/** @param apartMs between the beginnings of two questions of which the second is for several callers */
+export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key: string) => Promise<T> {
+  const underWay = new Map<string, Asking<T>>()
+  const begin = (key: string): Promise<T> => {
+    const asking: Asking<T> = { now: ask(key), beganMs: performance.now(), next: undefined, waiting: 0 }
+    underWay.set(key, asking)
+    const end = (): void => {
+      if (asking.next === undefined) underWay.delete(key)
+    }
+    asking.now.then(end, end)
+    return asking.now
+  }
+  const follow = async (key: string, asking: Asking<T>): Promise<T> => {
+    await asking.now.catch(() => {}) // its own callers hear of it
+    const restMs = asking.beganMs + apartMs - performance.now()
+    if (asking.waiting > 1 && restMs > 0) await wait(restMs)
+    return await begin(key)
+  }
+  return (key) => {
+    const asking = underWay.get(key)
+    if (asking === undefined) return begin(key)
+    asking.waiting++
+    asking.next ??= follow(key, asking)
+    return asking.next
+  }
+}

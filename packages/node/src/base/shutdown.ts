@@ -1,0 +1,65 @@
+/**
+ * How a node ends. Everything that was opened is closed once, the last first, and with a limit for what could
+ * hang. A part that fails to close does not keep the others open.
+ */
+import type { CairnError } from '@cairn/core'
+import type { CairnNode } from '../api/node.ts'
+
+/** What has not closed after this, ms, is left to the end of the process. A guess. */
+const PART_LIMIT_MS = 5_000
+
+export interface Shutdown {
+  /** Has something closed at the end, before everything that was added earlier. */
+  add(close: () => Promise<unknown>): void
+  /** Closes everything. All calls share one end. @throws the first error of closing */
+  end(): Promise<void>
+  /** Ends the node because of an error. */
+  fail(error: CairnError): void
+  begun(): boolean
+  readonly closed: CairnNode['closed']
+}
+
+export function createShutdown(): Shutdown {
+  const parts: (() => Promise<unknown>)[] = []
+  const { promise: closed, resolve } = Promise.withResolvers<{ error: CairnError | undefined }>()
+  let ending: Promise<void> | undefined
+  let why: CairnError | undefined
+  const end = (): Promise<void> => {
+    ending ??= closeAll(parts).finally(() => resolve({ error: why }))
+    return ending
+  }
+  return {
+    add: (close) => void parts.push(close),
+    end,
+    fail(error) {
+      if (ending !== undefined) return
+      why = error
+      end().catch(() => undefined) // `closed` reports the error itself
+    },
+    begun: () => ending !== undefined,
+    closed
+  }
+}
+
+async function closeAll(parts: readonly (() => Promise<unknown>)[]): Promise<void> {
+  const errors: unknown[] = []
+  for (const close of parts.toReversed()) {
+    try {
+      await close()
+    } catch (error) {
+      errors.push(error)
+    }
+  }
+  if (errors.length > 0) throw errors[0]
+}
+
+/** Waits for something, but not longer than a limit. */
+export async function withinLimit(work: Promise<unknown>, limitMs = PART_LIMIT_MS): Promise<void> {
+  const { promise: late, resolve } = Promise.withResolvers<void>()
+  const timer = setTimeout(resolve, limitMs)
+  try {
+    await Promise.race([work, late])
+  } finally {
+    clearTimeout(timer)
+  }
+}

@@ -1,0 +1,77 @@
+/** With what a node starts: what it is asked now, else what its home has, else the defaults. */
+import { isDeepStrictEqual } from 'node:util'
+import { CairnError, counted, given } from '@cairn/core'
+import type { NodeOptions } from '../api/options.ts'
+import type { Home, Settings } from './home.ts'
+import { MEMORY_HOME } from './memory.ts'
+import { type Network, newNetwork } from './network.ts'
+import { nameOf } from './node-names.ts'
+import { defaultCapacity, LISTEN_ALL, LISTEN_DEFAULT } from './options.ts'
+
+/** The settings of a node: as given now, else as before, else the default. */
+export async function settle(
+  options: NodeOptions,
+  { home, notes, isPublic }: { home: Home; notes: string[]; isPublic: boolean }
+): Promise<Settings> {
+  const kept = await home.settings()
+  const local = options.local ?? kept?.local
+  const isReached = options.mdns === true || (isPublic && local !== true)
+  const zone = options.zone ?? kept?.zone
+  let capacity = options.capacity ?? kept?.capacity
+  if (capacity === undefined) {
+    capacity = await defaultCapacity(home.path)
+    notes.push(`capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`)
+  }
+  return {
+    listen: options.listen ?? kept?.listen ?? [...(isReached ? LISTEN_ALL : LISTEN_DEFAULT)],
+    capacity,
+    ...(zone === undefined ? {} : { zone }),
+    name: options.name ?? kept?.name ?? nameOf(home.identity.id),
+    incarnation: kept?.incarnation ?? 0,
+    ...given({ lend: options.lend ?? kept?.lend }),
+    ...(local === undefined ? {} : { local }),
+    ...(kept?.hidden === true ? { hidden: true } : {})
+  }
+}
+
+/** Keeps a port that the system chose, so that others find this node after a restart. */
+export function stableListen(listen: readonly string[], addresses: readonly string[]): string[] {
+  if (!listen.some((address) => /\/tcp\/0(\/|$)/.test(address))) return [...listen]
+  const port = addresses[0]?.match(/\/tcp\/(\d+)/)?.[1] ?? '0'
+  return listen.map((address) => address.replace(/\/tcp\/0(?=\/|$)/, `/tcp/${port}`))
+}
+
+/** The network for a home without one. Undefined if it will join another. */
+export function networkToMake({ create, join, mdns, home }: NodeOptions): Network | undefined {
+  if (create !== undefined) return newNetwork(create)
+  const alone = home === MEMORY_HOME ? { replicas: 1 } : {}
+  return join === undefined && mdns !== true ? newNetwork({ open: false, ...alone }) : undefined
+}
+
+/** Says so when a home with a network is asked to make another. A start without a wish returns to it. */
+export function noteIgnored({ create }: NodeOptions, known: Network | undefined, notes: string[]): void {
+  if (known === undefined || create === undefined) return
+  const { open, replicas = known.replicas, rules } = create
+  const isOther =
+    (open && !known.open) ||
+    replicas !== known.replicas ||
+    (rules !== undefined && !isDeepStrictEqual({ ...rules }, { ...known.genesis?.rules }))
+  if (!isOther) return
+  const kind = known.genesis === undefined ? (known.open ? 'open' : 'private') : 'public'
+  const is = `${kind}, ${counted(known.replicas, 'replica')}`
+  notes.push(
+    `this home has a network already (${known.id}: ${is}), which stays as it is. ` +
+      'Another one begins in a home of its own: --home DIR'
+  )
+}
+
+/** Addresses of the last run only save time: without them, other members find this node. */
+export async function keptMembers(home: Home, notes: string[]) {
+  try {
+    return await home.members()
+  } catch (cause) {
+    if (!CairnError.is(cause, 'BAD_CONFIG')) throw cause
+    notes.push(`${cause.message}: known addresses were forgotten`)
+    return []
+  }
+}

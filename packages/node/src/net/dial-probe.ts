@@ -1,0 +1,39 @@
+/** Whether a peer can be dialled at some addresses, whatever connections there are. None comes of it. */
+import { CairnError } from '@cairn/core'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { peerOf } from '../channels/address.ts'
+import { probeIdentity } from './identity-probe.ts'
+
+/** How long an answer may take, ms. */
+const REACH_MS = 5_000
+
+/**
+ * The first of the addresses at which the peer that they name answers.
+ * @param patience how many times as long as usual it may take
+ * @throws when it does at none
+ */
+export function dialAnew(addresses: readonly Multiaddr[], patience: number): Promise<Multiaddr> {
+  return Promise.any(addresses.map((address) => answersAt(address, patience)))
+}
+
+async function answersAt(address: Multiaddr, patience: number): Promise<Multiaddr> {
+  const peer = await probeIdentity(address, patience * REACH_MS)
+  if (peer === peerOf(address)) return address
+  throw new CairnError('UNREACHABLE', `${address}: another node answers there`)
+}
+
+/**
+ * The same for a peer that may be busy, and late with its answer. Its system accepts a connection all the
+ * same.
+ */
+export async function isThere(addresses: readonly Multiaddr[], patience: number): Promise<boolean> {
+  const tries = addresses.map((address) =>
+    answersAt(address, patience).catch((cause) => {
+      if (!CairnError.is(cause, 'TIMEOUT')) throw cause
+    })
+  )
+  return Promise.any(tries).then(
+    () => true,
+    () => false
+  )
+}

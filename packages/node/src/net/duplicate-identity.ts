@@ -1,0 +1,43 @@
+/**
+ * Finds two processes with one identity, as after copying a home. Each contradicts what the other says of
+ * itself, and the other members believe the last. After a restart, this node's own old messages come back
+ * once or twice. Newer ones that come again and again are from a twin. The first to notice stops, so that one
+ * is left. What this identity has not signed counts for nothing: else any member could stop any other.
+ */
+import { CairnError, type Crypto, hasSigned, type Member, type Message } from '@cairn/core'
+
+/** Contradictions within `WITHIN_MS`. A restart causes one, or two if the last run's file was lost. */
+const CONTRADICTIONS_MAX = 3
+const WITHIN_MS = 60_000
+
+export interface DuplicateWatch {
+  /** Looks at what a peer says. Returns the reason if this node must stop. */
+  hear(message: Message, own: Member, nowMs: number): CairnError | undefined
+}
+
+export function watchForDuplicate(crypto: Pick<Crypto, 'verify'>): DuplicateWatch {
+  let seen = 0
+  let times: number[] = []
+  return {
+    hear(message, own, nowMs) {
+      if (!('rumours' in message)) return undefined
+      for (const rumour of message.rumours) {
+        if (rumour.type !== 'facts' || rumour.member.id !== own.id) continue
+        const { incarnation, addresses } = rumour.member
+        const ours = addresses.join() === own.addresses.join()
+        if (ours || incarnation < own.incarnation || incarnation <= seen) continue
+        if (!hasSigned(rumour.member, crypto)) return undefined
+        seen = incarnation
+        times = [...times.filter((atMs) => atMs > nowMs - WITHIN_MS), nowMs]
+        if (times.length > CONTRADICTIONS_MAX) return twin(own, addresses)
+      }
+      return undefined
+    }
+  }
+}
+
+function twin({ id }: Member, addresses: readonly string[]): CairnError {
+  return new CairnError('LOCKED', `another process uses this node's identity, at ${addresses.join(', ')}`, {
+    hint: `a home is one node (${id}): run it in one place, and start others with an empty home`
+  })
+}

@@ -1,0 +1,189 @@
+/** Nothing is said on a connection before a hello admits it, whichever side dialled. */
+import { CairnError, isError } from '@cairn/core'
+import type { Connection, Stream } from '@libp2p/interface'
+import { believable, withoutPeer } from '../channels/address.ts'
+import {
+  type Admitted,
+  type Credentials,
+  HELLO_PROTOCOL,
+  hearHello,
+  type Role,
+  sayHello
+} from './admission.ts'
+import { countOf, idOf, lost, notOutside, peerAt, refuse, type State } from './peers.ts'
+import { answerStranger, greetStranger, PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
+
+/** Both sides may dial at once for both roles. More is an attack or a bug. */
+const CONNECTIONS_A_PEER_MAX = 8
+/** Inbound connections that have said no hello yet. `links.ts` has how many one host may have. */
+const STRANGERS_MAX = 256
+/** How long the other side has to read why it was refused, ms. */
+const REFUSAL_LINGER_MS = 500
+
+/** An inbound connection says hello within `helloMs`, or ends. */
+export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection: Connection): void {
+  if (connection.direction === 'outbound') return
+  const leave = strangers.size < STRANGERS_MAX ? ofHost.enter(connection.remoteAddr) : undefined
+  if (leave === undefined) {
+    connection.abort(new Error('too many connections without a hello'))
+    return
+  }
+  strangers.set(connection, leave)
+  const timer = setTimeout(() => {
+    if (!strangers.has(connection)) return
+    on.rejected(idOf(connection), new CairnError('TIMEOUT', `${idOf(connection)} connected and said nothing`))
+    connection.abort(new Error('no hello'))
+  }, helloMs)
+  connection.addEventListener('close', () => {
+    clearTimeout(timer)
+    known(strangers, connection)
+  })
+}
+
+/** A connection that is no stranger's any more: it was let in, or has ended. */
+export function known(strangers: State['strangers'], connection: Connection): void {
+  strangers.get(connection)?.()
+  strangers.delete(connection)
+}
+
+/** What this node says in a hello, and how long it waits for the other's. */
+function helloFacts(state: State, connection: Connection) {
+  return {
+    self: state.self,
+    peer: idOf(connection),
+    credentials: state.credentials,
+    addresses: state.addresses(),
+    signal: AbortSignal.timeout(state.helloMs),
+    ...(state.version === undefined ? {} : { version: state.version })
+  }
+}
+
+/** Lets a connection in whose hello was accepted. @throws CairnError UNREACHABLE when it ended, BUSY */
+function admit(state: State, connection: Connection, hello: Admitted): void {
+  const id = idOf(connection)
+  if (state.closed || connection.status !== 'open') throw lost(id)
+  const peer = peerAt(state, id)
+  const before = countOf(peer)
+  if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
+  const said = believable(hello.addresses, connection.remoteAddr)
+  const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
+  peer.addresses = [...new Set([...dialled, ...said])]
+  peer.rttMs = hello.rttMs
+  peer.notBeforeMs = 0
+  state.admitted.set(connection, hello)
+  state.refusals.delete(id)
+  known(state.strangers, connection)
+  const list = peer.connections[hello.role]
+  list.push(connection)
+  connection.addEventListener('close', () => {
+    list.splice(list.indexOf(connection), 1)
+    if (countOf(peer) === 0 && !state.closed) state.on.disconnected(id)
+  })
+  if (before === 0) state.on.connected(id, [...peer.addresses])
+  if (hello.role === 'control') peer.awaited?.(connection)
+}
+
+/** Says hello, once, on a connection that this node dialled. */
+export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
+  const known = state.greetings.get(connection)
+  if (known !== undefined) return known
+  const greeting = exchangeHello(state, connection, role)
+  state.greetings.set(connection, greeting)
+  greeting.catch((cause) => {
+    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
+    connection.abort(cause)
+  })
+  return greeting
+}
+
+async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
+  const { credentials } = state
+  const facts = helloFacts(state, connection)
+  const stream = await openHello(connection, credentials, facts.signal)
+  const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? greetStranger : sayHello
+  const result = await greetBy(stream, role, facts)
+  if (credentials.id !== undefined && credentials.id !== result.network.id) {
+    // this node joined another network meanwhile
+    throw new CairnError('WRONG_NETWORK', `${facts.peer} is of another network`)
+  }
+  const isNew = credentials.genesis === undefined && result.network.genesis !== undefined
+  const before = { ...credentials }
+  Object.assign(credentials, result.network)
+  if (isNew) {
+    // The address may come from a node that does not know that strangers tell the next ones.
+    if (!state.gate.mayDial(connection.remoteAddr)) {
+      forgetNetwork(credentials, before)
+      throw notOutside([connection.remoteAddr])
+    }
+    await state.joinedPublic?.()
+  }
+  admit(state, connection, result)
+  stream.close().catch((cause) => stream.abort(cause))
+  return result
+}
+
+/** Else this node would take itself for a member, and could dial none. */
+function forgetNetwork(credentials: Credentials, before: Credentials): void {
+  for (const key of Object.keys(credentials)) delete credentials[key as keyof Credentials]
+  Object.assign(credentials, before)
+}
+
+/** Hears the hello of a connection that the other side dialled; ends the connection if it is refused. */
+export async function answerHello(state: State, stream: Stream, connection: Connection): Promise<void> {
+  const { greetings } = state
+  try {
+    if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
+    greetings.set(connection, Promise.reject(new Error('not this side')))
+    greetings.get(connection)?.catch(() => {}) // only marks that there was a hello
+    const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? answerStranger : hearHello
+    await hear(stream, helloFacts(state, connection), (result) => admit(state, connection, result))
+    await stream.close()
+  } catch (cause) {
+    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
+    setTimeout(() => connection.abort(cause as Error), REFUSAL_LINGER_MS)
+  }
+}
+
+export async function roleOf(
+  { admitted, greetings }: State,
+  connection: Connection
+): Promise<Role | undefined> {
+  const known = admitted.get(connection)
+  if (known !== undefined) return known.role
+  return greetings.get(connection)?.then(
+    ({ role }) => role,
+    () => undefined
+  )
+}
+
+/** How a node says hello that knows of which kind its network is; else the other side decides. */
+function hellosOf({ genesis, isPublic, open, secret }: Credentials): string[] {
+  if (genesis !== undefined || isPublic === true) return [PUBLIC_HELLO_PROTOCOL]
+  return open === undefined && secret === undefined
+    ? [PUBLIC_HELLO_PROTOCOL, HELLO_PROTOCOL]
+    : [HELLO_PROTOCOL]
+}
+
+async function openHello(
+  connection: Connection,
+  credentials: Credentials,
+  signal: AbortSignal
+): Promise<Stream> {
+  const hellos = hellosOf(credentials)
+  try {
+    return await connection.newStream(hellos, { signal })
+  } catch (cause) {
+    const id = idOf(connection)
+    if (isError(cause, 'UnsupportedProtocolError')) {
+      if (!hellos.includes(HELLO_PROTOCOL)) {
+        throw new CairnError('WRONG_NETWORK', `${id} is in no network for strangers`, { cause })
+      }
+      throw new CairnError(
+        'WRONG_VERSION',
+        `${id} runs a version of Cairn that this node does not understand`,
+        { cause }
+      )
+    }
+    throw new CairnError('UNREACHABLE', `${id} closed the connection at once`, { cause })
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Who is at an address, by the first half of a handshake. In Noise (pattern XX, which libp2p uses) a peer
+ * proves who it is with its first message. Whoever wants to know no more than that ends there: it says
+ * nothing of itself, and no connection comes of it. That takes both sides a fraction of what a connection
+ * does.
+ */
+import { createDecipheriv, createHash } from 'node:crypto'
+import { connect, type Socket } from 'node:net'
+import { CairnError, type PeerId } from '@cairn/core'
+import { publicKeyFromProtobuf } from '@libp2p/crypto/keys'
+import { peerIdFromPublicKey } from '@libp2p/peer-id'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { agree, derive, KEY_BYTES, makeKey } from '../channels/key-agreement.ts'
+import { verifier } from '../home/identity.ts'
+
+/** What is said and answered before Noise: each line has its length before it. */
+const AGREED = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
+const LENGTH_BYTES = 2
+/** An identity, a signature and what libp2p adds take some 300. */
+const ANSWER_BYTES_MAX = 4_096
+
+/** Also the first hash and the first key, because it has as many bytes as these. */
+const PATTERN = Buffer.from('Noise_XX_25519_ChaChaPoly_SHA256')
+const TAG_BYTES = 16
+const SIGNED = Buffer.from('noise-libp2p-static-key:')
+
+const { verify } = verifier()
+
+/**
+ * @throws CairnError TIMEOUT when somebody accepted the connection, and did not say who it is; BAD_MESSAGE;
+ * and the error of the system when nobody accepted it
+ */
+export async function probeIdentity(address: Multiaddr, limitMs: number): Promise<PeerId> {
+  const [host, port] = address.getComponents()
+  const own = makeKey()
+  const socket = connect({ host: host?.value ?? '', port: Number(port?.value), noDelay: true })
+  const timer = setTimeout(() => socket.destroy(new Error('no answer in time')), limitMs)
+  let isAccepted = false
+  socket.once('connect', () => {
+    isAccepted = true
+  })
+  try {
+    socket.write(Buffer.concat([AGREED, Uint8Array.of(0, KEY_BYTES), own.publicKey]))
+    return identityIn(await answerOn(socket), own)
+  } catch (cause) {
+    if (CairnError.is(cause) || !isAccepted) throw cause
+    throw new CairnError('TIMEOUT', `${address} accepts a connection, and does not say who it is`, { cause })
+  } finally {
+    clearTimeout(timer)
+    socket.destroy()
+  }
+}
+
+/** The first message of the other side, once it is whole. */
+function answerOn(socket: Socket): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    let come = Buffer.alloc(0)
+    socket.on('data', (piece: Buffer) => {
+      come = Buffer.concat([come, piece])
+      const start = AGREED.length + LENGTH_BYTES
+      const agreed = come.subarray(0, AGREED.length)
+      if (!agreed.equals(AGREED.subarray(0, agreed.length))) reject(malformed('it speaks no Noise'))
+      if (come.length < start) return
+      const length = come.readUInt16BE(AGREED.length)
+      if (length > ANSWER_BYTES_MAX) reject(malformed(`${length} bytes`))
+      else if (come.length >= start + length) resolve(come.subarray(start, start + length))
+    })
+    socket.on('error', reject)
+    socket.once('close', () => reject(new Error('closed without an answer')))
+  })
+}
+
+/** Reads `e, ee, s, es` and the identity under it. @throws CairnError BAD_MESSAGE */
+function identityIn(message: Buffer, { publicKey, privateKey }: ReturnType<typeof makeKey>): PeerId {
+  const fixedAt = KEY_BYTES
+  const identityAt = fixedAt + KEY_BYTES + TAG_BYTES
+  if (message.length < identityAt + TAG_BYTES) throw malformed(`${message.length} bytes`)
+  try {
+    const theirs = message.subarray(0, fixedAt)
+    const sealedKey = message.subarray(fixedAt, identityAt)
+    const begun = hashOf(hashOf(hashOf(PATTERN), publicKey))
+    const met = hashOf(begun, theirs)
+    const [chain, first] = derive(PATTERN, agree(privateKey, theirs))
+    const fixed = unseal(first, met, sealedKey)
+    const [, second] = derive(chain, agree(privateKey, fixed))
+    const { key, signature } = identityFields(
+      unseal(second, hashOf(met, sealedKey), message.subarray(identityAt))
+    )
+    const peer = peerIdFromPublicKey(publicKeyFromProtobuf(key)).toString() as PeerId
+    if (verify(peer, Buffer.concat([SIGNED, fixed]), signature)) return peer
+  } catch (cause) {
+    throw malformed((cause as Error).message)
+  }
+  throw malformed('a wrong signature')
+}
+
+function hashOf(...parts: readonly Uint8Array[]): Buffer {
+  const hash = createHash('sha256')
+  for (const part of parts) hash.update(part)
+  return hash.digest()
+}
+
+/** Each key opens one message here, so its number is always 0. */
+function unseal(key: Uint8Array, hash: Uint8Array, sealed: Buffer): Buffer {
+  const cipher = createDecipheriv('chacha20-poly1305', key, Buffer.alloc(12), { authTagLength: TAG_BYTES })
+  const content = sealed.subarray(0, -TAG_BYTES)
+  cipher.setAAD(hash, { plaintextLength: content.length })
+  cipher.setAuthTag(sealed.subarray(-TAG_BYTES))
+  return Buffer.concat([cipher.update(content), cipher.final()])
+}
+
+/** The first two fields of a protobuf message that has bytes alone, each shorter than 16 KiB. */
+function identityFields(bytes: Buffer): { key: Uint8Array; signature: Uint8Array } {
+  const fields = new Map<number, Uint8Array>()
+  for (let at = 0; at < bytes.length; ) {
+    const field = bytes.readUInt8(at) >> 3
+    const low = bytes.readUInt8(at + 1)
+    const isLong = low > 127
+    const length = isLong ? (low & 127) + 128 * bytes.readUInt8(at + 2) : low
+    const start = at + (isLong ? 3 : 2)
+    fields.set(field, bytes.subarray(start, start + length))
+    at = start + length
+  }
+  return { key: fields.get(1) ?? new Uint8Array(), signature: fields.get(2) ?? new Uint8Array() }
+}
+
+function malformed(why: string): CairnError {
+  return new CairnError('BAD_MESSAGE', `malformed handshake: ${why}`)
+}

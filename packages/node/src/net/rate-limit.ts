@@ -1,0 +1,39 @@
+/**
+ * How fast control frames of one peer are read. A peer that sends more is not read for a while, so that it
+ * has to wait, and what it sends meanwhile stays in its own memory.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+
+/**
+ * Frames and bytes of one peer in a second, and as many again at once after a rest. Comparing and repairing
+ * small blocks takes some hundred frames and 1 MiB. Decoding this much takes a tenth of a core.
+ */
+export const FRAMES_A_SECOND = 1_000
+export const FRAME_BYTES_A_SECOND = 4 * 1024 * 1024
+
+export interface RateLimit {
+  /** Counts a frame. Resolves once the next one may be read. */
+  spend(bytes: number): Promise<void> | undefined
+}
+
+/** One for all streams of a peer. `nowMs` never goes back. */
+export function createRateLimit(nowMs: () => number): RateLimit {
+  let frames = FRAMES_A_SECOND
+  let bytes = FRAME_BYTES_A_SECOND
+  let atMs = nowMs()
+  const refill = (): void => {
+    const seconds = (nowMs() - atMs) / 1_000
+    atMs = nowMs()
+    frames = Math.min(FRAMES_A_SECOND, frames + seconds * FRAMES_A_SECOND)
+    bytes = Math.min(FRAME_BYTES_A_SECOND, bytes + seconds * FRAME_BYTES_A_SECOND)
+  }
+  return {
+    spend(size) {
+      refill()
+      frames--
+      bytes -= size
+      const short = Math.max(-frames / FRAMES_A_SECOND, -bytes / FRAME_BYTES_A_SECOND)
+      return short > 0 ? wait(Math.ceil(short * 1_000)) : undefined
+    }
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Questions between members whose answers take a while, on streams of an admitted control connection: one
+ * message there and one back. The subject says who answers it. By `/cairn/question/2` a stream serves one
+ * question after the other, since to open one takes a round trip and ten packets; by `/cairn/question/1`, as
+ * older members have it, each question has its own.
+ */
+import { bytes, CairnError, decode, encode, isError, type PeerId, struct, text } from '@cairn/core'
+import type { Connection, Stream } from '@libp2p/interface'
+import { lpStream } from '@libp2p/utils'
+
+const MANY = '/cairn/question/2'
+export const QUESTION_PROTOCOLS = [MANY, '/cairn/question/1'] as const
+/** Bytes of a question, and of an answer. */
+export const QUESTION_BYTES_MAX = 1024 * 1024
+const SUBJECT_BYTES_MAX = 32
+/** Bytes of a message on the stream: the question, its subject and their lengths. */
+const FRAME_BYTES_MAX = QUESTION_BYTES_MAX + 64
+/** Questions under way with one member, and answered at a time. Their messages are in memory. */
+export const QUESTIONS_A_PEER_MAX = 16
+const ANSWERING_MAX = 64
+/** How long sending a question or an answer may take, ms. Working the answer out may take `ANSWER_MS`. */
+const SEND_MS = 10_000
+/** A vote among slow members takes seconds. A guess. */
+const ANSWER_MS = 60_000
+/** A stream on which nothing was asked for so long is closed by who opened it, ms. */
+const UNUSED_MS = 30_000
+
+const question = struct({ subject: text(SUBJECT_BYTES_MAX), content: bytes(QUESTION_BYTES_MAX) })
+
+export type RpcResponder = (from: PeerId, content: Uint8Array) => Promise<Uint8Array>
+
+export interface Rpc {
+  /**
+   * The member's answer. Undefined if the member does not know this kind of question.
+   * @throws CairnError UNREACHABLE when it can't be asked, or ended before it answered
+   */
+  ask(peer: PeerId, subject: string, content: Uint8Array): Promise<Uint8Array | undefined>
+  /** Answers a question on a stream that an admitted member opened. */
+  answer(peer: PeerId, stream: Stream): Promise<void>
+}
+
+/** A stream, and the messages on it. */
+interface Line {
+  readonly stream: Stream
+  readonly frames: ReturnType<typeof lpStream>
+  unused?: NodeJS.Timeout
+}
+
+export function createRpc(options: {
+  /** An admitted control connection. */
+  connection(peer: PeerId): Promise<Connection>
+  /** Gives who answers questions about a subject. Undefined if nobody does. */
+  answererOf(subject: string): RpcResponder | undefined
+}): Rpc {
+  /** Of each connection, the streams that wait for the next question. */
+  const unused = new WeakMap<Connection, Line[]>()
+  let answering = 0
+
+  const answerOne = async (peer: PeerId, { frames }: Line, message: Uint8Array): Promise<void> => {
+    const { subject, content } = decode(question, message)
+    // An empty answer says that there is none.
+    const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
+    await frames.write(answer, { signal: AbortSignal.timeout(SEND_MS) })
+  }
+  return {
+    async ask(peer, subject, content) {
+      const connection = await options.connection(peer)
+      const lines = unused.get(connection) ?? []
+      unused.set(connection, lines)
+      const line = takeLine(lines) ?? (await openLine(connection, peer))
+      if (line === undefined) return undefined
+      const { stream, frames } = line
+      try {
+        await frames.write(encode(question, { subject, content }), { signal: AbortSignal.timeout(SEND_MS) })
+        const answer = (await frames.read({ signal: AbortSignal.timeout(ANSWER_MS) })).subarray()
+        if (stream.protocol === MANY) keepLine(lines, line)
+        else closeLine(line)
+        return answer.length === 0 ? undefined : answer
+      } catch (cause) {
+        stream.abort(cause as Error)
+        throw new CairnError('UNREACHABLE', `${peer} did not answer about ${subject}`, { cause })
+      }
+    },
+    async answer(peer, stream) {
+      const line = lineOn(stream)
+      try {
+        let asked: Uint8Array | undefined = await nextQuestion(line, AbortSignal.timeout(SEND_MS))
+        while (asked !== undefined) {
+          if (answering >= ANSWERING_MAX) throw new Error('too many questions')
+          answering++
+          await answerOne(peer, line, asked).finally(() => answering--)
+          // As long as the connection lasts: there are few streams, and nothing is kept for one that waits.
+          asked = stream.protocol === MANY ? await nextQuestion(line) : undefined
+        }
+        await stream.close()
+      } catch (cause) {
+        stream.abort(cause as Error) // the asker goes another way
+      }
+    }
+  }
+}
+
+const lineOn = (stream: Stream): Line => ({
+  stream,
+  frames: lpStream(stream, { maxDataLength: FRAME_BYTES_MAX })
+})
+
+/** Undefined if the member does not know the protocol. */
+async function openLine(connection: Connection, peer: PeerId): Promise<Line | undefined> {
+  try {
+    const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: QUESTIONS_A_PEER_MAX }
+    return lineOn(await connection.newStream([...QUESTION_PROTOCOLS], how))
+  } catch (cause) {
+    if (isError(cause, 'UnsupportedProtocolError')) return undefined
+    throw new CairnError('UNREACHABLE', `lost the connection to ${peer}`, { cause })
+  }
+}
+
+function takeLine(lines: Line[]): Line | undefined {
+  for (let line = lines.pop(); line !== undefined; line = lines.pop()) {
+    clearTimeout(line.unused)
+    if (line.stream.status === 'open') return line
+  }
+  return undefined
+}
+
+/** For the next question. */
+function keepLine(lines: Line[], line: Line): void {
+  lines.push(line)
+  line.unused = setTimeout(() => {
+    lines.splice(lines.indexOf(line), 1)
+    closeLine(line)
+  }, UNUSED_MS)
+  line.unused.unref()
+}
+
+function closeLine({ stream }: Line): void {
+  stream.close().catch((cause) => stream.abort(cause))
+}
+
+/** Undefined once the other side has closed the stream. */
+async function nextQuestion({ stream, frames }: Line, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+  try {
+    return (await frames.read(signal && { signal })).subarray()
+  } catch (cause) {
+    if (stream.remoteWriteStatus === 'closed') return undefined
+    throw cause
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * Sends messages to other members. One that can't be encoded is a defect, and is left out: like one that the
+ * network lost, it is asked for again by whoever needs it, and the node goes on.
+ */
+import { encodeMessage, MESSAGE_BYTES_MAX, type Message, type PeerId } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+
+/** Between two lines about such messages, ms. */
+const SAY_EVERY_MS = 60_000
+
+export type Send = (to: PeerId, message: Message) => void
+
+export function createSend(by: {
+  send(to: PeerId, bytes: Uint8Array): void
+  log(level: 'error', text: string): void
+  nowMs(): number
+}): Send {
+  /** Some go to several members, one after the other. */
+  let last: { message: Message; bytes: Uint8Array | undefined } | undefined
+  let saidMs = Number.NEGATIVE_INFINITY
+  /** Since the last line. */
+  let leftOut = 0
+
+  const say = (message: Message, cause: unknown): void => {
+    leftOut++
+    if (by.nowMs() < saidMs + SAY_EVERY_MS) return
+    const what = `messages that can't be encoded were left out: ${leftOut}, the last a "${message.type}"`
+    const why = asCairnError(cause).message
+    by.log('error', `${what} (${why}). This is a defect of Cairn: please report it`)
+    saidMs = by.nowMs()
+    leftOut = 0
+  }
+  const bytesOf = (message: Message): Uint8Array | undefined => {
+    try {
+      const bytes = encodeMessage(message)
+      if (bytes.length <= MESSAGE_BYTES_MAX) return bytes
+      throw new RangeError(`${bytes.length} bytes where ${MESSAGE_BYTES_MAX} are the limit`)
+    } catch (cause) {
+      say(message, cause)
+      return undefined
+    }
+  }
+  return (to, message) => {
+    if (last?.message !== message) last = { message, bytes: bytesOf(message) }
+    if (last.bytes !== undefined) by.send(to, last.bytes)
+  }
+}

@@ -1,0 +1,41 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { inTurn, inTurnByKey } from '../../src/base/serial-queue.ts'
+
+const turns = suite('inTurn')
+
+turns('each begins once the one before is over, and one that fails holds up nobody', async () => {
+  const serial = inTurn()
+  const seen: string[] = []
+  const { promise: gate, resolve: open } = Promise.withResolvers<void>()
+  const first = serial(async () => {
+    await gate
+    seen.push('first')
+    throw new Error('full')
+  })
+  const second = serial(async () => seen.push('second'))
+  seen.push('both were called')
+  open()
+  assert.match(await first.catch(String), 'full')
+  assert.is(await second, 3)
+  assert.equal(seen, ['both were called', 'first', 'second'])
+})
+
+turns('by key, work waits for work of the same key alone', async () => {
+  const serial = inTurnByKey()
+  const seen: string[] = []
+  const { promise: gate, resolve: open } = Promise.withResolvers<void>()
+  const first = serial('a', async () => {
+    await gate
+    seen.push('a, first')
+    throw new Error('full')
+  })
+  const second = serial('a', async () => void seen.push('a, second'))
+  await serial('b', async () => void seen.push('b'))
+  open()
+  assert.match(await first.catch(String), 'full')
+  await second
+  assert.equal(seen, ['b', 'a, first', 'a, second'])
+})
+
+turns.run()

@@ -1,0 +1,46 @@
+import { type Member, type Message, type PeerId, signFacts } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { watchForDuplicate } from '../../src/net/duplicate-identity.ts'
+
+const twin = suite('watchForTwin')
+const SELF = 'self' as PeerId
+const none = { zone: undefined, name: undefined, http: undefined, full: false, version: '0', capacity: 1 }
+const own = (incarnation: number): Member => {
+  return { ...none, id: SELF, incarnation, state: 'alive', addresses: ['/here'] }
+}
+const crypto = {
+  sign: (bytes: Uint8Array) => bytes.slice(),
+  verify: (_: PeerId, bytes: Uint8Array, signature: Uint8Array) => bytes.join() === signature.join()
+}
+const said = (incarnation: number, address = '/there', id = SELF): Message => {
+  const member = signFacts({ ...none, id, incarnation, state: 'alive', addresses: [address] }, crypto)
+  return { type: 'news', rumours: [{ type: 'facts', member }] }
+}
+
+twin('newer words of ours that are not ours, again and again, are a twin', () => {
+  const watch = watchForDuplicate(crypto)
+  for (let i = 0; i < 3; i++) assert.is(watch.hear(said(10 + 2 * i), own(9 + 2 * i), i), undefined)
+  const error = watch.hear(said(16), own(15), 4)
+  assert.is(error?.code, 'LOCKED')
+  assert.match(error?.message ?? '', '/there')
+})
+
+twin('old words, our own words, the same words from many, and those of others, are none', () => {
+  const watch = watchForDuplicate(crypto)
+  for (let i = 0; i < 20; i++) {
+    assert.is(watch.hear(said(5), own(10), i), undefined)
+    assert.is(watch.hear(said(50 + i, '/here'), own(10), i), undefined)
+    assert.is(watch.hear(said(50 + i, '/there', 'other' as PeerId), own(10), i), undefined)
+    assert.is(watch.hear(said(20), own(10), i), undefined)
+    assert.is(watch.hear({ type: 'survey', token: 1, without: [] }, own(10), i), undefined)
+  }
+  for (let i = 0; i < 20; i++) assert.is(watch.hear(said(100 + i), own(99 + i), 100_000 * (i + 1)), undefined)
+})
+
+twin('words that this identity has not signed are none', () => {
+  const watch = watchForDuplicate({ verify: () => false })
+  for (let i = 0; i < 20; i++) assert.is(watch.hear(said(10 + 2 * i), own(9 + 2 * i), i), undefined)
+})
+
+twin.run()

@@ -1,0 +1,53 @@
+import { multiaddr } from '@multiformats/multiaddr'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { throttleLog } from '../../src/base/log-throttle.ts'
+import { perHost } from '../../src/channels/host-limit.ts'
+import { createRateLimit, FRAME_BYTES_A_SECOND, FRAMES_A_SECOND } from '../../src/net/rate-limit.ts'
+
+const pace = suite('limits on one peer')
+
+pace('frames and bytes of a second may come at once, and then the reader waits', async () => {
+  for (const [bytes, count] of [
+    [1, FRAMES_A_SECOND],
+    [FRAME_BYTES_A_SECOND / 64, 64]
+  ] as const) {
+    let nowMs = 0
+    const peer = createRateLimit(() => nowMs)
+    for (let i = 0; i < count; i++) assert.is(peer.spend(bytes), undefined, `frame ${i}`)
+    const waiting = peer.spend(bytes)
+    assert.instance(waiting, Promise)
+    await waiting
+    nowMs = 2_000
+    assert.is(peer.spend(bytes), undefined)
+  }
+})
+
+pace('a host has so many places, and gets one back once, however often it leaves', () => {
+  const places = perHost(2)
+  const at = (port: number, host = '127.0.0.1') => places.enter(multiaddr(`/ip4/${host}/tcp/${port}`))
+  const leave = at(1)
+  assert.ok(leave && at(2))
+  assert.is(at(3), undefined)
+  assert.ok(at(3, '127.0.0.2'))
+  leave?.()
+  leave?.()
+  assert.ok(at(3))
+  assert.is(at(4), undefined)
+})
+
+pace('a log has twenty such lines a minute, and then how many were left out', () => {
+  const lines: string[] = []
+  let nowMs = 0
+  const say = throttleLog(
+    (text) => lines.push(text),
+    () => nowMs
+  )
+  for (let i = 0; i < 1_000; i++) say(`line ${i}`)
+  assert.is(lines.length, 20)
+  nowMs = 60_000
+  say('later')
+  assert.equal(lines.slice(20), ['980 more such lines were left out', 'later'])
+})
+
+pace.run()

@@ -1,0 +1,78 @@
+import type { PeerId } from '@cairn/core'
+import type { Connection } from '@libp2p/interface'
+import { streamPair } from '@libp2p/utils'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createRpc } from '../../src/net/rpc.ts'
+import { codeOf, openPair, until } from '../support/peers.ts'
+import { scoped } from '../support/scope.ts'
+
+const questions = suite('questions between members')
+
+const bytesOf = (text: string) => new TextEncoder().encode(text)
+const textOf = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes)
+
+questions(
+  'are answered by whom their subject names; of others there is no answer',
+  scoped(async (use) => {
+    const answererOf = (subject: string) =>
+      subject === 'echo'
+        ? async (from: string, content: Uint8Array) => bytesOf(`${from} ${textOf(content)}`)
+        : undefined
+    const { server, client } = use(await openPair({ server: { answererOf } }))
+    const answers = ['one', 'two'].map((text) => client.transport.ask(server.id, 'echo', bytesOf(text)))
+    assert.equal((await Promise.all(answers)).map(textOf), [`${client.id} one`, `${client.id} two`])
+    assert.is(await client.transport.ask(server.id, 'other', bytesOf('one')), undefined)
+    const long = new Uint8Array(1024 * 1024)
+    const answer = await client.transport.ask(server.id, 'echo', long.subarray(100))
+    assert.ok((answer?.length ?? 0) > long.length - 100)
+  })
+)
+
+questions(
+  'end when who was asked does, or fails, so that the asker goes another way',
+  scoped(async (use) => {
+    let asked = 0
+    const answererOf = (subject: string) => () => {
+      asked++
+      return subject === 'fail' ? Promise.reject(new Error('no')) : new Promise<never>(() => {})
+    }
+    const { server, client } = use(await openPair({ server: { answererOf } }))
+    assert.is(await codeOf(client.transport.ask(server.id, 'fail', bytesOf('x'))), 'UNREACHABLE')
+    const waiting = codeOf(client.transport.ask(server.id, 'never', bytesOf('x')))
+    await until(() => asked === 2, 'it was asked')
+    await server.transport.close()
+    assert.is(await waiting, 'UNREACHABLE')
+  })
+)
+
+questions('that follow each other share a stream, where the other member knows how', async () => {
+  const echo = async (_: PeerId, content: Uint8Array) => content
+  const server = createRpc({
+    connection: () => Promise.reject(new Error('it asks nobody')),
+    answererOf: () => echo
+  })
+  for (const [protocol, wanted] of [
+    ['/cairn/question/2', 2],
+    ['/cairn/question/1', 4]
+  ] as const) {
+    let opened = 0
+    const newStream = async () => {
+      opened++
+      const [here, there] = await streamPair()
+      here.protocol = protocol
+      there.protocol = protocol
+      void server.answer('client' as PeerId, there)
+      return here
+    }
+    const connection = { newStream } as unknown as Connection
+    const { ask } = createRpc({ connection: async () => connection, answererOf: () => undefined })
+    const asked = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
+    assert.equal((await Promise.all(['one', 'two'].map(asked))).map(textOf), ['one', 'two'])
+    assert.is(textOf(await asked('three')), 'three')
+    assert.is(textOf(await asked('four')), 'four')
+    assert.is(opened, wanted, protocol)
+  }
+})
+
+questions.run()

@@ -1,0 +1,37 @@
+import { decodeMessage, type Message, type PeerId } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createSend } from '../../src/net/send.ts'
+
+const tells = suite('telling')
+
+const [ONE, TWO] = ['12D3KooWa', '12D3KooWb'] as [PeerId, PeerId]
+const GOOD: Message = { type: 'ask-scrub', run: '01'.repeat(8) }
+const BAD: Message = { type: 'ask-scrub', run: 'too short' }
+
+tells("a message that can't be encoded is left out, with one line a minute, and the next ones go", () => {
+  const sent: [PeerId, Message][] = []
+  const lines: string[] = []
+  const clock = { nowMs: 0 }
+  const tell = createSend({
+    send: (to, bytes) => void sent.push([to, decodeMessage(bytes)]),
+    log: (_, text) => void lines.push(text),
+    nowMs: () => clock.nowMs
+  })
+  tell(ONE, BAD)
+  for (const to of [ONE, TWO]) tell(to, GOOD)
+  assert.equal(sent, [
+    [ONE, GOOD],
+    [TWO, GOOD]
+  ])
+  for (const nowMs of [1, 59_999, 60_000, 60_001]) {
+    clock.nowMs = nowMs
+    tell(ONE, { ...BAD })
+  }
+  assert.is(lines.length, 2)
+  assert.match(lines[0] as string, /left out: 1, the last a "ask-scrub" \(9 digits where 16 belong\)/)
+  assert.match(lines[1] as string, /left out: 3,/)
+  assert.is(sent.length, 2)
+})
+
+tells.run()
