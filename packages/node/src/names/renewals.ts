@@ -3,7 +3,7 @@
  * thousands of names again and again: that is said once for all of them, and then less and less often.
  */
 import { type PeerId, type RefResult, refFailure } from '@cairn/core'
-import { budget } from '../base/budget.ts'
+import { createSemaphore } from '../base/semaphore.ts'
 
 /** Under way at once: each is an update of its own. */
 const AT_ONCE_MAX = 4
@@ -23,7 +23,7 @@ export function createRenewals<T extends Renewal>(
   log: (text: string) => void,
   { nowMs, nameOf }: { nowMs: () => number; nameOf: (peer: PeerId) => string }
 ): (asked: T) => Promise<void> {
-  const places = budget(AT_ONCE_MAX)
+  const places = createSemaphore(AT_ONCE_MAX)
   const asked = new Set<string>()
   const failed = new Set<string>()
   let quietMs = QUIET_MS

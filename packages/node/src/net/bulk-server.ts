@@ -5,7 +5,7 @@
  */
 import { type BlockKey, CairnError, type PeerId } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
-import { type Budget, budget } from '../base/budget.ts'
+import { type Budget, createSemaphore } from '../base/semaphore.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import {
   bytesOf,
@@ -98,9 +98,9 @@ export interface ServerBudgets {
 
 export function serverBudgets(): ServerBudgets {
   return {
-    receiving: budget(RECEIVING_BYTES_MAX),
-    reading: budget(READING_BYTES_MAX),
-    pulling: budget(PULLING_BYTES_MAX),
+    receiving: createSemaphore(RECEIVING_BYTES_MAX),
+    reading: createSemaphore(READING_BYTES_MAX),
+    pulling: createSemaphore(PULLING_BYTES_MAX),
     courtesy: createReadPriority(),
     servedBytes: 0,
     receivedBytes: 0

@@ -4,7 +4,7 @@
  * closed.
  */
 import { CairnError, type PeerId } from '@cairn/core'
-import { type Budget, budget } from '../base/budget.ts'
+import { type Budget, createSemaphore } from '../base/semaphore.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { bytesOf, type Message, malformed, readMessage } from '../channels/frame.ts'
 import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANTS_MAX } from './bulk-server.ts'
@@ -52,8 +52,8 @@ export async function openLane(
     channel,
     pending: new Map(),
     nextId: 1,
-    pushCredit: budget(PUSH_CREDIT_BYTES),
-    wants: budget(WANTS_MAX),
+    pushCredit: createSemaphore(PUSH_CREDIT_BYTES),
+    wants: createSemaphore(WANTS_MAX),
     watch: setInterval(
       watchStalls(() => lane, options.stallMs),
       options.stallMs / 4
