@@ -3,10 +3,17 @@
 export { blockBuffers, verifySoon } from '@cairn/store'
 export type * from './api/index.ts'
 export { toJson } from './base/json.ts'
+export {
+  type Budget,
+  createSemaphore,
+  type Release,
+  type Semaphore,
+  type SemaphoreOptions
+} from './base/semaphore.ts'
 export { optimizeLater } from './base/v8-tuning.ts'
-export { type Budget, createSemaphore, type Release, type Semaphore, type SemaphoreOptions } from './base/semaphore.ts'
 export { VERSION } from './base/version.ts'
 export { blocksIn } from './blocks/small-car.ts'
+export * from './deprecated.ts'
 export { createAccess } from './home/access.ts'
 export {
   type HomeFacts,
@@ -23,4 +30,3 @@ export { clientInside } from './in-process/client.ts'
 export { createNode } from './node.ts'
 export { type RebuildOptions, rebuildHome } from './rebuild.ts'
 export { type Loop, type LoopOptions, startLoop, type Timing } from './shell/loop.ts'
-export * from './deprecated.ts'

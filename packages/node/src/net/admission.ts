@@ -1,10 +1,9 @@
 /**
- * Who may speak: `/cairn/hello/1`, on every connection before anything else. Both sides prove that they
- * know the network's secret by an HMAC (RFC 2104) over both peer ids, which the connection has already
- * authenticated, both nonces and the side, so that no proof fits another connection or comes back as the
- * other side's. An open network asks for nothing but its id. Each refusal says why. Networks for strangers
- * have a hello of their own (`public-handshake.ts`): who says this one to a member of such a network is told to
- * update.
+ * Admission handshake, `/cairn/hello/1`, run on every connection before any other protocol. Both sides prove
+ * knowledge of the network secret with an HMAC (RFC 2104) over both authenticated peer ids, both nonces and
+ * their side, so a proof cannot be replayed on another connection or reflected. An open network checks only
+ * its id. Every refusal carries a reason. Permissionless networks use `public-handshake.ts`, and answer this
+ * handshake with a request to upgrade.
  *
  *     dialler   opening   { version, role, network?, nonce }
  *     listener  challenge { version, network, open, nonce, proof? }         or a refusal
