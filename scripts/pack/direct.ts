@@ -12,7 +12,7 @@ import type { Plugin } from 'esbuild'
 const LATER_FILES = [
   'client/src/lazy-calls.ts',
   'client/src/names/ref-write.ts',
-  'client/src/names/staying.ts',
+  'client/src/names/overlap.ts',
   'client/src/upload/car.ts',
   'client/src/upload/expect.ts',
   'client/src/encryption/encrypt-upload.ts',

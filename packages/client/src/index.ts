@@ -8,7 +8,6 @@ export type { Found, WithDigests } from './download/digest-lookup.ts'
 export type { GetOptions, Got, Range } from './download/get.ts'
 export { type Link, linkText, parseLink, SHARED_MS } from './encryption/link.ts'
 export { phraseOf, secretOf, seedOf } from './encryption/phrase.ts'
-export { type Kept, rootsKept } from './names/kept.ts'
 export {
   exportKey,
   importKey,
@@ -18,10 +17,9 @@ export {
   type RefRank,
   refKey
 } from './names/keys.ts'
-export type { Meant } from './names/meant.ts'
 export type { MirrorOptions, Mirrors } from './names/mirrors.ts'
 export type { PinOptions } from './names/pins.ts'
-export { type PutFacts, putFacts } from './names/put-facts.ts'
+export { type PutFacts, putFacts } from './names/put-metadata.ts'
 export type { Replaced } from './names/ref-types.ts'
 export type {
   Ref,
@@ -32,6 +30,8 @@ export type {
   Refs,
   RefWithReceipts
 } from './names/refs.ts'
+export type { Meant } from './names/resolve.ts'
+export { type Kept, rootsKept } from './names/retained-blocks.ts'
 export type { S3Key, S3Keys } from './names/s3.ts'
 export type { WhatIfOptions } from './names/what-if.ts'
 export type { Origins, Token, Tokens } from './nodes/access.ts'

@@ -78,18 +78,6 @@ export * from './placement/placement.ts'
 export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
 export { bestRef, type RefOptions } from './refs/refs.ts'
-export {
-  adoptedUploads,
-  changeByPut,
-  claimsAnew,
-  claimsWith,
-  hasPastClaims,
-  PIN_CLAIM_KEYS,
-  type PinNow,
-  sameClaims,
-  UPLOAD_ENDED,
-  UPLOAD_LIVE
-} from './refs/rules/adopted.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
   digestRoots,
@@ -107,9 +95,19 @@ export {
 export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { doubtOf, isPlaced } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
-export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/keeping.ts'
 export * from './refs/rules/name.ts'
-export { KEYS_BUCKET } from './refs/rules/own.ts'
+export {
+  adoptedUploads,
+  changeByPut,
+  claimsAnew,
+  claimsWith,
+  hasPastClaims,
+  PIN_CLAIM_KEYS,
+  type PinNow,
+  sameClaims,
+  UPLOAD_ENDED,
+  UPLOAD_LIVE
+} from './refs/rules/pin-claims.ts'
 export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
@@ -121,7 +119,9 @@ export {
   sparedLabel,
   sparedName,
   wantsNothingSpared
-} from './refs/rules/sparing.ts'
+} from './refs/rules/replaced-versions.ts'
+export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
+export { KEYS_BUCKET } from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
 export {
   newRefWriter,

@@ -10,8 +10,8 @@ import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Pin, Signalled } from '../nodes/types.ts'
-import { recordsKept, rootsKept } from './kept.ts'
 import type { Refs } from './ref-types.ts'
+import { recordsKept, rootsKept } from './retained-blocks.ts'
 
 export interface PinOptions {
   name?: string

@@ -6,8 +6,8 @@ import type { CID } from 'multiformats/cid'
 import { toDagStatus, toNodeStatus } from '../nodes/json.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Affected, DagStatus, Pin, Safety, WhatIf } from '../nodes/types.ts'
-import { recordsKept, rootsKept } from './kept.ts'
 import type { Refs } from './refs.ts'
+import { recordsKept, rootsKept } from './retained-blocks.ts'
 
 export interface WhatIfOptions {
   /** Told how many of the pins and refs were looked at. */

@@ -6,7 +6,7 @@ import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEnt
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { Unread } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
-import { type Kept, withoutKept } from '../names/kept.ts'
+import { type Kept, withoutKept } from '../names/retained-blocks.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expect } from './expect.ts'
 import { type DigestedOptions, digestedBlocks } from './file-digests.ts'

@@ -1,10 +1,10 @@
 /** A name is pointed to what was put, with what lists say of it and which digests were kept. */
 import { wantsNothingSpared } from '@cairn/core'
-import { nameNow } from '../names/now.ts'
-import { factsOf } from '../names/put-facts.ts'
+import { factsOf } from '../names/put-metadata.ts'
+import { nameNow } from '../names/read-before-update.ts'
 import type { BringingRefs, Replaced } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
-import { type SparingMeans, spareReplaced } from '../names/spare.ts'
+import { type SparingMeans, spareReplaced } from '../names/replaced-versions.ts'
 import type { Ack, Outcome } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 

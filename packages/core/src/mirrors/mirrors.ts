@@ -8,8 +8,8 @@
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { keptRoots } from '../refs/rules/keeping.ts'
 import { compareRefs, type RefRecord } from '../refs/rules/record.ts'
+import { keptRoots } from '../refs/rules/retention.ts'
 
 /** Mirrors on one member. Each asks for its ref several times within its lag. A guess. */
 export const MIRRORS_MAX = 64

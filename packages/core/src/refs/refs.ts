@@ -8,14 +8,22 @@ import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
+import {
+  antiEntropyDeadline,
+  antiEntropyTick,
+  createAntiEntropy,
+  onAntiEntropyMessage,
+  startListing
+} from './anti-entropy.ts'
+import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
 import type { RefMessage } from './messages.ts'
-import { draft, gatherTick, onTold, read } from './reading.ts'
+import { advance, onRefused, onUpdateKept, onVote, propose, renewals } from './proposer.ts'
+import { draft, gatherTick, onTold, read } from './quorum-read.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
-import { PROOF_WAIT_MS } from './rules/catch-up.ts'
 import { type KnownRef, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
+import { PROOF_WAIT_MS } from './rules/rollback-detection.ts'
 import { nextOf } from './rules/update.ts'
-import { createSpread, onSpreadMessage, spreadDeadline, spreadTick, startListing } from './spread.ts'
 import {
   keepDue,
   post,
@@ -27,17 +35,7 @@ import {
   takeUnasked
 } from './state.ts'
 import { createRefTable, holdRef, knownRef, loadRef, type RefTable } from './table.ts'
-import { advance, onRefused, onUpdateKept, onVote, propose, renewals } from './updating.ts'
-import {
-  createUpkeep,
-  isOver,
-  onTidied,
-  onUpkeepMessage,
-  setClock,
-  upkeepDeadline,
-  upkeepTick
-} from './upkeep.ts'
-import { judgeWaiting, onBoot, onPropose, onVoteKept } from './voting.ts'
+import { judgeWaiting, onBoot, onPropose, onVoteKept } from './voter.ts'
 
 /** How often this member looks whether the voters on its own refs are still there, ms. */
 const RENEW_LOOK_MS = 2_000
@@ -65,8 +63,8 @@ export function createRefs(
 ): Refs {
   const refs: Refs = {
     table: createRefTable({ ...table, network: options.network }),
-    spread: createSpread(nowMs),
-    upkeep: createUpkeep(options.shared, nowMs),
+    spread: createAntiEntropy(nowMs),
+    upkeep: createRefGc(options.shared, nowMs),
     boot: options.boot,
     start: options.start,
     startedMs: nowMs,
@@ -161,7 +159,7 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     }
     case 'ref-over':
     case 'ref-over-too':
-      return onUpkeepMessage(refs.upkeep, refs.table, scene, from, message)
+      return onRefGcMessage(refs.upkeep, refs.table, scene, from, message)
     case 'ref-list':
     case 'ref-listed':
     case 'ref-taken':
@@ -169,7 +167,7 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     case 'ref-page':
     case 'ref-next':
     case 'ref-want': {
-      const actions = onSpreadMessage(refs.spread, refs.table, spreadScene(refs, scene), from, message)
+      const actions = onAntiEntropyMessage(refs.spread, refs.table, spreadScene(refs, scene), from, message)
       for (const { id } of actions.filter((action) => action.type === 'drop-ref')) {
         refs.mine.delete(id)
         refs.renewals.delete(id)
@@ -199,9 +197,9 @@ export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
     const { shared } = refs.spread
     for (const peer of shared.keys()) if (!standing.has(peer)) shared.delete(peer)
   }
-  actions.push(...upkeepTick(refs.upkeep, refs.table, scene))
+  actions.push(...refGcTick(refs.upkeep, refs.table, scene))
   actions.push(...keepDue(refs, nowMs))
-  return [...actions, ...spreadTick(refs.spread, refs.table, spreadScene(refs, scene))]
+  return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadScene(refs, scene))]
 }
 
 function spreadScene({ upkeep, table }: Refs, { holders, nowMs }: RefScene) {
@@ -209,7 +207,7 @@ function spreadScene({ upkeep, table }: Refs, { holders, nowMs }: RefScene) {
 }
 
 export function refsDeadline(refs: Refs): number {
-  let next = Math.min(refs.renewAtMs, spreadDeadline(refs.spread), upkeepDeadline(refs.upkeep))
+  let next = Math.min(refs.renewAtMs, antiEntropyDeadline(refs.spread), refGcDeadline(refs.upkeep))
   for (const update of refs.updates.values()) next = Math.min(next, nextOf(update))
   for (const { untilMs, againAtMs, widenAtMs = untilMs } of refs.gathers.values()) {
     next = Math.min(next, untilMs, againAtMs, widenAtMs)

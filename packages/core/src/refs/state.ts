@@ -1,21 +1,22 @@
 /**
  * What the refs of one member consist of: what is known, what is under way, and what is being written to
- * disk. Also how news is taken. What follows from it is decided in `voting.ts`, `updating.ts` and
- * `reading.ts`.
+ * disk. Also how news is taken. What follows from it is decided in `voter.ts`, `proposer.ts` and
+ * `quorum-read.ts`.
  */
 
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
+import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
+import type { RefGc, Tidied, UpkeepAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { Proposal } from './rules/ballot.ts'
-import type { Proof } from './rules/catch-up.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import type { KnownRef, RefEntry, RefEntryBytes } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
+import type { Proof } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
-import type { Spread, SpreadAction } from './spread.ts'
 import {
   carriersOf,
   type HeldRef,
@@ -26,7 +27,6 @@ import {
   readTold,
   stateBytes
 } from './table.ts'
-import type { Tidied, Upkeep, UpkeepAction } from './upkeep.ts'
 
 /**
  * How long news of a ref waits to be written, unless a vote is written before, ms. It could be asked for
@@ -79,7 +79,7 @@ export type RefAction =
   /** The acknowledged state of a ref has changed. */
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
 
-export interface Gather {
+export interface QuorumRead {
   readonly request: number
   readonly id: string
   /** Undefined for a read. */
@@ -108,8 +108,8 @@ export interface Waiting {
 
 export interface Refs {
   readonly table: RefTable
-  readonly spread: Spread
-  readonly upkeep: Upkeep
+  readonly spread: AntiEntropy
+  readonly upkeep: RefGc
   /** The number of this start. The next one has a higher one. */
   readonly boot: number
   readonly start: string
@@ -118,7 +118,7 @@ export interface Refs {
   /** The first start after an older state was put on this disk. Undefined if that never was noticed. */
   restored: number | undefined
   readonly updates: Map<number, Update>
-  readonly gathers: Map<number, Gather>
+  readonly gathers: Map<number, QuorumRead>
   /** How soon each member answers what it is asked about refs, and how soon an answer is late. */
   readonly loads: Loads
   readonly pace: RtoEstimator

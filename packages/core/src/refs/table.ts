@@ -48,7 +48,7 @@ export interface HeldRef {
   /** Whether it is on this member's disk. */
   carried: boolean
   /** This member's signed vote, until it is on disk. Nobody is told of it before. */
-  sealed?: RefReceipt | undefined
+  pendingVote?: RefReceipt | undefined
   /** Whether this is only what was on disk at the start: no other member was asked since. */
   reopened?: boolean
   /** Worked out from the entry, until that changes, and from who lives now. */
@@ -143,7 +143,7 @@ export function recordsInState(
 }
 
 /** What is written to disk of a ref, with the vote that this makes durable. */
-export function stateBytes({ entry, ballot, sealed }: HeldRef): Uint8Array {
+export function stateBytes({ entry, ballot, pendingVote: sealed }: HeldRef): Uint8Array {
   const { vote, floor, boots } = ballot
   const noted = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
   return encode(refStateCodec, {

@@ -1,8 +1,8 @@
 /** Members with refs, and what passes between them: actions are performed at once, unless a disk is slow. */
 import { type PeerId, type RefRecord, type RefWant, signRef } from '@cairn/core'
+import { setClock } from '../../src/refs/gc.ts'
 import { createRefs, onRefEvent, onRefMessage, refsTick } from '../../src/refs/refs.ts'
 import type { RefAction, RefScene, Refs } from '../../src/refs/state.ts'
-import { setClock } from '../../src/refs/upkeep.ts'
 import { holdersOf, peer } from './data.ts'
 import { cryptoOf, NETWORK, OWNER } from './refs.ts'
 

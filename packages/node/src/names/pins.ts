@@ -23,7 +23,7 @@ import { cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
 import { inTurnByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
-import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-places.ts'
+import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts'
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
 import { blocksBelow } from './trees.ts'
 

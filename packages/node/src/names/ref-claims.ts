@@ -19,9 +19,9 @@ import { asCairnError } from '../base/errors.ts'
 import { inTurnByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
-import { openClaimNotes } from './claim-notes.ts'
+import { openClaimNotes } from './claim-log.ts'
 import { getHere } from './mirror-walk.ts'
-import type { Ending } from './ref-tidy.ts'
+import type { TombstoneWriter } from './tombstones.ts'
 import { blocksBelow, nameClaimer, uploadFor } from './trees.ts'
 
 /** How many claims are made at a time. */
@@ -43,7 +43,7 @@ export interface RefClaims {
   due(): Promise<string[]>
 }
 
-export function createRefClaims(shell: () => Shell, home: string, end: Ending['end']): RefClaims {
+export function createRefClaims(shell: () => Shell, home: string, end: TombstoneWriter['end']): RefClaims {
   const notes = openClaimNotes(join(home, 'refs'))
   const due = new Set<string>()
   let opened = false

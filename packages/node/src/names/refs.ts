@@ -33,10 +33,10 @@ import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefMeans, RefName } from '../shell/subsystems.ts'
+import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims, type RefClaims } from './ref-claims.ts'
-import { createEnding, type Ending } from './ref-tidy.ts'
 import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewOf } from './ref-views.ts'
-import { createRenewals } from './renewals.ts'
+import { createTombstoneWriter, type TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
 /** How often a reader waits for writers to settle a split vote, and how long each time, ms. */
@@ -65,7 +65,7 @@ interface Waiting {
 interface State {
   shell(): Shell
   files: RefFiles
-  ending: Ending
+  ending: TombstoneWriter
   claims: RefClaims
   /** Questions that the core has not answered yet, by their request. */
   waiting: Map<number, Waiting>
@@ -75,7 +75,7 @@ interface State {
 }
 
 export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string): NodeRefs {
-  const ending = createEnding(shell, home)
+  const ending = createTombstoneWriter(shell, home)
   const claims = createRefClaims(shell, home, ending.end)
   const state: State = {
     shell,

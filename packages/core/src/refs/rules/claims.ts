@@ -9,10 +9,10 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
-import { adoptedUploads, UPLOAD_ENDED } from './adopted.ts'
-import { claimSequence, keptRoots, toClaim, toEnd } from './keeping.ts'
+import { adoptedUploads, UPLOAD_ENDED } from './pin-claims.ts'
 import { standsAlone } from './promotion.ts'
 import type { RefRecord } from './record.ts'
+import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 
 /** Roots of one name that a member notes. Any others are left to the name's history. A guess. */
 export const NOTED_ROOTS_MAX = 4_096

@@ -4,8 +4,8 @@
  * update, which ref it came from, and until its owner shares it, that only one member votes on it.
  */
 import type { PeerId } from '../../base/block.ts'
-import { keptRoots } from './keeping.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
+import { keptRoots } from './retention.ts'
 
 /** The metadata key that names the only member that votes on a ref. */
 const ALONE = 'alone'

@@ -3,14 +3,14 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { BOOTS_MAX, newBallot } from '../../../src/refs/rules/ballot.ts'
 import {
-  fellowsOf,
   findingOf,
   newProof,
   noteBoot,
   PROOF_WAIT_MS,
+  peerVotersOf,
   REST_WAIT_MS,
   type Told
-} from '../../../src/refs/rules/catch-up.ts'
+} from '../../../src/refs/rules/rollback-detection.ts'
 import { ids } from '../../support/refs.ts'
 
 const catchUp = suite('catching up')
@@ -77,7 +77,10 @@ catchUp('without enough of the others it does not vote at all', () => {
 })
 
 catchUp('fellow voters are those of the own groups', () => {
-  assert.equal(fellowsOf({ voters: [ids('a', 'b'), ids('c', 'd'), ids('b', 'a', 'e')] }, self), ids('b', 'e'))
+  assert.equal(
+    peerVotersOf({ voters: [ids('a', 'b'), ids('c', 'd'), ids('b', 'a', 'e')] }, self),
+    ids('b', 'e')
+  )
 })
 
 catchUp('the highest start is noted, the one before told, and the oldest note given up', () => {

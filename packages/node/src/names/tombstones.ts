@@ -30,7 +30,7 @@ const BATCH_BLOCKS = 1_024
 /** For how many refs the last walk is remembered. */
 const WALKS_MAX = 1_000
 
-export interface Ending {
+export interface TombstoneWriter {
   /**
    * Ends the claims, one tree after the other. Tells how many blocks were found, and then of how many the
    * claims have ended.
@@ -41,7 +41,7 @@ export interface Ending {
   isDue(id: string): boolean
 }
 
-export function createEnding(shell: () => Shell, home: string): Ending {
+export function createTombstoneWriter(shell: () => Shell, home: string): TombstoneWriter {
   let spools = 0
   const notBeforeMs = new Map<string, number>()
   const end = async (claims: TreeClaims, onProgress?: OnWork): Promise<void> => {

@@ -2,17 +2,17 @@ import { type PeerId, type RefRecord, refSlot } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { actingHolders } from '../../src/placement/holders.ts'
-import { createRefTable, holdRef, learn, type RefTable } from '../../src/refs/table.ts'
 import {
-  createUpkeep,
+  createRefGc,
+  onRefGcMessage,
   onTidied,
-  onUpkeepMessage,
+  type RefGc,
+  refGcDeadline,
+  refGcTick,
   setClock,
-  type Upkeep,
-  type UpkeepAction,
-  upkeepDeadline,
-  upkeepTick
-} from '../../src/refs/upkeep.ts'
+  type UpkeepAction
+} from '../../src/refs/gc.ts'
+import { createRefTable, holdRef, learn, type RefTable } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, OWNER, record, voted } from '../support/refs.ts'
 
@@ -22,7 +22,7 @@ const HOUR = 3_600_000
 
 interface Member {
   id: PeerId
-  state: Upkeep
+  state: RefGc
   table: RefTable
 }
 
@@ -32,7 +32,7 @@ function carriers(one: RefRecord, shared = true) {
   const all = actingHolders(holders, refSlot(one.id), 3).map((id): Member => {
     const table = createRefTable({ self: id, network: NETWORK, crypto: cryptoOf(id), replicas: 3 })
     learn(table, holdRef(table, one.id, true), [voted(one, ...one.electorate)])
-    return { id, table, state: createUpkeep(shared ? OWNER : undefined, 0) }
+    return { id, table, state: createRefGc(shared ? OWNER : undefined, 0) }
   })
   return { holders, all: all as [Member, Member, Member] }
 }
@@ -40,8 +40,8 @@ function carriers(one: RefRecord, shared = true) {
 type World = ReturnType<typeof carriers>
 
 function tick({ holders }: World, { state, table }: Member, nowMs: number): UpkeepAction[] {
-  assert.ok(upkeepDeadline(state) <= nowMs)
-  return upkeepTick(state, table, { holders, nowMs })
+  assert.ok(refGcDeadline(state) <= nowMs)
+  return refGcTick(state, table, { holders, nowMs })
 }
 
 const told = (actions: UpkeepAction[]) =>
@@ -98,11 +98,11 @@ suiteOfUpkeep('a lifetime is over once a majority of the holders counts so', () 
   const scene = (nowMs: number) => ({ holders, nowMs })
   const asked = { ...ask, id: one.id, hash: one.hash }
   const answer = (member: Member, nowMs: number) =>
-    told(onUpkeepMessage(member.state, member.table, scene(nowMs), first.id, asked))
+    told(onRefGcMessage(member.state, member.table, scene(nowMs), first.id, asked))
   assert.equal(answer(second, HOUR), [], 'who counts less says nothing')
   assert.equal(answer(second, 2_000 + HOUR), ['ref-over-too'])
   const agree = (from: PeerId) =>
-    told(onUpkeepMessage(first.state, first.table, scene(HOUR), from, { type: 'ref-over-too', token: 1 }))
+    told(onRefGcMessage(first.state, first.table, scene(HOUR), from, { type: 'ref-over-too', token: 1 }))
   assert.equal(agree(peer(9)), [], 'it was not asked')
   assert.equal(agree(third.id), ['tidy all'])
   assert.equal(agree(second.id), [])
@@ -132,10 +132,10 @@ suiteOfUpkeep('who knows of a later record does not agree, and a clock that jump
   const asked = { ...ask, id: one.id, hash: one.hash }
   const scene = { holders, nowMs: 10 * HOUR }
   const young = { holders, nowMs: 4_000 }
-  assert.equal(onUpkeepMessage(second.state, second.table, young, first.id, asked), [])
+  assert.equal(onRefGcMessage(second.state, second.table, young, first.id, asked), [])
   const next = record([one], { lifetimeMs: HOUR })
   learn(second.table, holdRef(second.table, one.id, true), [voted(next, ...next.electorate)])
-  assert.equal(onUpkeepMessage(second.state, second.table, scene, first.id, asked), [])
+  assert.equal(onRefGcMessage(second.state, second.table, scene, first.id, asked), [])
 })
 
 suiteOfUpkeep.run()

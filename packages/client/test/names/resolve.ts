@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Pin } from '../../src/index.ts'
-import { meantBy } from '../../src/names/meant.ts'
+import { meantBy } from '../../src/names/resolve.ts'
 
 const meant = suite('meant')
 const ROOTS = [

@@ -43,7 +43,7 @@ export function newProof(nowMs: number): Proof {
 }
 
 /** The other voters on a record. */
-export function fellowsOf({ voters }: Pick<RefRecord, 'voters'>, self: PeerId): PeerId[] {
+export function peerVotersOf({ voters }: Pick<RefRecord, 'voters'>, self: PeerId): PeerId[] {
   const groups = voters.filter((group) => group.includes(self))
   return [...new Set(groups.flat())].filter((peer) => peer !== self)
 }

@@ -24,7 +24,7 @@ import {
   takeRecords
 } from './state.ts'
 import { holdRef, knownRef, livingCarriers, livingSlotCarriers, mayHaveMoreVoters } from './table.ts'
-import { unseal, voteAtOnce } from './voting.ts'
+import { releaseVote, voteAtOnce } from './voter.ts'
 
 /** Renewals that one look begins. */
 const RENEWALS_MAX = 8
@@ -190,7 +190,7 @@ export function onUpdateKept(
   const update = refs.updates.get(request)
   if (failed === undefined) {
     // A vote counts, also where the update has ended meanwhile.
-    const taken = (voted ? unseal(refs, scene, after, atMs)?.taken : undefined) ?? []
+    const taken = (voted ? releaseVote(refs, scene, after, atMs)?.taken : undefined) ?? []
     if (update === undefined) return taken
     update.kept = true
     return [...taken, ...advance(refs, scene, update)]

@@ -71,7 +71,7 @@ interface Listing {
   readonly seen: Set<string>
 }
 
-export interface Spread {
+export interface AntiEntropy {
   turnAtMs: number
   /** Turns since something changed, and the versions that were there then. */
   quiet: { table: number; view: number; turns: number }
@@ -94,18 +94,18 @@ interface Scene {
   isOver(known: KnownRef): boolean
 }
 
-export function createSpread(nowMs: number): Spread {
+export function createAntiEntropy(nowMs: number): AntiEntropy {
   const none = { handovers: new Map(), listings: new Map(), verified: new Map(), shared: new Map() }
   const quiet = { table: -1, view: -1, turns: 0 }
   return { turnAtMs: nowMs + REF_COMPARE_MS, quiet, nextPeer: 0, nextToken: 1, settled: undefined, ...none }
 }
 
-export function spreadDeadline({ turnAtMs }: Spread): number {
+export function antiEntropyDeadline({ turnAtMs }: AntiEntropy): number {
   return turnAtMs
 }
 
 /** One turn: compares with the next member, and hands over refs that do not belong here. */
-export function spreadTick(spread: Spread, table: RefTable, scene: Scene): SpreadAction[] {
+export function antiEntropyTick(spread: AntiEntropy, table: RefTable, scene: Scene): SpreadAction[] {
   if (!isUnchanged(spread, table, scene.holders) || spread.listings.size > 0) hurry(spread, scene.nowMs)
   if (scene.nowMs < spread.turnAtMs) return []
   spread.turnAtMs = scene.nowMs + pauseMs(spread, table, scene.holders)
@@ -119,16 +119,16 @@ export function spreadTick(spread: Spread, table: RefTable, scene: Scene): Sprea
   return [...actions, { type: 'send', to: peer, message: { type: 'ref-compare', digest } }]
 }
 
-function isUnchanged({ quiet }: Spread, table: RefTable, holders: Holders): boolean {
+function isUnchanged({ quiet }: AntiEntropy, table: RefTable, holders: Holders): boolean {
   return quiet.table === table.version && quiet.view === holders.version
 }
 
 /** Something is to be done: the next turn is not a quiet one. */
-function hurry(spread: Spread, nowMs: number): void {
+function hurry(spread: AntiEntropy, nowMs: number): void {
   spread.turnAtMs = Math.min(spread.turnAtMs, nowMs + REF_COMPARE_MS)
 }
 
-function pauseMs(spread: Spread, table: RefTable, holders: Holders): number {
+function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number {
   const turns = isUnchanged(spread, table, holders) ? spread.quiet.turns + 1 : 0
   spread.quiet = { table: table.version, view: holders.version, turns }
   const isQuiet = spread.quiet.turns > QUIET_ROUNDS * livingMembers(holders).length
@@ -136,7 +136,7 @@ function pauseMs(spread: Spread, table: RefTable, holders: Holders): number {
 }
 
 /** What we share with the next member with which we share anything. Who has what we lack asks us. */
-function nextShared(spread: Spread, table: RefTable, holders: Holders) {
+function nextShared(spread: AntiEntropy, table: RefTable, holders: Holders) {
   if (table.carried.size === 0) return undefined
   const others = livingMembers(holders).filter((peer) => peer !== table.self)
   for (let tries = 0; tries < Math.min(others.length, LOOKED_MAX); tries++) {
@@ -147,7 +147,7 @@ function nextShared(spread: Spread, table: RefTable, holders: Holders) {
   return undefined
 }
 
-function handOver(spread: Spread, table: RefTable, { holders, nowMs }: Scene): SpreadAction[] {
+function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: Scene): SpreadAction[] {
   const { settled } = spread
   if (settled?.table === table.version && settled.view === holders.version) return []
   const actions: SpreadAction[] = []
@@ -175,8 +175,8 @@ function isBound(table: RefTable, holders: Holders, { entry, ballot }: HeldRef):
   return carriersOf(table, holders, entry.id).includes(table.self)
 }
 
-export function onSpreadMessage(
-  spread: Spread,
+export function onAntiEntropyMessage(
+  spread: AntiEntropy,
   table: RefTable,
   scene: Scene,
   from: PeerId,
@@ -203,7 +203,7 @@ export function onSpreadMessage(
 }
 
 /** The refs that both members should carry, and one digest of them. */
-function sharedWith(spread: Spread, table: RefTable, holders: Holders, peer: PeerId) {
+function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
   const known = spread.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known
   const ids = carriedIds(table).filter((id) => {
@@ -259,7 +259,7 @@ function give(table: RefTable, to: PeerId, id: string): SpreadAction[] {
 }
 
 function onTaken(
-  spread: Spread,
+  spread: AntiEntropy,
   table: RefTable,
   { holders }: Scene,
   from: PeerId,
@@ -278,7 +278,7 @@ function onTaken(
 
 /** Asks every member for the refs of one owner, or of all. */
 export function startListing(
-  spread: Spread,
+  spread: AntiEntropy,
   table: RefTable,
   { holders, nowMs, isOver }: Scene,
   { request, owner }: { request: number; owner: PeerId | undefined }
@@ -315,7 +315,7 @@ function listed({ request, records }: Listing, silent: PeerId[]): SpreadAction {
 }
 
 /** Ends listings for which the remaining members did not answer in time. */
-function endListings(spread: Spread, { nowMs }: Scene): SpreadAction[] {
+function endListings(spread: AntiEntropy, { nowMs }: Scene): SpreadAction[] {
   const actions: SpreadAction[] = []
   for (const [token, listing] of spread.listings) {
     const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
@@ -348,7 +348,7 @@ function listPage(table: RefTable, { isOver }: Scene, asked: RefMessage & { type
 }
 
 function onListed(
-  spread: Spread,
+  spread: AntiEntropy,
   table: RefTable,
   { nowMs }: Scene,
   from: PeerId,
@@ -379,7 +379,7 @@ function onListed(
  * Returns the record if a majority of its voters has signed it.
  * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
  */
-function verifyListed({ verified }: Spread, table: RefTable, told: RefEntryBytes): Listed | undefined {
+function verifyListed({ verified }: AntiEntropy, table: RefTable, told: RefEntryBytes): Listed | undefined {
   const [known] = readEntry(told, table.network, table.crypto)
   if (known === undefined || !knownAcknowledged(known)) return undefined
   const { id, owner, epoch, sequence, hash } = known.record

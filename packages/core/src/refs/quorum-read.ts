@@ -12,7 +12,7 @@ import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/d
 import type { RefEntry } from './rules/entry.ts'
 import { majorityOf, refId } from './rules/record.ts'
 import { askAgainAt, LOOK_AGAIN_MS, PATIENCE_MS } from './rules/update.ts'
-import { type Gather, type RefAction, type RefEvent, type RefScene, type Refs, take } from './state.ts'
+import { type QuorumRead, type RefAction, type RefEvent, type RefScene, type Refs, take } from './state.ts'
 import {
   carriersOf,
   copiesOf,
@@ -87,7 +87,7 @@ function drafted(refs: Refs, { holders }: RefScene, entry: RefEntry, want: RefWa
 function gather(
   refs: Refs,
   scene: RefScene,
-  ask: Pick<Gather, 'request' | 'id' | 'latest' | 'want'>
+  ask: Pick<QuorumRead, 'request' | 'id' | 'latest' | 'want'>
 ): RefAction[] {
   if (refs.gathers.size >= GATHERS_MAX) {
     const never = { againAtMs: 0, startedMs: 0, untilMs: 0, widenAtMs: undefined }
@@ -101,13 +101,13 @@ function gather(
     untilMs: nowMs + GATHER_MS,
     widenAtMs: ask.latest ? nowMs + rtoMs(refs.pace, LATE_MS, ASK_AGAIN_MS) : undefined
   }
-  const open: Gather = { ...ask, asked: new Map(), heard: new Set(own), ...times }
+  const open: QuorumRead = { ...ask, asked: new Map(), heard: new Set(own), ...times }
   refs.gathers.set(ask.request, open)
   return [...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
 }
 
 /** Asks the members that should know the ref, as far as they are known by now. */
-function askMore(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
+function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { id, request: token, asked } = open
   const { holders, nowMs } = scene
   const should = livingCarriers(refs.table, holders, id)
@@ -128,7 +128,7 @@ function askMore(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
 function fewest(
   refs: Refs,
   scene: RefScene,
-  open: Gather,
+  open: QuorumRead,
   others: readonly PeerId[]
 ): readonly PeerId[] | undefined {
   if (open.widenAtMs === undefined || isAbsent(refs, open)) return undefined
@@ -146,7 +146,7 @@ function votersNow({ table }: Refs, { holders }: RefScene, id: string): readonly
 }
 
 /** One of the few that were asked is late: all others are asked. */
-function widen(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
+function widen(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   open.widenAtMs = undefined
   for (const [peer, askedMs] of open.asked) {
     if (!open.heard.has(peer)) raiseLatency(refs.loads, peer, scene.nowMs - askedMs)
@@ -155,7 +155,7 @@ function widen(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
 }
 
 /** Ends a read, asks again, or waits longer for voters that live but are slow. */
-export function gatherTick(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
+export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs, holders } = scene
   const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, scene, open) : []
   if (nowMs >= open.untilMs) {
@@ -167,7 +167,7 @@ export function gatherTick(refs: Refs, scene: RefScene, open: Gather): RefAction
   return nowMs >= open.againAtMs ? [...more, ...askAgain(refs, scene, open)] : more
 }
 
-function askAgain(refs: Refs, scene: RefScene, open: Gather): RefAction[] {
+function askAgain(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs } = scene
   if (!open.latest && isQuorum(refs, scene, open)) return finishGather(refs, scene, open, false)
   const { id, request: token, asked, heard } = open
@@ -196,7 +196,7 @@ export function onTold(
 }
 
 /** Whether this asks for the latest of a ref of which nothing is known. */
-function isAbsent({ table }: Refs, { id, latest, want }: Gather): boolean {
+function isAbsent({ table }: Refs, { id, latest, want }: QuorumRead): boolean {
   return latest && want === undefined && knownRef(table, id)?.entry.best === undefined
 }
 
@@ -205,7 +205,7 @@ function isAbsent({ table }: Refs, { id, latest, want }: Gather): boolean {
  * member that made its first record may have seen other members alive than we do, and a majority of those may
  * have voted.
  */
-function isQuorum(refs: Refs, scene: RefScene, open: Gather): boolean {
+function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   const { id, heard } = open
   const { holders, apart } = scene
   if (isAbsent(refs, open)) {
@@ -217,7 +217,7 @@ function isQuorum(refs: Refs, scene: RefScene, open: Gather): boolean {
   return group.filter((peer) => heard.has(peer)).length >= majorityOf(group)
 }
 
-function finishGather(refs: Refs, scene: RefScene, open: Gather, mayWait: boolean): RefAction[] {
+function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, asked, heard } = open
   if (mayWait && scene.young && isAbsent(refs, open)) return []
   const quorum = isQuorum(refs, scene, open)
@@ -236,12 +236,12 @@ function finishGather(refs: Refs, scene: RefScene, open: Gather, mayWait: boolea
 }
 
 /** Whether several records may be the latest, of which other voters could tell more. */
-function isSplit({ table }: Refs, { id, latest, want, heard }: Gather): boolean {
+function isSplit({ table }: Refs, { id, latest, want, heard }: QuorumRead): boolean {
   const entry = knownRef(table, id)?.entry
   return latest && want === undefined && entry !== undefined && maybeAcknowledged(entry, heard).length > 1
 }
 
-function over(refs: Refs, scene: RefScene, open: Gather, quorum: boolean): RefAction[] {
+function over(refs: Refs, scene: RefScene, open: QuorumRead, quorum: boolean): RefAction[] {
   const { request, id, want, latest, heard } = open
   const entry = knownRef(refs.table, id)?.entry ?? noEntry(id)
   if (want === undefined) {

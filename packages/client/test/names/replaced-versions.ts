@@ -1,7 +1,7 @@
 import { SPARED_MS, sparedLabel } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sparedCounts } from '../../src/names/spare.ts'
+import { sparedCounts } from '../../src/names/replaced-versions.ts'
 import { listOf } from '../../src/nodes/list.ts'
 import type { Pin } from '../../src/nodes/types.ts'
 

@@ -10,8 +10,8 @@ import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import type { RefMessage } from './messages.ts'
 import type { KnownRef } from './rules/entry.ts'
-import { toEnd } from './rules/keeping.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
+import { toEnd } from './rules/retention.ts'
 import { livingSlotCarriers, type RefTable } from './table.ts'
 
 /** How often to look which refs have claims to end, ms. */
@@ -53,7 +53,7 @@ interface Ask {
   readonly untilMs: number
 }
 
-export interface Upkeep {
+export interface RefGc {
   /** The key that ends the claims of all refs. Without one, each owner's node ends its own. */
   readonly shared: PeerId | undefined
   readonly seen: Map<string, Seen>
@@ -64,12 +64,12 @@ export interface Upkeep {
   lookAtMs: number
 }
 
-export function createUpkeep(shared: PeerId | undefined, nowMs: number): Upkeep {
+export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
   const lookAtMs = nowMs + LOOK_MS
   return { shared, seen: new Map(), asks: new Map(), clock: undefined, nextToken: 1, lookAtMs }
 }
 
-export function upkeepDeadline({ lookAtMs }: Upkeep): number {
+export function refGcDeadline({ lookAtMs }: RefGc): number {
   return lookAtMs
 }
 
@@ -78,7 +78,7 @@ interface Scene {
   nowMs: number
 }
 
-export function upkeepTick(state: Upkeep, table: RefTable, scene: Scene): UpkeepAction[] {
+export function refGcTick(state: RefGc, table: RefTable, scene: Scene): UpkeepAction[] {
   const { nowMs } = scene
   if (nowMs < state.lookAtMs) return []
   state.lookAtMs = nowMs + LOOK_MS
@@ -106,7 +106,7 @@ export function upkeepTick(state: Upkeep, table: RefTable, scene: Scene): Upkeep
   return actions
 }
 
-function seenOf(state: Upkeep, id: string, { hash }: RefRecord, nowMs: number): Seen {
+function seenOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Seen {
   const known = state.seen.get(id)
   if (known?.hash === hash) return known
   const seen: Seen = { hash, sinceMs: nowMs, done: 'no', busy: known?.busy ?? false, againAtMs: 0 }
@@ -114,14 +114,14 @@ function seenOf(state: Upkeep, id: string, { hash }: RefRecord, nowMs: number): 
   return seen
 }
 
-function isOurs({ shared }: Upkeep, table: RefTable, { holders }: Scene, record: RefRecord): boolean {
+function isOurs({ shared }: RefGc, table: RefTable, { holders }: Scene, record: RefRecord): boolean {
   if (shared === undefined) return record.owner === table.self
   return livingSlotCarriers(table, holders, record.id)[0] === table.self
 }
 
 /** Whether a record's lifetime is over as this member counts. */
 export function isOver(
-  state: Upkeep,
+  state: RefGc,
   table: RefTable,
   { record, receipts }: KnownRef,
   nowMs: number
@@ -136,7 +136,7 @@ export function isOver(
   return record.lifetimeMs > 0 && Math.max(here, byClock ?? 0) >= record.lifetimeMs
 }
 
-function askExpired(state: Upkeep, table: RefTable, scene: Scene, record: RefRecord): UpkeepAction[] {
+function askExpired(state: RefGc, table: RefTable, scene: Scene, record: RefRecord): UpkeepAction[] {
   const { id, hash } = record
   if (state.asks.size >= ASKS_MAX || [...state.asks.values()].some((ask) => ask.id === id)) return []
   const asked = livingSlotCarriers(table, scene.holders, id)
@@ -151,7 +151,7 @@ function askExpired(state: Upkeep, table: RefTable, scene: Scene, record: RefRec
 }
 
 /** A majority of N must agree, and not only of those that live. So a part that is cut off ends nothing. */
-function agree(state: Upkeep, table: RefTable, token: number, from: PeerId): UpkeepAction[] {
+function agree(state: RefGc, table: RefTable, token: number, from: PeerId): UpkeepAction[] {
   const ask = state.asks.get(token)
   const best = ask && table.carried.get(ask.id)?.entry.best?.record
   if (ask === undefined || best?.hash !== ask.hash || !ask.asked.includes(from)) return []
@@ -165,8 +165,8 @@ function agree(state: Upkeep, table: RefTable, token: number, from: PeerId): Upk
   return [{ type: 'tidy-ref', id: ask.id, record: best, expired: true }]
 }
 
-export function onUpkeepMessage(
-  state: Upkeep,
+export function onRefGcMessage(
+  state: RefGc,
   table: RefTable,
   { nowMs }: Scene,
   from: PeerId,
@@ -189,7 +189,7 @@ export interface Tidied {
   failed: boolean
 }
 
-export function onTidied(state: Upkeep, { id, hash, expired, failed }: Tidied, nowMs: number): void {
+export function onTidied(state: RefGc, { id, hash, expired, failed }: Tidied, nowMs: number): void {
   const seen = state.seen.get(id)
   if (seen === undefined) return
   seen.busy = false
@@ -198,6 +198,6 @@ export function onTidied(state: Upkeep, { id, hash, expired, failed }: Tidied, n
   else seen.done = expired ? 'expired' : 'kept'
 }
 
-export function setClock(state: Upkeep, atMs: number, nowMs: number): void {
+export function setClock(state: RefGc, atMs: number, nowMs: number): void {
   state.clock = { atMs, nowMs }
 }

@@ -9,7 +9,7 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { walkFrom } from '../download/get.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
-import { nameNow } from './now.ts'
+import { nameNow } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 
 /**

@@ -1,7 +1,7 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nameNow } from '../../src/names/now.ts'
+import { nameNow } from '../../src/names/read-before-update.ts'
 import type { RefState, Refs } from '../../src/names/ref-types.ts'
 
 const [OWN, SHARED] = ['own', 'shared'] as unknown as [PeerId, PeerId]

@@ -1,7 +1,7 @@
 import type { RefRecord, RefResult } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createRenewals } from '../../src/names/renewals.ts'
+import { createRenewals } from '../../src/names/reconfiguration.ts'
 
 const renewals = suite('names that are to name their voters anew')
 

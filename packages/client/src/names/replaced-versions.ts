@@ -71,7 +71,7 @@ export async function spareReplaced(
   if (root === undefined || root.equals(now)) return undefined
   let bytes = 0
   try {
-    const { stayingOf } = await import('./staying.ts')
+    const { stayingOf } = await import('./overlap.ts')
     const staying = await stayingOf(fetchBlock, { before: root, now }, signal)
     bytes = staying.bytes
     if (!isToSpare({ ...staying, spared: 0 })) return undefined

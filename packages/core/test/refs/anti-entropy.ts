@@ -1,16 +1,16 @@
 import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import {
-  createSpread,
-  onSpreadMessage,
+  antiEntropyDeadline,
+  antiEntropyTick,
+  createAntiEntropy,
+  onAntiEntropyMessage,
   REF_COMPARE_MS,
   type SpreadAction,
-  spreadDeadline,
-  spreadTick,
   startListing
-} from '../../src/refs/spread.ts'
+} from '../../src/refs/anti-entropy.ts'
+import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import { createRefTable, holdRef, learn, livingCarriers, type RefTable } from '../../src/refs/table.ts'
 import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
@@ -21,7 +21,7 @@ const holders = holdersOf(3)
 function member(n: number, ...records: RefRecord[]) {
   const table = createRefTable({ self: peer(n), network: NETWORK, crypto: cryptoOf(peer(n)), replicas: 3 })
   for (const one of records) learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
-  return { table, spread: createSpread(0) }
+  return { table, spread: createAntiEntropy(0) }
 }
 type At = ReturnType<typeof member>
 
@@ -53,7 +53,7 @@ function talk(one: At, other: At, actions: readonly SpreadAction[]): number {
       )
     else {
       const scene = sceneAt(0)
-      const answers = onSpreadMessage(to.spread, to.table, scene, from.table.self, message as never)
+      const answers = onAntiEntropyMessage(to.spread, to.table, scene, from.table.self, message as never)
       queue.push(...sends(answers).map((answer) => ({ from: to, action: answer })))
     }
   }
@@ -81,16 +81,16 @@ spreading(
     const { table, spread } = member(0, ...made('a', 'b'))
     const comparedWithin = (fromMs: number, untilMs: number): number => {
       let compared = 0
-      for (let nowMs = fromMs; nowMs <= untilMs; nowMs = Math.max(nowMs + 1, spreadDeadline(spread)))
-        compared += sends(spreadTick(spread, table, sceneAt(nowMs))).length
+      for (let nowMs = fromMs; nowMs <= untilMs; nowMs = Math.max(nowMs + 1, antiEntropyDeadline(spread)))
+        compared += sends(antiEntropyTick(spread, table, sceneAt(nowMs))).length
       return compared
     }
     assert.ok(comparedWithin(0, 10_000) >= 9)
     assert.ok(comparedWithin(30_000, 90_000) <= 13)
     const [one] = made('c') as [RefRecord]
     learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
-    spreadTick(spread, table, sceneAt(90_001))
-    assert.ok(spreadDeadline(spread) <= 90_001 + REF_COMPARE_MS)
+    antiEntropyTick(spread, table, sceneAt(90_001))
+    assert.ok(antiEntropyDeadline(spread) <= 90_001 + REF_COMPARE_MS)
   }
 )
 
@@ -109,10 +109,10 @@ spreading('what has not changed is not hashed again', () => {
   })
   const refs = Array.from({ length: 50 }, (_, i) => named(`pin-${i}`))
   for (const one of refs) learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
-  const spread = createSpread(0)
+  const spread = createAntiEntropy(0)
   const turn = (at: number): number => {
     hashed = 0
-    spreadTick(spread, table, sceneAt(at * REF_COMPARE_MS))
+    antiEntropyTick(spread, table, sceneAt(at * REF_COMPARE_MS))
     return hashed
   }
   assert.is(turn(1), 51, 'each, and the list')
@@ -126,16 +126,16 @@ spreading('what has not changed is not hashed again', () => {
 spreading('two that have the same say it in one message', () => {
   const records = made('p', 'q', 'r')
   const [one, other] = [member(0, ...records), member(1, ...records)]
-  const turn = spreadTick(one.spread, one.table, sceneAt(REF_COMPARE_MS))
+  const turn = antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS))
   assert.is(talk(one, other, turn), 1)
-  assert.is(spreadDeadline(one.spread), 2 * REF_COMPARE_MS)
+  assert.is(antiEntropyDeadline(one.spread), 2 * REF_COMPARE_MS)
 })
 
 spreading('what differs goes both ways', () => {
   const [both, here, there] = made('both', 'here', 'there') as [RefRecord, RefRecord, RefRecord]
   const [one, other] = [member(0, both, here), member(1, both, there)]
-  talk(one, other, spreadTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
-  talk(other, one, spreadTick(other.spread, other.table, sceneAt(REF_COMPARE_MS)))
+  talk(one, other, antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
+  talk(other, one, antiEntropyTick(other.spread, other.table, sceneAt(REF_COMPARE_MS)))
   assert.equal([...one.table.carried.keys()].sort(), [both, here, there].map(({ id }) => id).sort())
   assert.equal([...other.table.carried.keys()].sort(), [...one.table.carried.keys()].sort())
 })
@@ -146,7 +146,7 @@ spreading('a long list goes page by page', () => {
   const last = [...records].sort((a, b) => (a.id < b.id ? -1 : 1)).at(-1) as RefRecord
   other.table.carried.delete(last.id)
   other.table.version++
-  talk(one, other, spreadTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
+  talk(one, other, antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
   assert.ok(other.table.carried.has(last.id))
 })
 
@@ -156,12 +156,12 @@ spreading('what belongs elsewhere is dropped once all that should carry it have 
   const carriers = livingCarriers(member(99).table, far, one.id)
   const outsider = [...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number
   const stray = member(outsider, one)
-  const turn = spreadTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
+  const turn = antiEntropyTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
   const takes = sends(turn).filter(({ message }) => message.type === 'ref-take')
   assert.equal(takes.map(({ to }) => to).sort(), [...carriers].sort())
   const token = (takes[0] as { message: { token: number } }).message.token
   const taken = (from: PeerId) =>
-    onSpreadMessage(stray.spread, stray.table, sceneAt(0, far), from, { type: 'ref-taken', token })
+    onAntiEntropyMessage(stray.spread, stray.table, sceneAt(0, far), from, { type: 'ref-taken', token })
   const dropped = carriers.flatMap(taken)
   assert.equal(dropped, [{ type: 'drop-ref', id: one.id }])
   assert.is(stray.table.carried.size, 0)
@@ -174,7 +174,7 @@ spreading('a vote is not forgotten, wherever the ref belongs', () => {
   const stray = member([...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number, one)
   const held = holdRef(stray.table, one.id, true)
   held.ballot.vote = { epoch: 0, sequence: 1, hash: one.hash }
-  const turn = spreadTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
+  const turn = antiEntropyTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
   assert.is(sends(turn).filter(({ message }) => message.type === 'ref-take').length, 0)
 })
 
@@ -188,13 +188,15 @@ spreading('a listing gathers what all members carry, the highest of each', () =>
   assert.is(sends(asked).length, 2)
   const answers = sends(asked).flatMap(({ to, message }) => {
     const there = to === peer(1) ? member(1, second) : member(2, other)
-    return sends(onSpreadMessage(there.spread, there.table, scene, peer(0), message as never)).map((one) => ({
-      to,
-      ...one.message
-    }))
+    return sends(onAntiEntropyMessage(there.spread, there.table, scene, peer(0), message as never)).map(
+      (one) => ({
+        to,
+        ...one.message
+      })
+    )
   })
   const told = answers.flatMap(({ to, ...message }) =>
-    onSpreadMessage(asker.spread, asker.table, scene, to, message as never)
+    onAntiEntropyMessage(asker.spread, asker.table, scene, to, message as never)
   )
   const [listed] = told
   assert.is(listed?.type === 'refs-listed' && listed.request, 7)
@@ -218,8 +220,8 @@ spreading('of what others list, each record is verified once, and what is carrie
   const list = () => {
     const [asked] = startListing(asker.spread, table, scene, { request: 1, owner: undefined })
     const ask = asked?.type === 'send' && asked.message
-    const [page] = sends(onSpreadMessage(carrier.spread, carrier.table, scene, peer(0), ask as never))
-    const [listed] = onSpreadMessage(asker.spread, table, scene, peer(1), page?.message as never)
+    const [page] = sends(onAntiEntropyMessage(carrier.spread, carrier.table, scene, peer(0), ask as never))
+    const [listed] = onAntiEntropyMessage(asker.spread, table, scene, peer(1), page?.message as never)
     return listed?.type === 'refs-listed' ? listed.records.length : undefined
   }
   assert.is(list(), 2)
@@ -235,8 +237,14 @@ spreading('what is over by the count of each that carries it is not listed', () 
     const [asker, carrier] = [member(0, over), member(1, over, other)]
     const [asked] = startListing(asker.spread, asker.table, scene(0), { request: 1, owner: undefined })
     const ask = asked?.type === 'send' && asked.message
-    const [page] = sends(onSpreadMessage(carrier.spread, carrier.table, scene(1), peer(0), ask as never))
-    const [listed] = onSpreadMessage(asker.spread, asker.table, scene(0), peer(1), page?.message as never)
+    const [page] = sends(onAntiEntropyMessage(carrier.spread, carrier.table, scene(1), peer(0), ask as never))
+    const [listed] = onAntiEntropyMessage(
+      asker.spread,
+      asker.table,
+      scene(0),
+      peer(1),
+      page?.message as never
+    )
     return listed?.type === 'refs-listed' ? listed.records.map(({ bytes }) => bytes.join()).sort() : undefined
   }
   const both = [over.bytes.join(), other.bytes.join()].sort()
@@ -248,7 +256,7 @@ spreading('what is over by the count of each that carries it is not listed', () 
 spreading('a listing ends without the silent, and names them', () => {
   const asker = member(0)
   startListing(asker.spread, asker.table, sceneAt(0), { request: 1, owner: undefined })
-  const turn = spreadTick(asker.spread, asker.table, sceneAt(5_000))
+  const turn = antiEntropyTick(asker.spread, asker.table, sceneAt(5_000))
   const listed = turn.find((one) => one.type === 'refs-listed')
   assert.equal(listed?.type === 'refs-listed' && listed.silent.sort(), [peer(1), peer(2)])
 })

@@ -11,7 +11,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createEnding } from '../../src/names/ref-tidy.ts'
+import { createTombstoneWriter } from '../../src/names/tombstones.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { fileOf } from '../support/file.ts'
 import { temporary } from '../support/home.ts'
@@ -51,7 +51,7 @@ ending(
         for (const key of isAway ? keys.slice(-1) : keys) ended.add(key)
         if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
       }
-      const { end } = createEnding(() => shellOf(blocks, claim, ended), home.path)
+      const { end } = createTombstoneWriter(() => shellOf(blocks, claim, ended), home.path)
       const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
       const claims = { ...about, roots: [root.bytes], except: [] }
       assert.ok(CairnError.is(await end(claims).catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
@@ -79,7 +79,7 @@ ending('no block ends before what it links to, and directories of files end slot
     const shell = shellOf(blocks, (keys) => batches.push(keys), new Set())
     const root = (blocks.at(-1) as Block).cid
     const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-    await createEnding(() => shell, home.path).end({ ...about, roots: [root.bytes], except: [] })
+    await createTombstoneWriter(() => shell, home.path).end({ ...about, roots: [root.bytes], except: [] })
     const order = batches.flat()
     assert.equal([order.length, batches.at(-1)], [blocks.length, [keyOf(root)]])
     for (const { cid, bytes } of blocks) {

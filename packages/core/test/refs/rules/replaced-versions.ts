@@ -1,7 +1,7 @@
 /** Which earlier content of a name is kept for a while. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { isSpared, isToSpare, SPARED_MAX, sparedLabel } from '../../../src/refs/rules/sparing.ts'
+import { isSpared, isToSpare, SPARED_MAX, sparedLabel } from '../../../src/refs/rules/replaced-versions.ts'
 
 const sparing = suite('sparing')
 

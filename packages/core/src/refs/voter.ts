@@ -6,10 +6,17 @@
 import type { PeerId } from '../base/block.ts'
 import type { RefMessage } from './messages.ts'
 import { judge, LOST_FLOOR, type Proposal } from './rules/ballot.ts'
-import { fellowsOf, findingOf, latestOf, newProof, noteBoot, noteStart } from './rules/catch-up.ts'
 import { type KnownRef, recordsOf, writeEntry } from './rules/entry.ts'
 import { type RefReceipt, signVote } from './rules/receipt.ts'
 import { compareRefs, isAcknowledged, type RefRecord } from './rules/record.ts'
+import {
+  findingOf,
+  latestOf,
+  newProof,
+  noteBoot,
+  noteStart,
+  peerVotersOf
+} from './rules/rollback-detection.ts'
 import {
   type AfterKept,
   keep,
@@ -65,7 +72,7 @@ function answer(
   if (receipt !== undefined) {
     return post(refs, scene, from, { type: 'ref-vote', token, receipt: receipt.bytes })
   }
-  if (!ballot.proven) return askFellows(refs, scene, held, asked)
+  if (!ballot.proven) return askPeerVoters(refs, scene, held, asked)
   const after = { type: 'vote', id: entry.id, hash: record.hash, to: from, token } as const
   if (judgement.type === 'again' && isUnderWay(refs, after)) return []
   vote(refs, scene, held, known ?? { record, receipts: new Map() })
@@ -93,7 +100,8 @@ function vote(refs: Refs, { nowMs }: RefScene, held: HeldRef, known: KnownRef): 
   learn(refs.table, held, [known])
   overtake(refs, held, known.record, nowMs)
   const timeMs = clock && Math.round(clock.atMs + nowMs - clock.nowMs)
-  held.sealed = timeMs === undefined ? undefined : signVote({ network, voter: self, hash, timeMs }, crypto)
+  held.pendingVote =
+    timeMs === undefined ? undefined : signVote({ network, voter: self, hash, timeMs }, crypto)
 }
 
 /** Ends the updates here that a record settles as rivals, unless they were acknowledged before. */
@@ -123,7 +131,7 @@ export function voteAtOnce(refs: Refs, scene: RefScene, held: HeldRef, proposal:
   return true
 }
 
-function askFellows(
+function askPeerVoters(
   refs: Refs,
   scene: RefStage,
   held: HeldRef,
@@ -140,7 +148,7 @@ function askFellows(
     return []
   }
   refs.proofs.set(id, { proof: newProof(scene.nowMs), proposals: [asked] })
-  const fellows = fellowsOf(asked.proposal.record, refs.table.self)
+  const fellows = peerVotersOf(asked.proposal.record, refs.table.self)
   const asking = fellows.map((to): RefAction => {
     return { type: 'send', to, message: { type: 'ref-boot', id, boot: refs.bootKept, start: refs.start } }
   })
@@ -209,14 +217,14 @@ export function onVoteKept(
   after: AfterKept & { type: 'vote' },
   atMs: number
 ): RefAction[] {
-  const own = unseal(refs, scene, after, atMs)
+  const own = releaseVote(refs, scene, after, atMs)
   if (own === undefined) return []
   const voted = { type: 'ref-vote', token: after.token, receipt: own.receipt.bytes } as const
   return [...post(refs, scene, after.to, voted), ...own.taken]
 }
 
 /** This member's vote for a record, once it is on disk. */
-export function unseal(
+export function releaseVote(
   refs: Refs,
   scene: RefScene,
   { id, hash }: { id: string; hash: string },
@@ -226,10 +234,10 @@ export function unseal(
   const known = held && recordsOf(held.entry).find(({ record }) => record.hash === hash)
   if (held === undefined || known === undefined) return undefined
   const { self, network, crypto } = refs.table
-  const { sealed } = held
+  const { pendingVote: sealed } = held
   const mine = (receipt: RefReceipt) => [{ record: known.record, receipts: new Map([[self, receipt]]) }]
   if (sealed?.hash === hash) {
-    held.sealed = undefined // it is on disk now
+    held.pendingVote = undefined // it is on disk now
     return { receipt: sealed, taken: learnRecords(refs, held, mine(sealed)) ?? [] }
   }
   const receipt = known.receipts.get(self) ?? signVote({ network, voter: self, hash, timeMs: atMs }, crypto)
