@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 
 const source = (path: string): string => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
 
-/** The V8 flags that a process sets while it allocates block buffers and hashes. Forcing a GC needs a flag. */
+/** The V8 flags that a process sets while it allocates block buffers and hashes. */
 function flagsSet(optIn: boolean): string {
   const program = `
     import { syncBuiltinESMExports } from 'node:module'

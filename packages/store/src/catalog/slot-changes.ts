@@ -1,11 +1,11 @@
 /**
  * Which pairs of slot and N have changed since they were last asked for, and a summary of their blocks. There
- * is a bit for each pair. What is not known of a slot (`slot-listing.ts`) is read to sum it up.
+ * is a bit for each pair. What is not known of a slot (`slot-cache.ts`) is read to sum it up.
  */
 import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
 import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
-import { Contents } from './slot-listing.ts'
+import { SlotCache } from './slot-cache.ts'
 import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed-counts.ts'
 
 export type { Fingerprinted } from './slot-digest.ts'
@@ -49,13 +49,13 @@ export class SlotChanges {
   /** Reads of slots that are under way, and what has changed since the first of them began. */
   #reads = 0
   readonly #changedWhileReading = new Set<number>()
-  readonly #contents: Contents
+  readonly #contents: SlotCache
   readonly #unclaimed = new Unclaimed()
 
   /** @param remembered how many blocks need not be read when their slots change */
   constructor({ sweep, remembered }: { sweep: boolean; remembered?: number }) {
     this.#sweep = sweep ? 0 : SLOTS
-    this.#contents = new Contents(remembered)
+    this.#contents = new SlotCache(remembered)
   }
 
   /** Something in the slot changed for this N. */

@@ -13,7 +13,7 @@ const ENDINGS_MAX = 1_024
 const CLAIMS_MAX = 4
 const NOT_KEPT = 0
 
-export class TombstoneAges {
+export class TombstoneSets {
   readonly #byNumber = new Map<number, Ending>()
   #last = NOT_KEPT
 

@@ -5,7 +5,7 @@
  */
 import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
 import { digestOf, type Fingerprinted, type Summed } from './slot-digest.ts'
-import { TombstoneAges } from './tombstone-ages.ts'
+import { TombstoneSets } from './tombstone-sets.ts'
 
 /** Blocks that are remembered: some 10 MB. */
 const BLOCKS_MAX = 131_072
@@ -37,14 +37,14 @@ interface Place {
   passed: number
 }
 
-export class Contents {
+export class SlotCache {
   readonly #most: number
   /** The first record of each slot. */
   readonly #first = new Uint32Array(SLOTS)
   /** The record after each, in the order of keys. */
   #next = new Uint32Array(2)
   readonly #chunks: Buffer[] = []
-  readonly #endings = new TombstoneAges()
+  readonly #endings = new TombstoneSets()
   #free = END
   /** Records from here on were never used. */
   #unused = 2

@@ -3,10 +3,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Fingerprinted, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
 import { Sum } from '../../src/catalog/slot-digest.ts'
-import { Contents } from '../../src/catalog/slot-listing.ts'
+import { SlotCache } from '../../src/catalog/slot-cache.ts'
 import { sampleClaim } from '../../src/contract/contract.ts'
 
-const contents = suite('Contents')
+const contents = suite('SlotCache')
 
 const SLOTS_USED = 4
 const CLAIMS = [
@@ -110,7 +110,7 @@ contents('sums from memory are those from disk, whatever changes while it is rea
 })
 
 contents('there is room for so many blocks, and for so many in one slot', () => {
-  const all = new Contents()
+  const all = new SlotCache()
   const block = (slot: number, i: number): Fingerprinted => {
     const key = `1220${slot.toString(16).padStart(4, '0')}${i.toString(16).padStart(60, '0')}` as BlockKey
     return { key, size: i, replicas: 3, claims: CLAIMS[0] as Fingerprinted['claims'] }
