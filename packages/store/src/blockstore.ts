@@ -1,6 +1,6 @@
 /**
- * A Cairn store as the blockstore that Helia and other IPFS libraries expect (interface-blockstore 7), by
- * shape alone: nothing of theirs is imported. Keyed by multihash, so a CID of any codec finds its bytes.
+ * Adapter from a Cairn store to the blockstore of Helia and other IPFS libraries (interface-blockstore 7).
+ * Structurally typed, so nothing of theirs is imported. Keyed by multihash, so the CID's codec is ignored.
  */
 import { cidOfKey, keyOf } from '@cairn/blocks'
 import { type BlockKey, concat, type HeldClaim, SLOTS } from '@cairn/core'
@@ -25,7 +25,7 @@ export interface Blockstore {
   putMany(pairs: Many<{ cid: CID; bytes: Bytes }>, options?: Abortable): AsyncGenerator<CID>
   get(cid: CID, options?: Abortable): AsyncGenerator<Uint8Array>
   getMany(cids: Many<CID>, options?: Abortable): AsyncGenerator<BlockstorePair>
-  /** CIDs come back with the codec raw, because the store does not keep codecs. */
+  /** Yields CIDs with the raw codec, because the store does not record codecs. */
   getAll(options?: Abortable): AsyncGenerator<BlockstorePair>
   delete(cid: CID, options?: Abortable): Promise<void>
   deleteMany(cids: Many<CID>, options?: Abortable): AsyncGenerator<CID>
@@ -37,17 +37,17 @@ class NotFoundError extends Error {
   readonly code = 'ERR_NOT_FOUND'
 }
 
-/** Blocks of a slot that are listed at a time. */
+/** Page size for listing a slot. */
 const PAGE = 256
-/** Blocks of `putMany` that are under way: enough to share syncs, and 64 MiB at most. */
+/** Concurrent puts in `putMany`: enough to share syncs, and at most 64 MiB. */
 const PUTS_AT_ONCE = 32
 
 export interface BlockstoreOptions {
-  /** The claims for blocks that are put here. Without any, a node would let the blocks go. */
+  /** Claims to attach to blocks that are put. Without a claim, a node would garbage-collect them. */
   claims?: readonly HeldClaim[]
 }
 
-/** @param store with `keys` (a disk store has it), `getAll` need not look into every slot. */
+/** @param store if it has `keys`, as a disk store does, `getAll` need not scan every slot */
 export function blockstoreOf(
   store: Store & { keys?: () => AsyncIterable<BlockKey> },
   { claims = [] }: BlockstoreOptions = {}
@@ -61,7 +61,7 @@ export function blockstoreOf(
   async function* get(cid: CID, { signal }: Abortable = {}): AsyncGenerator<Uint8Array> {
     signal?.throwIfAborted()
     const bytes = await store.get(keyOf(cid))
-    if (bytes === undefined) throw new NotFoundError(`not held: ${cid}`)
+    if (bytes === undefined) throw new NotFoundError(`block not found: ${cid}`)
     yield bytes
   }
 
@@ -110,7 +110,7 @@ export function blockstoreOf(
   }
 }
 
-/** Keeps a rejection from being reported as unhandled. It is seen when its turn comes. */
+/** Suppresses the unhandled-rejection warning. The promise is awaited later. */
 function settled<T>(work: Promise<T>): Promise<T> {
   work.catch(() => undefined)
   return work

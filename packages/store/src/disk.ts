@@ -1,6 +1,6 @@
 /**
- * The store on a disk: segments, an index, one writer, and two jobs in the background. This file puts them
- * together, opens and closes them, and counts.
+ * The disk store: a log-structured `Store` composed of segments, an index, a single writer, a reader and
+ * background maintenance.
  */
 
 import { rm, writeFile } from 'node:fs/promises'
@@ -44,22 +44,22 @@ import type { Position } from './segments/record.ts'
 import type { Room } from './segments/room.ts'
 import { verifyLong } from './segments/verify.ts'
 
-/** Blocks that one call deletes in one go. */
+/** Deletions per writer call. */
 const DELETE_OPS = 512
-/** Ends of claims written in one go: 80 KB with their proofs, which the smallest store has room for. */
+/** Tombstones per writer call: 80 KB with their proofs, which fits into the smallest store's reserve. */
 const END_OPS = 64
 
 export interface DiskOptions extends StoreOptions {
   directory: string
-  /** A block whose file was lost while the store ran was written again from what was left. */
+  /** Called when a block was salvaged from a segment file that was lost at run time. */
   onSaved?: (key: BlockKey) => void
-  /** Something failed in the background, where nobody waits: compaction, the scrub, or the disk itself. */
+  /** Called for background failures: in compaction, the scrub, or the disk itself. */
   onError?: (error: CairnError) => void
-  /** A block whose claim has lost its proof is kept under the one that this gives; without one it is lost. */
+  /** Recreates a lost proof. Without it, a block whose proof is corrupt counts as lost. */
   prove?: Prove
-  /** Bytes a second that compaction may write while there is room enough. */
+  /** Rate limit of compaction while free space is ample, in bytes per second. */
   compactBytesPerSecond?: number
-  /** Gives the memory that a block is read into, for callers that use memory again. New memory by default. */
+  /** Allocator for read buffers, for callers that pool them. Default: a new buffer. */
   memory?: (length: number) => Uint8Array
 }
 
@@ -75,7 +75,7 @@ interface Parts {
 export class DiskStore implements Store {
   #identity: Identity
   #copied: boolean
-  /** There was no store in the directory before. */
+  /** The directory contained no store before. */
   readonly created: boolean
   readonly #directory: string
   readonly #files: Files
@@ -127,17 +127,17 @@ export class DiskStore implements Store {
     })
   }
 
-  /** Names this store. Its nonce must not leave the directory. */
+  /** The store's identity. Its nonce must not leave the directory. */
   get identity(): Readonly<Identity> {
     return this.#identity
   }
 
-  /** The directory was copied or restored, so another one may be in use with the same identity. */
+  /** The directory was copied or restored, so another store may be running with the same identity. */
   get copied(): boolean {
     return this.#copied
   }
 
-  /** From now on reads find nothing, and all slots count as changed. Other members replace the copies. */
+  /** Makes the store appear empty and marks all slots as changed, so that other nodes repair its replicas. */
   #countNothing(error: CairnError): void {
     this.#catalog.lose()
     this.#writer.end(error)
@@ -156,7 +156,7 @@ export class DiskStore implements Store {
     this.#background.start()
   }
 
-  /** Deletes live claims whose block is lost. They come back with the block from another holder. */
+  /** Deletes live claims whose block is lost. Repair restores them together with the block. */
   async #deleteOrphans(): Promise<void> {
     let ops: Op[] = []
     for await (const [key, { block, claims }] of this.#catalog.all()) {
@@ -176,7 +176,7 @@ export class DiskStore implements Store {
     this.#room.indexMeasured(await this.#catalog.diskBytes())
   }
 
-  /** Gives up the room that is held back, for others on a full disk. Later writes take it again. */
+  /** Releases the ballast for other writers on a full disk. Later writes recreate it. */
   async giveRoom(): Promise<void> {
     await this.#room.release(this.#directory)
   }
@@ -200,7 +200,7 @@ export class DiskStore implements Store {
     }
   }
 
-  /** Submits everything or nothing. If the entries only end claims, a full store takes as many as it can. */
+  /** Submits all operations or none. If they are all tombstones, a full store writes as many as fit. */
   async #submit(ops: readonly Op[], entries: readonly Entry[]): Promise<void> {
     const areEnds = entries.every(({ bytes, claims }) => bytes === undefined && isEnded(claims))
     if (!areEnds) return await this.#writer.submit(ops, false)
@@ -215,7 +215,7 @@ export class DiskStore implements Store {
     return this.#call(() => this.#reader.get(key))
   }
 
-  /** As `get` for each key, in their order, read in the disk's. */
+  /** Batched `get`: reads in disk order, and returns results in key order. */
   async getMany(keys: readonly BlockKey[], asTheyAre = false): Promise<(Uint8Array | undefined)[]> {
     return this.#call(() => this.#reader.getMany(keys, asTheyAre))
   }
@@ -271,7 +271,7 @@ export class DiskStore implements Store {
     return this.#call(() => this.#reader.lists(slots, limit))
   }
 
-  /** Every block held, by hash and then by key. */
+  /** The keys of all held blocks, by hash function and then by key. */
   async *keys(): AsyncGenerator<BlockKey> {
     this.#usable()
     for await (const [key, { block }] of this.#catalog.all()) if (block !== undefined) yield key
@@ -339,19 +339,19 @@ export class DiskStore implements Store {
     return this.#background.scrubStatus()
   }
 
-  /** Reads and verifies everything now, as fast as possible. @throws the signal's reason, UNREACHABLE */
+  /** Scrubs the whole store now, without a rate limit. @throws the signal's reason, UNREACHABLE */
   async scrubNow(options: ScrubOptions = {}): Promise<ScrubReport> {
     return this.#call(() => this.#background.scrubNow(options))
   }
 
-  /** Compacts as much as is worth it, without minding the budget. */
+  /** Compacts every segment that is worth it, without a rate limit. */
   async compactNow(): Promise<void> {
     await this.#call(() => this.#background.compactNow())
   }
 
   /**
-   * Makes a copied directory a store of its own, with another id. The next opening finds nothing odd. The
-   * original's disk was verified, and not this one, so everything has to be read again.
+   * Gives a copied directory its own id, so that it no longer counts as a copy. Resets the scrub state, which
+   * described the original's disk.
    */
   async adopt(): Promise<void> {
     this.#usable()
@@ -375,7 +375,7 @@ export class DiskStore implements Store {
       await this.#catalog.close()
       await this.#files.close()
     }
-    // Without it the next opening is faster.
+    // Removing the marker lets the next open skip the index check.
     await rm(inUseMark(this.#directory), { force: true }).catch(() => undefined)
   }
 
@@ -383,7 +383,7 @@ export class DiskStore implements Store {
     if (this.#closed !== undefined) throw new RangeError('the store is closed')
   }
 
-  /** What every call does around its work. @throws RangeError when the store is closed */
+  /** Common wrapper of all calls. @throws RangeError if the store is closed */
   async #call<T>(work: () => Promise<T>): Promise<T> {
     this.#usable()
     try {
@@ -393,7 +393,7 @@ export class DiskStore implements Store {
     }
   }
 
-  /** Has a damaged index made again at the next opening. It may be why nothing is written any more. */
+  /** Schedules an index rebuild for the next open if the error, or one of its causes, is STORE_DAMAGED. */
   #noticed<T>(error: T): T {
     for (let cause: unknown = error; isError(cause); cause = cause.cause) {
       if (!CairnError.is(cause, 'STORE_DAMAGED')) continue

@@ -1,4 +1,4 @@
-/** Blocks and the claims on them on one disk, and the same in memory. */
+/** Block storage: blocks and their claims on one disk, or in memory. */
 
 export { blockBuffers } from '@cairn/blocks/hashing'
 export { type Blockstore, type BlockstoreOptions, type BlockstorePair, blockstoreOf } from './blockstore.ts'

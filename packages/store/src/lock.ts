@@ -1,8 +1,7 @@
 /**
- * A lock on a directory. The kernel keeps it and drops it with its process, however that ends. So it also
- * works between containers on one volume, whose process ids mean nothing to each other. Node has no call for
- * such a lock. LevelDB takes one (fcntl, or LockFileEx on Windows) on a file beside an empty index, and that
- * is what is used here.
+ * An exclusive directory lock. The kernel releases it when the process ends in any way, so it also works
+ * between containers that share a volume but not process ids. Node has no file locking, so this opens an
+ * empty LevelDB, which takes such a lock (fcntl, or LockFileEx on Windows).
  */
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,16 +9,16 @@ import { CairnError } from '@cairn/core'
 import { levelDb } from './catalog/leveldb.ts'
 import { isErrno, storeError } from './segments/disk-errors.ts'
 
-/** The file that LevelDB locks. It must stay: a process that made a new one could lock that, too. */
+/** The file that LevelDB locks. Never remove it: another process could then lock a new one. */
 const LOCKED_FILE = 'LOCK'
-/** Memory that LevelDB sets aside for writes, of which there are none here. Its least value. */
+/** LevelDB's minimum write buffer. Nothing is written here. */
 const BUFFER_BYTES = 64 * 1024
 
 export interface HeldLock {
   release(): Promise<void>
 }
 
-/** Undefined while another process or this one has the lock. @throws CairnError of the file system */
+/** Undefined if this or another process holds the lock. @throws CairnError for file system errors */
 export async function holdLock(directory: string): Promise<HeldLock | undefined> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 })
@@ -30,7 +29,7 @@ export async function holdLock(directory: string): Promise<HeldLock | undefined>
   }
 }
 
-/** Undefined if the empty index beside the lock was damaged, for example by a power cut. */
+/** Undefined if the empty database is corrupt, for example after a power failure. */
 async function open(directory: string): Promise<HeldLock | undefined> {
   const level = new (levelDb())(directory, { writeBufferSize: BUFFER_BYTES, compression: false })
   try {
@@ -50,7 +49,7 @@ async function anew(directory: string): Promise<HeldLock> {
   const lock = await open(directory)
   if (lock !== undefined) return lock
   throw new CairnError('DISK_FAILED', `cannot lock ${directory}`, {
-    hint: 'is it on a file system that has locks, and may this user write there?'
+    hint: 'check that the file system supports locks and that this user may write there'
   })
 }
 

@@ -1,6 +1,6 @@
 /**
- * Opens a store: reads its identity, brings the index up to date with the segments after a crash, and finds
- * where writing goes on. If the disk is too full for that, the ballast is given up first.
+ * Opening a disk store: reads its identity, runs crash recovery, and finds the append position. If the disk
+ * is too full for that, the ballast is released first.
  */
 import type { Usage } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -16,15 +16,15 @@ import type { Position } from './segments/record.ts'
 import { dropBallast, Room } from './segments/room.ts'
 
 export interface OpenOptions extends DiskOptions {
-  /** Called while segments are taken into the index, after a crash or in a rebuild. */
+  /** Called during replay, after a crash or in a rebuild. */
   onProgress?: (progress: RecoveryProgress) => void
-  /** Make the index again from the segments. */
+  /** Rebuild the index from the segments. */
   rebuild?: boolean
-  /** False keeps long writes in the page cache, even if the file system could do without (O_DIRECT). */
+  /** Set to false to disable O_DIRECT, so that all I/O goes through the page cache. */
   direct?: boolean
 }
 
-/** Opens a store, or makes one. @throws CairnError LOCKED, NEWER_VERSION, BAD_CONFIG, FULL, READ_ONLY… */
+/** Opens or creates a store. @throws CairnError LOCKED, NEWER_VERSION, BAD_CONFIG, FULL, READ_ONLY… */
 export async function openStore(options: OpenOptions): Promise<DiskStore> {
   try {
     return await open(options)
@@ -64,7 +64,7 @@ async function open(options: OpenOptions): Promise<DiskStore> {
   }
 }
 
-/** Makes the index of a store again from its segments alone. The store must not be open. */
+/** Rebuilds a store's index from its segments. The store must not be open. */
 export async function rebuildStore(options: OpenOptions): Promise<Usage> {
   const store = await openStore({ ...options, rebuild: true })
   const usage = store.usage()
@@ -72,7 +72,7 @@ export async function rebuildStore(options: OpenOptions): Promise<Usage> {
   return usage
 }
 
-/** Goes on writing at the end of the last segment if its first page is good, else in a new segment. */
+/** The append position: the end of the last segment if its first page is intact, else a new segment. */
 async function begin(files: Files, nonce: Buffer, { end, segments }: Recovered): Promise<Position> {
   const last = Math.max(0, ...segments.keys())
   if (end?.segment === last) {

@@ -1,13 +1,13 @@
 /**
- * Calls on one block take effect in the order in which they were made, although only some of them wait for a
- * long block to be hashed. A block that is put and then deleted must be gone in the end.
+ * Per-key ordering of store calls. Calls on one block take effect in call order, even though some first wait
+ * for a large block to be hashed: a put followed by a delete must leave the block deleted.
  */
 import type { BlockKey } from '@cairn/core'
 
 export interface CallOrder {
   /**
    * Calls `submit` once `ready` has resolved and every earlier call on these keys was submitted or has
-   * failed. If there is nothing to wait for, that is at once. If `ready` rejects, nothing is submitted.
+   * failed; synchronously if there is nothing to wait for. If `ready` rejects, nothing is submitted.
    */
   run<T>(keys: readonly BlockKey[], ready: Promise<void> | undefined, submit: () => Promise<T>): Promise<T>
   /** Resolves once every earlier call was submitted or has failed. */
@@ -15,7 +15,7 @@ export interface CallOrder {
 }
 
 export function createCallOrder(): CallOrder {
-  /** For each key with a call that waits: resolves, and never rejects, once its last call was submitted. */
+  /** Per key with a waiting call: resolves when its latest call has been submitted. Never rejects. */
   const last = new Map<BlockKey, Promise<void>>()
 
   const later = async <T>(
@@ -30,7 +30,7 @@ export function createCallOrder(): CallOrder {
     try {
       await Promise.all(before)
       await ready
-      return submit() // must take its place before anything else can happen
+      return submit() // must be queued before any later call can run
     } finally {
       resolve()
       for (const key of keys) if (last.get(key) === submitted) last.delete(key)

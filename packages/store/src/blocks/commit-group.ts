@@ -1,7 +1,7 @@
 /**
- * One group: what is written at once and synced together. It collects effects until it is full. Then it lays
- * them out as record, small blocks, large blocks at page boundaries, and filler up to the next page, and
- * tells their rows where they lie.
+ * A commit group: the unit that is written in one call and made durable by one sync. It collects effects
+ * until it is full, then lays them out as record, small blocks, page-aligned large blocks and filler, and
+ * stores their positions in the index rows.
  */
 import { crc32 } from 'node:zlib'
 import type { BlockKey } from '@cairn/core'
@@ -17,15 +17,15 @@ import {
 import { type Draft, type Position, recordBytes, writeRecord } from '../segments/record.ts'
 import type { Effect } from './operations.ts'
 
-/** Beyond it some syncs take much longer. */
+/** Above this size, some syncs take much longer. */
 const GROUP_BYTES_MAX = 2.5 * 1024 * 1024
-/** Limits how long laying out a group holds the event loop, and keeps its iovecs below the limit of 1024. */
+/** Bounds the time that layout blocks the event loop, and keeps the iovec count below the limit of 1024. */
 const GROUP_EFFECTS_MAX = 512
-/** The record counts claims in two bytes. */
+/** The record stores claim indices in two bytes. */
 const GROUP_CLAIMS_MAX = 8192
-/** Bytes of proofs in a group's record. A section must be shorter than a block, or CAR readers refuse it. */
+/** Proof bytes per record. CAR readers reject a section that is longer than a block. */
 const GROUP_PROOF_BYTES_MAX = 1.5 * 1024 * 1024
-/** Proofs of the same bytes in different arrays are written once if at most this many others lie between. */
+/** Equal proofs in different arrays are deduplicated against this many preceding proofs. */
 const PROOFS_COMPARED = 4
 export interface GroupLayout {
   buffers: Buffer[]
@@ -41,15 +41,15 @@ export class CommitGroup {
   readonly #deleted = new Set<BlockKey>()
   readonly #touched = new Set<BlockKey>()
 
-  /** How many bytes the group takes at most. */
+  /** Upper bound of the group's size, in bytes. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Whether the effect has room in this group. Otherwise it must go into a later one. */
+  /** Whether the effect fits into this group. If not, it must go into a later one. */
   fits(effect: Effect): boolean {
     if (this.effects.length === 0) return true
-    // A deletion takes what lies before its position, so its key must not be in the same group twice.
+    // A deletion covers only earlier positions, so its key must not occur twice in one group.
     if (this.#deleted.has(effect.key)) return false
     if (effect.deletion !== undefined && this.#touched.has(effect.key)) return false
     if (this.effects.length >= GROUP_EFFECTS_MAX) return false
@@ -67,7 +67,7 @@ export class CommitGroup {
     if (effect.deletion !== undefined) this.#deleted.add(effect.key)
   }
 
-  /** Tells each row where it lies. The buffers are the group's bytes, in order. */
+  /** Stores the positions in the rows, and returns the group's bytes in order. */
   layOut(at: Position, context: { nonce: Uint8Array; durable: number }): GroupLayout {
     const withBlock = this.effects.filter((effect) => effect.bytes !== undefined)
     const inOrder = [...withBlock.filter((e) => !isLarge(e)), ...withBlock.filter(isLarge)]
@@ -88,7 +88,7 @@ export class CommitGroup {
   }
 }
 
-/** The most bytes that the effect adds to a group. */
+/** Upper bound of the bytes that the effect adds to a group. */
 export function effectBytes({ key, bytes, claims, deletion }: Effect): number {
   let size = 1 + key.length / 2 + (deletion === undefined ? 0 : 10)
   if (bytes !== undefined) size += blockWeight(key, bytes.length) + 10
@@ -97,7 +97,7 @@ export function effectBytes({ key, bytes, claims, deletion }: Effect): number {
   return size
 }
 
-/** Bytes of blocks in the effects. */
+/** Total block bytes in the effects. */
 export function payloadBytes(effects: readonly Effect[]): number {
   let sum = 0
   for (const { bytes } of effects) sum += bytes?.length ?? 0
@@ -144,7 +144,7 @@ function sameProof(proofs: readonly Uint8Array[], proof: Uint8Array): number | u
   return undefined
 }
 
-/** Finds where each block's bytes begin, the group's length, and how much of it is not large blocks. */
+/** Computes each block's offset, the group's length, and the length without large blocks. */
 function place(
   inOrder: readonly Effect[],
   start: number

@@ -1,6 +1,6 @@
 /**
- * Takes what was written and synced into the index, one batch of groups after the other, and marks the slots
- * that it changes. If the disk refuses the index, it is written again until that succeeds.
+ * Index updater: applies batches of durable groups to the index in order, and marks the slots that they
+ * change. An index write that the disk rejects is retried until it succeeds.
  */
 import type { BlockKey, CairnError } from '@cairn/core'
 import type { Catalog, CatalogBatch, CatalogState, SegmentRow } from '../catalog/catalog.ts'
@@ -14,7 +14,7 @@ import type { Room } from '../segments/room.ts'
 import type { Effect } from './operations.ts'
 import type { WriteFailure } from './write-failure.ts'
 
-/** The wait before the index is written again after its disk refused, ms. */
+/** Delay before a failed index write is retried, ms. */
 const INDEX_RETRY_MS = 1000
 
 export interface IndexUpdaterContext {
@@ -22,12 +22,12 @@ export interface IndexUpdaterContext {
   catalog: Catalog
   /** The store's nonce, 16 bytes. */
   nonce: Buffer
-  /** Segments as the index knows them. */
+  /** The segment rows of the index. */
   segments: Map<number, SegmentRow>
   totals: Totals
   room: Room
   changes: SlotChanges
-  /** Where the next group goes: the end of a segment that is not sealed. */
+  /** Position of the next group: the end of the active segment. */
   position: Position
 }
 
@@ -38,7 +38,7 @@ export interface WrittenGroup {
   end: Position
 }
 
-/** What is called once a batch is in the index, or was refused. */
+/** Callbacks for a batch that was applied to the index, or that failed. */
 export interface IndexCallbacks {
   done(): void
   refused(error: CairnError): void
@@ -47,10 +47,10 @@ export interface IndexCallbacks {
 export class IndexUpdater {
   readonly #context: IndexUpdaterContext
   readonly #refusal: WriteFailure
-  /** The state as the index has it, or is about to have it. */
+  /** The index state, including the batch being applied. */
   #state: CatalogState
   #applying: Promise<void> = Promise.resolve()
-  /** Segments whose rows must go into the next batch in any case. */
+  /** Segments whose rows must be saved with the next batch. */
   #unsaved = new Set<number>()
   #syncIndex = false
   #closing = false
@@ -62,23 +62,23 @@ export class IndexUpdater {
     this.#state = { nonce: nonce.toString('hex'), applied: { ...position }, ...totals }
   }
 
-  /** Takes in a batch after all before it. */
+  /** Queues a batch behind all earlier ones. */
   take(batch: readonly WrittenGroup[], taken: IndexCallbacks): void {
     this.#applying = this.#applying.then(() => this.#apply(batch, taken))
   }
 
-  /** Resolves once all that was given so far is in the index, or was refused. */
+  /** Resolves once every queued batch has been applied or has failed. */
   settled(): Promise<void> {
     return this.#applying
   }
 
-  /** The rows of these segments are saved with the next batch, which is synced. */
+  /** Saves the rows of these segments with the next batch, and syncs that batch. */
   rolled(...segments: readonly number[]): void {
     for (const segment of segments) this.#unsaved.add(segment)
     this.#syncIndex = true
   }
 
-  /** Changes or drops a segment's row, and syncs that with everything before it. */
+  /** Updates or drops a segment's row, and syncs it together with all earlier updates. */
   async setSegment(segment: number, change: Partial<SegmentRow> | undefined): Promise<void> {
     const { segments, catalog } = this.#context
     const done = this.#applying.then(async () => {
@@ -93,12 +93,12 @@ export class IndexUpdater {
     await done
   }
 
-  /** From now on a batch that the disk refuses is left to the next opening. */
+  /** Stops retrying: a batch that fails from now on is replayed at the next open. */
   closing(): void {
     this.#closing = true
   }
 
-  /** Notes that all before `position` is taken in, and syncs. */
+  /** Records that everything before `position` is applied, and syncs. */
   async close(position: Position): Promise<void> {
     const { catalog, segments } = this.#context
     await catalog.apply({ rows: [], segments, state: { ...this.#state, applied: { ...position } } }, true)
@@ -134,14 +134,14 @@ export class IndexUpdater {
     done()
   }
 
-  /** Writes to the index until that succeeds. Once the disk has refused twice, waiting calls fail. */
+  /** Retries the index write until it succeeds. After the second failure, waiting calls are rejected. */
   async #persist(update: CatalogBatch, refused: IndexCallbacks['refused']): Promise<boolean> {
     const { catalog, room, files } = this.#context
     const refusal = this.#refusal
     for (let attempt = 0; ; attempt++) {
       try {
         if (attempt > 0) {
-          await files.rest() // LevelDB needs more file descriptors to be opened again
+          await files.rest() // LevelDB needs free file descriptors to reopen
           await catalog.reopen()
         }
         const grew = room.indexGrew(await catalog.apply(update, this.#syncIndex))
@@ -153,7 +153,7 @@ export class IndexUpdater {
       } catch (cause) {
         const error = storeError(cause, 'cannot write the index')
         if (error.code === 'DISK_FAILED' || error.code === 'STORE_DAMAGED') refusal.end(error)
-        if (this.#closing) refusal.fence ??= error // the next opening takes these groups in again
+        if (this.#closing) refusal.fence ??= error // the next open replays these groups
         if (attempt > 0 || refusal.fence !== undefined) refused(error)
         if (refusal.fence !== undefined) return false
         refusal.stuck = error
@@ -165,7 +165,7 @@ export class IndexUpdater {
   }
 }
 
-/** What only moved within the disk is in no summary. */
+/** Marks the slot as changed, unless the data only moved on disk. */
 function mark({ key, before, after, quiet }: Effect, changes: SlotChanges): void {
   if (!quiet) changes.changed(key, rowStat(key, before), rowStat(key, after))
 }

@@ -1,10 +1,10 @@
-/** The blocks that a mirror's live claim keeps, read from the index alone, one stretch at a time. */
+/** Paged listing of the blocks that a mirror's live claim retains. Reads only the index. */
 import { SLOTS } from '@cairn/core'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { MirroredOptions, MirroredPage } from '../contract/store.ts'
 import { isMirroredBy } from './reader.ts'
 
-/** A page ends with a slot, so it may have more than `limit` blocks. */
+/** A page ends at a slot boundary, so it may have more than `limit` blocks. */
 export async function mirroredPage(
   catalog: Catalog,
   { claimant, fromSlot, limit }: MirroredOptions

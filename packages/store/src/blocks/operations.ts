@@ -1,6 +1,6 @@
 /**
- * What one operation does to one block's row. This is decided on the row as it is, before anything is
- * written. Positions are not known yet, so the layout fills them in later.
+ * Store operations and their effects on a block's index row. An effect is planned against the current row
+ * before anything is written; the group layout fills in the positions later.
  */
 import {
   type BlockKey,
@@ -24,17 +24,17 @@ export interface PutOp {
   key: BlockKey
   bytes?: Uint8Array
   claims: readonly HeldClaim[]
-  /** Since when the claims that have ended are known to have ended. */
+  /** When the tombstones among the claims were first seen, in seconds since 1970. */
   endedAtS?: number
-  /** The bytes were not compared with their key yet. The writer does that. */
+  /** The bytes have not been verified against the key yet; the writer does that. */
   unverified?: true
-  /** If the block is not held, its claims are left out, and its key goes here. */
+  /** If the block is not held, its claims are skipped and its key is added here. */
   absent?: Set<BlockKey> | undefined
 }
 
 /**
- * The operation for an entry.
- * @param endedAtS since when its ended claims are known to have ended
+ * Builds the put operation for an entry.
+ * @param endedAtS when its tombstones were first seen
  */
 export function putOp({ key, bytes, claims, verified }: Entry, endedAtS: number, absent?: Set<BlockKey>): Op {
   if (bytes === undefined) return { type: 'put', key, claims, endedAtS, absent }
@@ -42,7 +42,7 @@ export function putOp({ key, bytes, claims, verified }: Entry, endedAtS: number,
   return { type: 'put', key, bytes, claims, endedAtS, unverified: true }
 }
 
-/** Seconds, as rows have them: 4 bytes last until 2106. */
+/** Converts to the rows' timestamp format: seconds in 4 bytes, enough until 2106. */
 export function seconds(ms: number): number {
   return Math.min(0xffffffff, Math.max(1, Math.floor(ms / 1_000)))
 }
@@ -56,25 +56,25 @@ export function isUnverified(op: Op): op is Unverified {
 export type Op =
   | PutOp
   | { type: 'delete'; key: BlockKey }
-  /** Deletes the block only if its claims are these. */
+  /** Deletes the block only if its claims are exactly these. */
   | { type: 'let-go'; key: BlockKey; claims: readonly Register[] }
-  /** Ends a mirror's claim, and deletes the block if nothing else keeps it. */
+  /** Ends a mirror's claim, and deletes the block if no other claim retains it. */
   | { type: 'unmirror'; key: BlockKey; claim: HeldClaim }
-  /** Deletes the block and writes its claims again, if all have ended and are these. */
+  /** Deletes the block and rewrites its claims, if they are exactly these and all are tombstones. */
   | { type: 'collect'; key: BlockKey; claims: readonly HeldClaim[] }
   /**
-   * The same for a block that lies before all of its claims: they stay where they are (`mayLeave`). One that
-   * does not is added to `others`.
+   * Like `collect`, for a block stored before all its tombstones, which then need no rewrite
+   * (`tombstonesStart`). Any other block is added to `others`.
    */
   | { type: 'leave'; key: BlockKey; claims: readonly Register[]; others: Set<KnownCopy> }
-  /** Forgets a block that was collected, if these are its claims. */
+  /** Drops the tombstones of a collected block, if they are exactly these. */
   | { type: 'forget'; key: BlockKey; claims: readonly Register[] }
-  /** Writes a block again without some of its claims, if all of them are still the same. */
+  /** Rewrites a block without some of its claims, if none of its claims has changed. */
   | ({ type: 'renew'; key: BlockKey; dropped: readonly Register[] } & Renewed)
   | LoseOp
-  /** Writes again what compaction found in use: the copy at `from`, and claims by where their proofs lie. */
+  /** Rewrites live data for compaction: the copy at `from`, and the claims whose proofs are listed. */
   | { type: 'move'; key: BlockKey; from?: Position; bytes?: Uint8Array; proofs: readonly MovedProof[] }
-  /** Writes a deletion again, because its segment is being compacted. */
+  /** Rewrites a deletion marker whose segment is being compacted. */
   | { type: 'bury'; key: BlockKey; before: Position }
 
 /** Deletes only the copy at `at`, which was found damaged. */
@@ -86,7 +86,7 @@ export interface LoseOp {
 
 export interface Renewed {
   bytes: Uint8Array
-  /** The claims that stay, with their proofs. */
+  /** The remaining claims, with their proofs. */
   kept: readonly HeldClaim[]
 }
 
@@ -99,13 +99,13 @@ export interface Effect {
   key: BlockKey
   before: Row | undefined
   after: Row | undefined
-  /** Bytes to be written. `after.block` says where. */
+  /** Block bytes to write, at `after.block`. */
   bytes?: Uint8Array
-  /** Claims to be written. Each `claim`, which is also in `after`, says where. */
+  /** Claims to write. Each `claim` is shared with `after` and receives the position. */
   claims: readonly { claim: RowClaim; proof: Uint8Array }[]
-  /** Only positions change, so other members need not compare the slot again. */
+  /** Only positions change, so anti-entropy need not compare the slot again. */
   quiet?: true
-  /** A deletion to be written. It takes everything before its own group, or before an older position. */
+  /** A deletion marker to write. It covers everything before its own group, or before the given position. */
   deletion?: Position | 'here'
 }
 
@@ -138,7 +138,7 @@ export function effectOf(op: Op, row: Row | undefined): Effect | undefined {
     case 'move':
       return move(op, row)
     case 'bury': {
-      // Only a rebuild of the index can bring back what it deletes.
+      // The row still has data before that position only if an index rebuild resurrected it.
       const after = without(row, op.before)
       const quiet = after === row ? { quiet: true as const } : {}
       return { key: op.key, before: row, after, claims: [], deletion: op.before, ...quiet }
@@ -146,12 +146,12 @@ export function effectOf(op: Op, row: Row | undefined): Effect | undefined {
   }
 }
 
-/** Bytes of proofs that one effect may have. Its record then stays far below what CAR readers accept. */
+/** Maximum proof bytes per effect. Keeps its record well below the size that CAR readers accept. */
 export const EFFECT_PROOF_BYTES_MAX = 1024 * 1024
 
 /**
- * Splits an effect with many claims into several. The block goes with the first one. A crash in between
- * leaves a block that lacks the others' claims.
+ * Splits an effect with many claims into several, the first of which carries the block. A crash in between
+ * leaves the block without the remaining claims.
  */
 export function split(effect: Effect): Effect[] {
   const parts: Effect[] = []
@@ -181,7 +181,7 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
   }
   const held = row?.claims ?? []
   const claims = newClaims(held, op.claims).map((claim) => unplaced(claim, op.endedAtS))
-  // Ended claims are kept by themselves. They stop an unclaimed block from coming back.
+  // Tombstones are stored even without the block: they prevent its resurrection.
   if (row?.block === undefined && bytes === undefined && !isEnded(op.claims)) notHeld(key)
   if (row?.block !== undefined || bytes === undefined) {
     if (claims.length === 0) return undefined
@@ -192,8 +192,8 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
 }
 
 function notHeld(key: BlockKey): never {
-  throw new CairnError('NOT_FOUND', `claims for ${key}, which is not held here`, {
-    hint: 'send the block along with its claims'
+  throw new CairnError('NOT_FOUND', `cannot add claims to block ${key}: it is not stored here`, {
+    hint: 'send the block together with its claims'
   })
 }
 
@@ -221,8 +221,8 @@ function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined
 }
 
 /**
- * Where the ended claims of a block begin, if the block lies before them, as it does when they ended after it
- * was written. A deletion of what lies before them leaves them in force.
+ * The position of the block's first tombstone, if the block is stored before all of them (the usual case). A
+ * deletion up to that position removes the block and keeps the tombstones.
  */
 export function tombstonesStart({ block, claims }: Row): Position | undefined {
   if (block === undefined || !isEnded(claims) || claims.some(isMirrorClaim)) return undefined
@@ -255,7 +255,7 @@ function renew(op: Op & { type: 'renew' }, row: Row | undefined): Effect | undef
   return { key, before: row, after, bytes, claims, deletion: 'here', quiet: true }
 }
 
-/** Since when this claim of the row is known to have ended. */
+/** When this tombstone of the row was first seen. */
 function endedIn({ claims }: Row, { claimant }: Register): number | undefined {
   return claims.find((one) => one.claimant === claimant)?.endedAtS
 }
@@ -271,7 +271,7 @@ function unplaced(
   { claimant, sequence, live, replicas, proof }: HeldClaim,
   endedAtS: number | undefined
 ): { claim: RowClaim; proof: Uint8Array } {
-  // written out: a put makes one for each of its blocks, and spreading takes ten times as long
+  // No object spread: this runs once per block of a put, and spreading takes ten times as long.
   const claim: RowClaim = {
     claimant,
     sequence,

@@ -1,8 +1,8 @@
 /**
- * Reads blocks and proofs from where the index says they lie, and verifies them, unless they go to a member:
- * it verifies what it gets.
- * Compaction may move a block meanwhile, and a single read may go wrong. So a copy only counts as lost if a
- * second look, with a fresh row, finds it damaged, too.
+ * The store's read path: reads blocks and proofs at their indexed positions and verifies them, unless the
+ * receiver verifies them itself.
+ * Compaction may move a block during a read, and a read may fail transiently. A copy therefore counts as lost
+ * only if retries with a fresh index row also find it corrupt.
  */
 import { crc32 } from 'node:zlib'
 import {
@@ -25,9 +25,9 @@ import type { Position } from '../segments/record.ts'
 import { matchesInWorker } from '../segments/verify.ts'
 import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from './operations.ts'
 
-/** A compaction moves a block at most once while it is being read. Then there is one more try. */
+/** Compaction moves a block at most once during a read; one more attempt covers a transient error. */
 const ATTEMPTS = 3
-/** How many blocks one `getMany` reads at a time: enough for a busy disk, with room for other callers. */
+/** Concurrent reads per `getMany`: enough to keep a disk busy without starving other callers. */
 const READS_AT_ONCE = 16
 
 export interface ReaderContext {
@@ -39,12 +39,12 @@ export interface ReaderContext {
   prove: Prove | undefined
 }
 
-/** Makes the proof of a claim anew, for whoever can sign it. */
+/** Recreates the proof of a claim, if this node can sign it. */
 export type Prove = (key: BlockKey, claim: Omit<HeldClaim, 'proof'>) => Promise<Uint8Array | undefined>
 
 export class Reader {
   readonly #context: ReaderContext
-  /** Damaged copies that are being deleted from the index. If that is refused, they stay here. */
+  /** Corrupt copies that are being removed from the index. They stay here if the removal fails. */
   readonly #losing = new Map<BlockKey, { at: Position; done: Promise<void> }>()
 
   constructor(context: ReaderContext) {
@@ -76,7 +76,7 @@ export class Reader {
     return found
   }
 
-  /** `isAwaited`: somebody waits to see the bytes. `asTheyAre`: they are not verified. */
+  /** `isAwaited`: a reader is waiting, so hash with priority. `asTheyAre`: skip verification. */
   async #read(
     key: BlockKey,
     found: Row | undefined,
@@ -85,7 +85,7 @@ export class Reader {
     let row = found
     for (let attempt = 1; ; attempt++) {
       const losing = this.#losing.get(key)
-      await losing?.done // so that the caller can be told why it is missing
+      await losing?.done // so that the loss is reported before the caller sees the miss
       if (row?.block === undefined || losing !== undefined) return undefined
       const { block } = row
       const bytes = await this.#bytesAt(block, block.size, memory)
@@ -98,7 +98,7 @@ export class Reader {
     }
   }
 
-  /** Exactly `length` bytes. Undefined if the disk does not give them. */
+  /** Reads exactly `length` bytes. Undefined on a short read, a missing file or an I/O error. */
   async #bytesAt(
     { segment, offset }: Position,
     length: number,
@@ -113,7 +113,7 @@ export class Reader {
     }
   }
 
-  /** Deletes a damaged copy, and tells `onLost` once. */
+  /** Deletes a corrupt copy and calls `onLost` once. */
   lose(key: BlockKey, at: Position): Promise<void> {
     const known = this.#losing.get(key)
     if (known !== undefined) return known.done
@@ -122,7 +122,9 @@ export class Reader {
     return done
   }
 
-  /** The damaged copies that a put of these keys must delete first. Otherwise it would rely on them. */
+  /**
+   * Corrupt copies that a put of these keys must delete first; otherwise it would deduplicate against them.
+   */
   damaged(keys: readonly BlockKey[]): LoseOp[] {
     if (this.#losing.size === 0) return []
     return keys.flatMap((key) => {
@@ -131,7 +133,7 @@ export class Reader {
     })
   }
 
-  /** These damaged copies were deleted. */
+  /** Records that these corrupt copies have been deleted. */
   lost(copies: readonly LoseOp[]): void {
     for (const { key, at } of copies) if (this.#losing.get(key)?.at === at) this.#losing.delete(key)
   }
@@ -141,11 +143,12 @@ export class Reader {
     try {
       const row = await catalog.row(key)
       const held = row?.block
-      const replicas = row && replicasOf(sharedClaims(row.claims)) // the row is gone after that
+      // read now: the write below deletes the row
+      const replicas = row && replicasOf(sharedClaims(row.claims))
       const isThere = held?.segment === at.segment && held.offset === at.offset
       if (isThere) await write([{ type: 'lose', key, at: { segment: at.segment, offset: at.offset } }])
       this.#losing.delete(key)
-      // Once for each copy. Another reader of the same one finds it gone, or whole again.
+      // Report each copy once. A concurrent reader finds it deleted or already replaced.
       if (isThere) onLost(key, replicas)
     } catch (cause) {
       if (!CairnError.is(cause)) throw cause
@@ -157,7 +160,7 @@ export class Reader {
     return this.#stat(key, await this.#context.catalog.row(key), new Map())
   }
 
-  /** As `stat`; a block that was collected has claims and no bytes. */
+  /** Like `stat`, but includes collected blocks, which have tombstones and no bytes. */
   async known(key: BlockKey): Promise<KnownBlock | undefined> {
     const row = await this.#context.catalog.row(key)
     if (row === undefined) return undefined
@@ -165,12 +168,12 @@ export class Reader {
       const stat = await this.stat(key)
       return stat && { key, held: true, replicas: stat.replicas, claims: stat.claims }
     }
-    // If compaction moves it, the next look finds it. If it is damaged, it counts as forgotten early.
+    // If compaction moved a proof, the next call finds it. A corrupt tombstone counts as expired early.
     const claims = await this.#claims(sharedClaims(row.claims), new Map())
     return claims && { key, held: false, replicas: replicasOf(claims), claims }
   }
 
-  /** The same of many, which share most of their proofs. */
+  /** Batched `known`. Reads each shared proof once. */
   async knownMany(keys: readonly BlockKey[]): Promise<(KnownBlock | undefined)[]> {
     const rows = await this.#context.catalog.rows(keys)
     const proofs = new Map<string, Uint8Array>()
@@ -180,13 +183,13 @@ export class Reader {
       const isThere = row !== undefined && !this.#losing.has(key)
       const claims = isThere ? await this.#claims(sharedClaims(row.claims), proofs) : undefined
       const held = row?.block !== undefined
-      // What compaction has moved meanwhile, and what is damaged, is looked at by itself.
+      // Retry individually if a proof is corrupt or was moved by compaction.
       known.push(claims ? { key, held, replicas: replicasOf(claims), claims } : await this.known(key))
     }
     return known
   }
 
-  /** What deletes these blocks and writes their claims again, where those are still the same. */
+  /** Operations that delete these blocks and rewrite their tombstones, where the claims are unchanged. */
   async collecting(copies: readonly KnownCopy[]): Promise<Op[]> {
     const ops: Op[] = []
     const known = await this.knownMany(copies.map(({ key }) => key))
@@ -198,7 +201,7 @@ export class Reader {
     return ops
   }
 
-  /** The block if its copy is good: its segment was verified lately, or its bytes are verified now. */
+  /** The block's stat if its copy is intact: its segment was scrubbed recently, or it verifies now. */
   async verified(key: BlockKey, isScrubbed: (segment: number) => boolean): Promise<BlockStat | undefined> {
     const row = await this.#context.catalog.row(key)
     if (row?.block === undefined) return undefined
@@ -207,7 +210,7 @@ export class Reader {
     return this.stat(key)
   }
 
-  /** Blocks as they are, with their claims and the proofs of those. */
+  /** Unverified blocks with their claims and proofs. */
   async read(keys: readonly BlockKey[]): Promise<(HeldBlock | undefined)[]> {
     const proofs = new Map<string, Uint8Array>()
     return this.#inOrderOfDisk(keys, async (key, row) => {
@@ -254,7 +257,7 @@ export class Reader {
     return lists
   }
 
-  /** Blocks that are here only for mirrors are in no slot. */
+  /** Blocks held only for mirrors are not listed in any slot. */
   #listed(key: BlockKey, row: Row): BlockHead | undefined {
     return isMirrorsOnly(row.claims) ? undefined : this.#head(key, row)
   }
@@ -293,7 +296,7 @@ export class Reader {
     }
   }
 
-  /** The claims with their proofs. Undefined if a proof is damaged. Blocks of one part share a proof. */
+  /** Loads the claims' proofs, which blocks claimed together share. Undefined if a proof is corrupt. */
   async #claims(
     claims: readonly RowClaim[],
     proofs: Map<string, Uint8Array>
@@ -317,9 +320,9 @@ export class Reader {
   }
 
   /**
-   * The operation that drops ended claims: everything that is known of a collected block, or these claims of
-   * one that is held. Undefined if the claims have changed, if a held block has no others, and if the others
-   * are too much for one record, which must be whole.
+   * The operation that drops tombstones: all of a collected block, or the given ones of a held block.
+   * Undefined if the claims have changed, if a held block would have no live claim, or if the remaining
+   * claims do not fit into one record (the rewrite must be atomic).
    */
   async forgotten(key: BlockKey, dropped: readonly Register[]): Promise<Op | undefined> {
     const row = await this.#context.catalog.row(key)
@@ -334,7 +337,9 @@ export class Reader {
     return bytes && kept && { type: 'renew', key, bytes, kept, dropped }
   }
 
-  /** What a move of these copies writes. A damaged one is lost, unless another look finds it good. */
+  /**
+   * The operation that relocates the selected parts of a row. A copy that fails on retry is dropped as lost.
+   */
   async moved(key: BlockKey, row: Row, lies: (at: Position) => boolean): Promise<Op | undefined> {
     const { block } = row
     const proofs: MovedProof[] = []
@@ -343,7 +348,7 @@ export class Reader {
       const { prove } = this.#context
       const proof = (await this.#proof(claim)) ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
       if (proof !== undefined) proofs.push({ claimant, segment, offset, proof })
-      // The row is of a collected block, which can be forgotten.
+      // The block was already collected, so its tombstones can be dropped.
       else if (block === undefined) return { type: 'forget', key, claims: row.claims }
       else {
         await this.lose(key, block)

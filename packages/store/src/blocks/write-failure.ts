@@ -1,23 +1,23 @@
-/** What the disk refuses, and the errors with which calls are refused then. */
+/** Write failure state of the store, with the errors that rejected calls receive. */
 import { CairnError } from '@cairn/core'
 
 export class WriteFailure {
-  /** Once set, nothing is written any more, and every call is refused with this error. */
+  /** Once set, nothing more is written and every write is rejected with this error. */
   fence: CairnError | undefined
-  /** The disk refuses writes to the index for now. */
+  /** Index writes are failing and being retried. */
   stuck: CairnError | undefined
-  /** The last write was refused because the file system is mounted read-only. */
+  /** The last write failed because the file system is mounted read-only. */
   readOnly = false
 
-  /** Ends all writing. After a failed sync, the next one would report pages as written that were dropped. */
+  /** Stops all writes for good. After a failed fsync, the next one would report dropped pages as written. */
   end(cause: CairnError): void {
     const isDamaged = cause.code === 'STORE_DAMAGED'
     const what = isDamaged ? 'the index is damaged' : 'the disk failed'
-    this.fence ??= new CairnError('READ_ONLY', `${what}, so nothing more is written: ${cause.message}`, {
+    this.fence ??= new CairnError('READ_ONLY', `${what}, so the store is now read-only: ${cause.message}`, {
       cause,
       hint: isDamaged
         ? (cause.shellHint ?? '')
-        : 'Replace the disk. The other members hold what this one held, and repair without a command.'
+        : 'Replace the disk. The other nodes restore the missing replicas automatically.'
     })
   }
 }

@@ -17,26 +17,26 @@ import { IndexUpdater, type IndexUpdaterContext, type WrittenGroup } from './ind
 import { type Effect, effectOf, isUnverified, type Op, split, type Unverified } from './operations.ts'
 import { WriteFailure } from './write-failure.ts'
 
-/** Bytes that may be written and not synced: six groups. More gained nothing when measured. */
+/** Maximum unsynced bytes: six groups. More gave no measurable gain. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024
-/** Operations planned at once. */
+/** Operations planned per round. */
 const ROUND_OPS_MAX = 512
 const ROUND_BYTES_MAX = 2.5 * 1024 * 1024
-/** Calls that may wait for the writer. Beyond it a put is refused with BUSY. */
+/** Maximum queued calls. Further calls are rejected with BUSY. */
 const QUEUE_MAX = 65_536
 
 interface Job {
   ops: readonly Op[]
   urgent: boolean
-  /** After it the segment is sealed, even if it is short. */
+  /** Seal the active segment, even if it is short. */
   seal: boolean
   resolve: () => void
   reject: (error: unknown) => void
-  /** Groups that were written for it and are not in the index yet. */
+  /** Number of its groups that are not yet in the index. */
   left: number
-  /** All of its effects are in groups. */
+  /** All its effects have been assigned to groups. */
   planned: boolean
-  /** It only ends claims. That is taken even by a full store, because it leads to room. */
+  /** It writes only tombstones, which even a full store accepts, because they lead to free space. */
   ends: boolean
   retried: boolean
 }
@@ -51,7 +51,7 @@ export class Writer {
   readonly #refusal = new WriteFailure()
   readonly #indexing: IndexUpdater
   readonly #queue: Job[] = []
-  /** Rows that were written and are not in the index yet. */
+  /** Rows that are written but not yet in the index. */
   readonly #overlay = new Map<BlockKey, { row: Row | undefined; number: number }>()
   readonly #written: Written[] = []
   #last: Written | undefined
@@ -83,29 +83,30 @@ export class Writer {
     return this.#refusal.fence !== undefined || this.#refusal.readOnly
   }
 
-  /** Tries whether a disk that refused takes writes again. Members that know that it refuses send none. */
+  /**
+   * Probes whether a full or read-only disk accepts writes again. Peers send no writes that would reveal it.
+   */
   async look(): Promise<void> {
     const { room, files } = this.#context
     const refusal = this.#refusal
-    if (refusal.fence !== undefined || refusal.stuck !== undefined) return // the index is tried by itself
+    // the index updater retries by itself
+    if (refusal.fence !== undefined || refusal.stuck !== undefined) return
     if (refusal.readOnly) refusal.readOnly = !(await files.writable())
-    // this submits a round, which makes the ballast
+    // an empty round recreates the ballast
     if (!refusal.readOnly && room.full) await this.submit([], false)
   }
 
-  /** The segment that is being written, which must not be compacted. */
+  /** The active segment, which must not be compacted. */
   get segment(): number {
     return this.#position.segment
   }
 
-  /**
-   * Resolves once all is durable and in the index. A full store takes only what is urgent, or ends claims.
-   */
+  /** Resolves once durable and indexed. A full store accepts only urgent operations and tombstones. */
   submit(ops: readonly Op[], urgent: boolean): Promise<void> {
     return this.#enqueue({ ops, urgent, seal: false })
   }
 
-  /** Ends the present segment, so that it can be compacted. What follows goes into a new one. */
+  /** Seals the active segment so that it can be compacted, and starts a new one. */
   seal(): Promise<void> {
     return this.#enqueue({ ops: [], urgent: true, seal: true })
   }
@@ -116,14 +117,16 @@ export class Writer {
       if (this.#refusal.fence !== undefined) throw this.#refusal.fence
       if (this.#refusal.stuck !== undefined && !job.urgent) throw this.#refusal.stuck
       if (this.#queue.length >= QUEUE_MAX) {
-        throw new CairnError('BUSY', `${QUEUE_MAX} calls wait for the disk`, { hint: 'send fewer at once' })
+        throw new CairnError('BUSY', `${QUEUE_MAX} calls are already waiting for the disk`, {
+          hint: 'send fewer requests at a time'
+        })
       }
       this.#queue.push({ ...job, resolve, reject, left: 0, planned: false, ends: false, retried: false })
       this.#running ??= this.#run()
     })
   }
 
-  /** Changes or drops a segment's row in the index, and syncs that with everything before it. */
+  /** Updates or drops a segment's index row, and syncs it together with all earlier updates. */
   setSegment(segment: number, change: Partial<SegmentRow> | undefined): Promise<void> {
     return this.#indexing.setSegment(segment, change)
   }
@@ -141,7 +144,7 @@ export class Writer {
   }
 
   async #run(): Promise<void> {
-    await undefined // so that calls of the same turn share the first round
+    await undefined // lets calls from the same tick share the first round
     while (this.#queue.length > 0) {
       const round = this.#takeRound()
       try {
@@ -176,7 +179,7 @@ export class Writer {
     await this.#flush()
   }
 
-  /** The rows of all keys in a round, as they will be once everything that was written is in the index. */
+  /** The rows of all keys in a round, including writes that are not yet in the index. */
   async #rowsOf(round: readonly Job[]): Promise<Map<BlockKey, Row | undefined>> {
     const rows = new Map<BlockKey, Row | undefined>()
     const unknown = new Set<BlockKey>()
@@ -209,8 +212,8 @@ export class Writer {
         planned.set(op.key, effect.after)
         bytes += effectBytes(effect)
       }
-      // A group's record and padding, and the page of a new segment. A row in the index takes less than its
-      // record.
+      // Allow for the group's record and padding, a new segment's first page, and the index rows, which are
+      // smaller than the record.
       const need = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
       job.ends = effects.every(isEnd)
       if (need > 0 && !this.#context.room.admits(need, purposeOf(job))) {
@@ -240,10 +243,10 @@ export class Writer {
     job.left++
   }
 
-  /** A call that changes nothing may rely on writes that are not durable yet, so it waits for them. */
+  /** A no-op call may depend on writes that are not durable yet, so it waits for them. */
   #joinLast(job: Job): void {
     if (this.#refusal.fence !== undefined)
-      job.reject(this.#refusal.fence) // the calls of the last group have their answer already
+      job.reject(this.#refusal.fence) // the last group's calls were already rejected
     else if (this.#group.effects.length > 0) this.#join(job, this.#groupJobs)
     else if (this.#last !== undefined) this.#join(job, this.#last.jobs as Set<Job>)
     else job.resolve()
@@ -263,8 +266,7 @@ export class Writer {
     try {
       await files.append(at.segment, at.offset, buffers)
     } catch (cause) {
-      // A part of the group may have been written. The next group overwrites it, but until then it would
-      // mislead readers.
+      // Remove a partly written group: it would mislead readers until the next group overwrites it.
       await files.truncate(at.segment, at.offset).catch(() => undefined)
       throw cause
     }
@@ -281,7 +283,7 @@ export class Writer {
     this.#syncing ??= this.#sync()
   }
 
-  /** A write succeeds even if the file was removed, but acknowledged blocks must be in a file that exists. */
+  /** Checks that the segment file still exists: a write to an unlinked file succeeds but is not durable. */
   async #isThere(): Promise<boolean> {
     const { segment, offset } = this.#position
     return (await this.#context.files.look(segment, { size: offset, sealed: false })) === undefined
@@ -291,7 +293,7 @@ export class Writer {
     return this.#position.offset - this.#durable
   }
 
-  /** A round failed halfway. Calls that are in no group yet fail. Those that make room get a second try. */
+  /** Rejects the unwritten calls of a failed round. Calls that free space are retried once. */
   async #roundFailed(round: readonly Job[], error: CairnError): Promise<void> {
     const { room, files } = this.#context
     const failed = round.filter((job) => !job.planned || this.#groupJobs.has(job))
@@ -312,7 +314,7 @@ export class Writer {
       const batch = this.#written.splice(0)
       const end = batch.at(-1)?.end as Position
       try {
-        // A failed sync may have dropped these bytes, too, and the next sync would not report that.
+        // An earlier failed sync may have dropped these bytes too, and another sync would not report it.
         if (this.#refusal.fence === undefined) await this.#context.files.sync(end.segment)
         this.#durable = end.offset
       } catch (cause) {
@@ -330,7 +332,7 @@ export class Writer {
     for (const { jobs } of batch) for (const job of jobs) job.reject(error)
   }
 
-  /** The store's files are gone. */
+  /** Stops all writes because the store's files are gone. */
   end(cause: CairnError): void {
     this.#refusal.end(cause)
     const { totals, room } = this.#context
@@ -339,7 +341,7 @@ export class Writer {
     room.segments = 0
   }
 
-  /** All of the batch is in the index. */
+  /** Completes the calls of a batch that is now in the index. */
   #taken(batch: readonly Written[]): void {
     const last = batch.at(-1) as Written
     for (const { effects } of batch) {
@@ -354,13 +356,13 @@ export class Writer {
     }
   }
 
-  /** Seals the segment and begins the next one. The index is synced with the first group there. */
+  /** Seals the active segment and starts the next. The index is synced with its first group. */
   async #roll(): Promise<void> {
     const { files, segments, room, nonce } = this.#context
     await this.#syncing
     await this.#indexing.settled()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
-    // A refused group may be there in full, and would be taken in after a crash.
+    // A rejected group may be on disk in full, and would be replayed after a crash.
     await files.truncate(this.#position.segment, this.#position.offset)
     const segment = this.#position.segment + 1
     await files.create(segment, segmentPage(nonce, segment))

@@ -1,7 +1,7 @@
 /**
- * The index: a row for each block, a row for each segment, and up to where the segments have been taken in.
- * Everything in it can be made again from the segments. So it is written in one batch for each group without
- * a sync, and synced when a segment is full. It hides LevelDB.
+ * The store's index in LevelDB: one row per block, one per segment, and the position up to which segments
+ * have been applied. It can be rebuilt from the segments, so batches are written without a sync, and synced
+ * only when a segment is sealed.
  */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,16 +17,16 @@ import { decodeRow, encodeRow, type Row } from './row.ts'
 
 export interface SegmentRow {
   size: number
-  /** Bytes of the segment that are in use: blocks, claims and deletions that still count. */
+  /** Live bytes: blocks, claims and deletion markers that are still needed. */
   live: number
-  /** How many deletions are among them. */
+  /** Number of deletion markers in the segment. */
   deletions?: number
   sealed: boolean
-  /** When all of it was last read and verified, ms since 1970; 0 if never. */
+  /** Time of the last complete scrub, ms since 1970; 0 if never. */
   scrubbedAtMs: number
-  /** When it was begun. Absent if that is unknown, as after a rebuild. */
+  /** Creation time. Absent if unknown, as after a rebuild. */
   madeAtMs?: number
-  /** Nothing in it is needed any more, and its file is being removed. */
+  /** The segment has no live data, and its file is being removed. */
   doomed?: true
 }
 
@@ -36,9 +36,9 @@ export function newSegment(): SegmentRow {
 }
 
 export interface CatalogState {
-  /** The nonce of the store that the index belongs to, hex. */
+  /** Nonce of the store that owns this index, in hex. */
   nonce: string
-  /** Everything before it is in the index. */
+  /** Everything before this position is in the index. */
   applied: Position
   blocks: number
   bytes: number
@@ -50,28 +50,28 @@ export interface CatalogBatch {
   state: CatalogState
 }
 
-/** The first bytes of the multihashes that name blocks, in order. */
+/** Prefixes of the supported multihashes, sorted. */
 const HASH_PREFIXES = ['1220', '1340', '1e20']
 const ROW = 'k'.charCodeAt(0)
-/** A row's key has its slot after one letter and two bytes of the multihash's prefix. */
+/** Offset of the slot in a row key: after one letter and the two-byte multihash prefix. */
 const SLOT_AT = 1 + 2
 const STATE_KEY = Buffer.from('mstate')
 const SCRUB_KEY = Buffer.from('mscrub')
-/** Rows that a scan reads at a time. */
+/** Rows per read of a scan. */
 const SCAN_ROWS = 256
-/** Rows read at a time when looking for certain slots: the first time, and while they lie close together. */
+/** Rows per read when scanning selected slots: after a seek, and at most while the slots are dense. */
 const SEEK_ROWS_MIN = 8
 const SCAN_ROWS_MAX = 1024
-/** Bytes of rows and keys that are read at a time. */
+/** Maximum bytes of keys and rows per read. */
 const SCAN_BYTES = 256 * 1024
 /**
- * Up to this many rows of other slots are read rather than skipped by a new search. A search takes as long as
- * reading 20 rows, and waits for its turn where the machine is loaded.
+ * Gaps of up to this many rows are read through instead of skipped. A seek costs as much as reading 20 rows,
+ * and more on a loaded machine.
  */
 const JUMP_ROWS = 64
-/** Rows of one hash function that a run reads: some 60 slots of a million blocks. */
+/** Rows per hash function that `run` reads: about 60 slots in a store of a million blocks. */
 const RUN_ROWS = 1024
-/** This many rows take some 50 us, and are looked up on the event loop. */
+/** Lookups of up to this many rows take about 50 µs and run synchronously. */
 const AT_ONCE_ROWS = 16
 const CACHE_BYTES = 8 * 1024 * 1024
 
@@ -98,10 +98,7 @@ export class Catalog {
     this.#level = this.#make()
   }
 
-  /**
-   * @throws CairnError LOCKED; STORE_DAMAGED, after which it must be destroyed and made again; or a typed
-   * fault
-   */
+  /** @throws CairnError LOCKED; STORE_DAMAGED, after which the index must be rebuilt; or a disk error */
   static async open(directory: string, writeBufferBytes: number): Promise<Catalog> {
     const cuts = await cutsOf(directory)
     if (cuts.length > 0) {
@@ -139,12 +136,12 @@ export class Catalog {
     }
   }
 
-  /** From now on the index answers as if it were empty, because the files that it describes are gone. */
+  /** Makes the index appear empty from now on, because the segment files are gone. */
   lose(): void {
     this.#isGone = true
   }
 
-  /** Closes and opens LevelDB, which accepts no writes after a failed one. */
+  /** Reopens LevelDB, which accepts no writes after a failed one. */
   async reopen(): Promise<void> {
     await this.#level.close()
     this.#level = this.#make()
@@ -165,18 +162,18 @@ export class Catalog {
     return (await reading(this.#values(keys.map(rowKey)))).map(decoded)
   }
 
-  /** @throws as LevelDB does */
+  /** @throws LevelDB's own errors */
   async #values(names: Buffer[]): Promise<(Buffer | undefined)[]> {
     const few = names.length <= AT_ONCE_ROWS
     const values = few ? this.#atOnce.read(() => names.map((name) => this.#level.getSync(name))) : undefined
     return values ?? this.#level.getMany(names)
   }
 
-  /** Writes everything or nothing. Only with `sync` is it durable at once. */
+  /** Writes the batch atomically. It is durable on return only with `sync`. */
   async apply({ rows, segments, state }: CatalogBatch, sync: boolean): Promise<number> {
     let bytes = 200
     try {
-      const batch = this.#level.batch() // an array of operations costs half as much again
+      const batch = this.#level.batch() // an array of operations is 50% slower
       batch.put(STATE_KEY, Buffer.from(JSON.stringify(state)))
       for (const [key, row] of rows) {
         const value = row && encodeRow(row)
@@ -211,7 +208,7 @@ export class Catalog {
     return segments
   }
 
-  /** How far the scrub has come. */
+  /** The saved position of the scrub. */
   async scrubbed(): Promise<Position | undefined> {
     const value = await reading(this.#level.get(SCRUB_KEY))
     return value && (JSON.parse(value.toString()) as Position)
@@ -221,7 +218,7 @@ export class Catalog {
     await this.#level.put(SCRUB_KEY, Buffer.from(JSON.stringify(position)))
   }
 
-  /** The rows of a slot in the order of their keys, beginning after `after`. */
+  /** The rows of a slot in key order, starting after `after`. */
   async *slot(slot: number, after?: BlockKey): AsyncGenerator<[BlockKey, Row]> {
     const hex = slot.toString(16).padStart(4, '0')
     for (const prefix of HASH_PREFIXES) {
@@ -234,9 +231,9 @@ export class Catalog {
   }
 
   /**
-   * The rows of many slots, given in ascending order: by hash function and then by key. `take` returns
-   * whether it wants more of that slot. One walk over the index skips what lies between. For 5,000 slots of
-   * one row each it costs as much as 20 calls of `slot`.
+   * Visits the rows of the given slots (ascending), by hash function and then by key, in one scan that skips
+   * the gaps. `take` returns whether it wants more rows of that slot. 5,000 slots of one row each cost as
+   * much as 20 calls of `slot`.
    */
   async slots(
     slots: readonly number[],
@@ -269,7 +266,7 @@ export class Catalog {
           if (!take(slot, key.toString('hex', 1) as BlockKey, decodeRow(value))) next++
         }
         const wanted = slots[next]
-        // LevelDB may give fewer rows than asked for. Only none means the end.
+        // LevelDB may return fewer rows than requested. Only an empty result means the end.
         if (entries.length === 0 || wanted === undefined) return
         const rowsBetween = ((wanted - slot - 1) * entries.length) / (slot - first + 1)
         const isFar = rowsBetween > JUMP_ROWS
@@ -281,7 +278,7 @@ export class Catalog {
     }
   }
 
-  /** Every row, by hash and then by key. */
+  /** Every row, by hash function and then by key. */
   all(): AsyncGenerator<[BlockKey, Row]> {
     return this.#scan({ gte: Buffer.of(ROW), lt: Buffer.of(ROW + 1) })
   }
@@ -302,7 +299,9 @@ export class Catalog {
     }
   }
 
-  /** The rows of all slots from `slot` up to `end`, some hundreds. Undefined for a slot that has too many. */
+  /**
+   * The rows of slots `slot` to `end` (exclusive), about `RUN_ROWS`. A slot with too many maps to undefined.
+   */
   async run(slot: number): Promise<{ slots: Map<number, [BlockKey, Row][] | undefined>; end: number }> {
     const hex = slot.toString(16).padStart(4, '0')
     const reads = HASH_PREFIXES.map(async (prefix) => {
@@ -313,7 +312,7 @@ export class Catalog {
       return rows
     })
     const all = await Promise.all(reads)
-    // If a read stopped at its limit, it may lack rows of its last slot. That slot belongs to the next run.
+    // A read that hit its limit may lack rows of its last slot, so that slot is left to the next run.
     const ends = all.map((rows) => (rows.length < RUN_ROWS ? SLOTS : slotOf(rows.at(-1)?.[0] as BlockKey)))
     const end = Math.max(slot + 1, Math.min(...ends))
     const slots = new Map<number, [BlockKey, Row][] | undefined>()
@@ -324,7 +323,7 @@ export class Catalog {
     return { slots: new Map([...slots].sort(([a], [b]) => a - b)), end }
   }
 
-  /** Bytes that the index takes on disk now. Files that vanish during the count are left out. */
+  /** Current size of the index on disk. Ignores files that vanish meanwhile. */
   async diskBytes(): Promise<number> {
     let bytes = 0
     for (const name of await readdir(this.directory)) {
@@ -337,10 +336,10 @@ export class Catalog {
   }
 }
 
-/** Makes sure that no other process writes to it. @throws CairnError LOCKED */
+/** Checks that no other process has the index open. @throws CairnError LOCKED */
 async function mustBeFree(directory: string): Promise<void> {
   try {
-    // LevelDB refuses this either way, but looks at the lock first.
+    // This open always fails, but LevelDB checks the lock first.
     await new (levelDb())(directory, { createIfMissing: false, errorIfExists: true }).open()
   } catch (cause) {
     const error = openError(cause, directory)

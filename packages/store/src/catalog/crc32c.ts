@@ -1,8 +1,8 @@
-/** The checksum that LevelDB stores with its data. It is not the one that zlib has. */
+/** Masked CRC-32C, the checksum in LevelDB's files. zlib provides only CRC-32. */
 
 /** Castagnoli's polynomial, bits reversed. */
 const POLYNOMIAL = 0x82f63b78
-/** LevelDB changes each checksum with this before it stores it, because its data may contain checksums. */
+/** LevelDB masks each checksum with this, because its data may itself contain checksums. */
 const MASK = 0xa282ead8
 
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {

@@ -1,8 +1,7 @@
 /**
- * Checks LevelDB's log before LevelDB reads it. LevelDB skips a damaged batch and applies those after it, so
- * the index would lack rows without knowing. Cut off at the damage, it is only old, and catches up from the
- * segments.
- *
+ * Validation of LevelDB's write-ahead log before LevelDB opens it. LevelDB skips a corrupt batch and applies
+ * later ones, which would silently lose rows. Truncated at the corruption, the index is merely stale, and
+ * catches up from the segments.
  * Format: https://github.com/google/leveldb/blob/main/doc/log_format.md
  */
 import { readdir, readFile, truncate } from 'node:fs/promises'
@@ -11,14 +10,14 @@ import { isErrno } from '../segments/disk-errors.ts'
 import { maskedCrc32c } from './crc32c.ts'
 
 const BLOCK_BYTES = 32 * 1024
-/** The head of a record, which lies in one block: CRC (4), length (2), type (1). */
+/** Record header: CRC (4), length (2), type (1). A record never crosses a block boundary. */
 const HEAD_BYTES = 7
 export interface Cut {
   path: string
   size: number
 }
 
-/** The logs that must be cut, each from its first damage on. */
+/** The logs to truncate, and where: everything from the first corrupt record on is dropped. */
 export async function cutsOf(directory: string): Promise<Cut[]> {
   const cuts: Cut[] = []
   for (const name of await logsIn(directory)) {
@@ -47,10 +46,7 @@ async function logsIn(directory: string): Promise<string[]> {
   }
 }
 
-/**
- * How many bytes there are before the first damaged record. A record that the end cuts short was being
- * written, and LevelDB handles that.
- */
+/** Length of the log up to its first corrupt record. A torn last record is left for LevelDB to handle. */
 export function wholeBytes(log: Buffer): number {
   for (let at = 0; at + HEAD_BYTES <= log.length; ) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES)

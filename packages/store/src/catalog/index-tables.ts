@@ -1,7 +1,6 @@
 /**
- * Compares LevelDB's tables with their checksums, because LevelDB reads them without doing so. Damage there
- * hides rows, or ends the process with an assertion.
- *
+ * Checksum verification of LevelDB's tables, which LevelDB skips when it reads. Corruption there hides rows
+ * or aborts the process on an assertion.
  * Format: https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 import { readdir, readFile } from 'node:fs/promises'
@@ -10,10 +9,10 @@ import { CairnError } from '@cairn/core'
 import { isErrno } from '../segments/disk-errors.ts'
 import { maskedCrc32c } from './crc32c.ts'
 
-/** The size of a table's end, which says where the index block lies and has the magic number. */
+/** Size of a table's footer, which holds the index block's location and the magic number. */
 const FOOTER_BYTES = 48
 const MAGIC = Buffer.from('57fb808b247547db', 'hex')
-/** After each block: how it is compressed (never, here), and its checksum. */
+/** Trailer of each block: compression type (always none here) and checksum. */
 const TRAILER_BYTES = 5
 
 interface Span {
@@ -25,7 +24,7 @@ interface Span {
 export async function verifyTables(directory: string): Promise<void> {
   if (await areTablesWhole(directory)) return
   throw new CairnError('STORE_DAMAGED', 'the index is damaged', {
-    hint: 'restart the node: it makes the index again from the segments'
+    hint: 'restart the node to rebuild the index from the segments'
   })
 }
 
@@ -35,7 +34,7 @@ export async function areTablesWhole(directory: string): Promise<boolean> {
       if (!isWhole(await readFile(join(directory, name)))) return false
     } catch (cause) {
       if (isErrno(cause, 'EIO')) return false
-      if (!isErrno(cause, 'ENOENT')) throw cause // LevelDB may have merged the table with others meanwhile
+      if (!isErrno(cause, 'ENOENT')) throw cause // LevelDB may have compacted the table meanwhile
     }
   }
   return true
@@ -54,7 +53,7 @@ async function namesIn(directory: string): Promise<string[]> {
 export function isWhole(table: Buffer): boolean {
   const footer = table.length - FOOTER_BYTES
   if (footer < 0 || !table.subarray(-MAGIC.length).equals(MAGIC)) return true
-  // The first list has filters, which tell LevelDB what is not there. The second has rows.
+  // The metaindex block points to filters, the index block to data blocks.
   const meta = readSpan(table, footer)
   const lists = [meta, readSpan(table, meta.end)]
   return lists.every((list) => {
@@ -71,7 +70,7 @@ function isBlockWhole(table: Buffer, { from, size }: Span): boolean {
   return table.readUInt32LE(end - 4) === maskedCrc32c(table.subarray(from, end - 4))
 }
 
-/** What a list points to. An entry has a key, which may share its beginning with the last, and a place. */
+/** The blocks that an index block points to. Each entry is a prefix-compressed key and a block handle. */
 function blocksIn(list: Buffer): Span[] {
   const blocks: Span[] = []
   const restarts = list.readUInt32LE(list.length - 4)

@@ -1,6 +1,6 @@
 /**
- * LevelDB, and what its errors mean. It is loaded when a store opens: it is native code, of which an
- * installation may lack the part for this system. Whatever needs no store goes on without it.
+ * Lazy loading of LevelDB, and translation of its errors. The native module may be missing for this platform,
+ * so it is loaded only when a store opens; everything else works without it.
  */
 import { createRequire } from 'node:module'
 import { CairnError, isError } from '@cairn/core'
@@ -9,7 +9,7 @@ import { storeError } from '../segments/disk-errors.ts'
 
 const load = createRequire(import.meta.url)
 
-/** @throws CairnError DISK_FAILED that names what is missing */
+/** @throws CairnError DISK_FAILED if the native module is missing */
 export function levelDb(): typeof ClassicLevel {
   try {
     return (load('classic-level') as { ClassicLevel: typeof ClassicLevel }).ClassicLevel
@@ -18,31 +18,31 @@ export function levelDb(): typeof ClassicLevel {
     throw new CairnError('DISK_FAILED', `this installation has no LevelDB for ${system}`, {
       cause,
       hint:
-        'A node needs it. Install Cairn anew on this very system: npm compiles what is not shipped, with ' +
-        'Python and a C++ compiler. Commands to nodes elsewhere (--node URL) work without.'
+        'A node needs it. Reinstall Cairn on this system: npm then compiles it, which requires ' +
+        'Python and a C++ compiler. Commands for remote nodes (--node URL) work without it.'
     })
   }
 }
 
-/** A lack of file descriptors gets a typed error. Anything else that LevelDB can't read means damage. */
+/** Translates read errors. Anything but a known transient cause counts as a damaged index. */
 export async function reading<T>(work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'LEVEL_DATABASE_NOT_OPEN') {
-      throw new CairnError('BUSY', 'the index is being opened again', {
+      throw new CairnError('BUSY', 'the index is being reopened', {
         cause,
         hint: 'try again in a moment'
       })
     }
     const typed = storeError(cause, 'cannot read the index')
     if (typed.code !== 'DISK_FAILED') throw typed
-    const hint = 'Restart the node: it makes the index again from the segments.'
+    const hint = 'Restart the node to rebuild the index from the segments.'
     throw new CairnError('STORE_DAMAGED', typed.message, { cause, hint })
   }
 }
 
-/** Why the index could not be opened. */
+/** Translates a failure to open the index. */
 export function openError(cause: unknown, directory: string): CairnError {
   const codes: string[] = []
   const messages: string[] = []
@@ -53,7 +53,7 @@ export function openError(cause: unknown, directory: string): CairnError {
   if (codes.includes('LEVEL_LOCKED')) {
     return new CairnError('LOCKED', `${directory} is in use by another process`, {
       cause,
-      hint: 'stop the other node first: one directory is one node'
+      hint: 'stop the other node first: each node needs its own data directory'
     })
   }
   const typed = storeError(cause, `cannot open the index: ${messages.join(': ')}`)

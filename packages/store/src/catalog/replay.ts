@@ -1,7 +1,7 @@
 /**
- * Takes groups from segments into the index: after a crash those since the last batch, in a rebuild all of
- * them. The order of groups does not matter. Claims merge, the later copy of a block counts, and a deletion
- * takes what lies before the position that it names. So a rebuild brings back nothing that was deleted.
+ * Replay of segment groups into the index: the unapplied tail after a crash, or all groups in a rebuild.
+ * Claims merge, the later copy of a block wins, and a deletion marker covers everything before the position
+ * that it names, so a rebuild never resurrects deleted data.
  */
 import { crc32 } from 'node:zlib'
 import type { BlockKey } from '@cairn/core'
@@ -12,7 +12,7 @@ import type { Catalog, SegmentRow } from './catalog.ts'
 import { type Row, type RowClaim, without } from './row.ts'
 import { CLAIM_WEIGHT_BYTES, count, DELETION_WEIGHT_BYTES, type Totals, weigh } from './space-accounting.ts'
 
-/** Rows changed in memory before they go to the index as one batch. */
+/** Changed rows buffered before they are written as one batch. */
 const BATCH_ROWS = 4096
 
 export interface ReplayTarget {
@@ -21,9 +21,9 @@ export interface ReplayTarget {
   nonce: string
   segments: Map<number, SegmentRow>
   totals: Totals
-  /** Up to here the index has everything already. */
+  /** The index already contains everything before this position. */
   applied: Position
-  /** The time now. Ended claims count from it, unless the index has an earlier time. */
+  /** The current time, s. Tombstones age from it, unless the index has an earlier time. */
   nowS: number
 }
 
@@ -35,7 +35,7 @@ export class Replay {
   readonly #rows = new Map<BlockKey, Row | undefined>()
   readonly #nowS: number
   #applied: Position
-  /** There may be rows with claims and no block. Their block comes later, or is lost. */
+  /** Some rows may have claims but no block: the block comes later, or is lost. */
   orphans = false
 
   constructor({ catalog, nonce, segments, totals, applied, nowS }: ReplayTarget) {
@@ -47,7 +47,7 @@ export class Replay {
     this.#nowS = nowS
   }
 
-  /** Takes in a group, but only those of its blocks that `good` accepts. */
+  /** Applies a group, skipping the blocks that `good` rejects. */
   async take({ record, section }: ScannedGroup, good: (block: number) => boolean): Promise<void> {
     const at = { segment: record.segment, offset: record.offset }
     const unknown = record.keys.filter((key) => !this.#rows.has(key))
@@ -76,7 +76,7 @@ export class Replay {
     if (row !== undefined) row.live += weight
   }
 
-  /** Everything before the position is taken in. */
+  /** Records that everything before the position has been applied. */
   reached(position: Position): void {
     this.#applied = position
   }
@@ -110,7 +110,7 @@ function changedRows(
   return changed
 }
 
-/** A claim replaces an older one, and also itself if it was written again, because its segment stays. */
+/** A claim replaces an older one. A rewritten claim replaces its original, whose segment may be removed. */
 function withClaim(row: Row | undefined, claim: RowClaim): Row {
   const held = row?.claims.find(({ claimant }) => claimant === claim.claimant)
   const claims = row?.claims ?? []

@@ -1,6 +1,6 @@
 /**
- * What the index knows of one block: where its bytes and the proofs of its claims lie. The rest of a claim is
- * in the row itself, so comparing slots reads no segment.
+ * Index row of a block: the positions of its bytes and of its claims' proofs. The other claim fields are in
+ * the row itself, so anti-entropy reads no segment.
  */
 import { crc32 } from 'node:zlib'
 import {
@@ -15,25 +15,25 @@ import {
 import { replicasOf } from '../contract/claims.ts'
 import { isBefore, type Position } from '../segments/record.ts'
 
-/** Rows share these objects. They are filled in once the group's layout is known. */
+/** Shared between versions of a row, and filled in when the group is laid out. */
 export interface RowBlock extends Position {
   size: number
 }
 
-/** A claim, and where its proof lies. */
+/** A claim and the position of its proof. */
 export interface RowClaim extends Position, Omit<HeldClaim, 'proof'> {
-  /** Bytes of the proof. */
+  /** Length of the proof in bytes. */
   length: number
-  /** CRC-32 of the proof. The record's own hash only covers it while the whole record is good. */
+  /** CRC-32 of the proof, so that it can be checked without the rest of its record. */
   crc: number
-  /** Bytes of its segment that are in use for it: its fields and its share of the proof. */
+  /** Live bytes that it accounts for in its segment: its fields and its share of the proof. */
   weight: number
-  /** Since when it is known to have ended, s, by this machine's clock. Absent if that is unknown. */
+  /** For a tombstone: when it was first seen, in seconds by the local clock. Absent if unknown. */
   endedAtS?: number
 }
 
 export interface Row {
-  /** Absent only while a rebuild has found claims but no bytes. Such a block is not held. */
+  /** Absent if the block was collected, or if a replay found its claims but not its bytes. */
   block: RowBlock | undefined
   /** Sorted by claimant. */
   claims: readonly RowClaim[]
@@ -41,10 +41,10 @@ export interface Row {
 
 const VERSION = 1
 const NO_BLOCK = 0xffffffff
-/** Version, CRC-32 of the rest, block, number of claims. LevelDB does not check what it reads. */
+/** Version, CRC-32 of the rest, block position, claim count. LevelDB does not verify what it reads. */
 const HEAD_BYTES = 1 + 4 + 4 + 4 + 4 + 2
 const CLAIM_FIXED_BYTES = 1 + 8 + 1 + 1 + 4 + 4 + 2 + 4 + 4
-/** After the claims, for each ended one, since when. Software that does not know this field skips it. */
+/** One timestamp per tombstone follows the claims. Older readers ignore it. */
 const ENDED_BYTES = 4
 
 export function encodeRow({ block, claims }: Row): Buffer {
@@ -79,11 +79,11 @@ export function encodeRow({ block, claims }: Row): Buffer {
 export function decodeRow(from: Buffer): Row {
   if (from.length < HEAD_BYTES || from[0] !== VERSION || crc32(from.subarray(5)) !== from.readUInt32BE(1)) {
     throw new CairnError('STORE_DAMAGED', 'the index is damaged', {
-      hint: 'restart the node: it makes the index again from the segments; or run `cairn store rebuild`'
+      hint: 'restart the node to rebuild the index from the segments, or run `cairn store rebuild`'
     })
   }
   const [segment, offset, size] = [from.readUInt32BE(5), from.readUInt32BE(9), from.readUInt32BE(13)]
-  const claims = new Array<RowClaim>(from.readUInt16BE(17)) // `push` would make room for 17
+  const claims = new Array<RowClaim>(from.readUInt16BE(17)) // `push` would allocate 17 elements
   let at = HEAD_BYTES
   for (let i = 0; i < claims.length; i++) {
     const length = from.readUInt8(at)
@@ -106,11 +106,11 @@ export function decodeRow(from: Buffer): Row {
   return { block: size === NO_BLOCK ? undefined : { segment, offset, size }, claims }
 }
 
-/** How many claimants are remembered. A guess. */
+/** Size of the direct-mapped claimant intern table. An estimate. */
 const CLAIMANTS_KNOWN = 64
 const known: { bytes: Buffer; text: string }[] = []
 
-/** What was put together has the same claimants. So each becomes a text once, which all of its rows share. */
+/** Interns a claimant: blocks of one upload have the same claimants, so their rows share one string. */
 function claimantAt(from: Buffer, at: number, length: number): string {
   const place = (from[at + length - 1] as number) % CLAIMANTS_KNOWN
   const last = known[place]
@@ -146,7 +146,7 @@ export interface RowStat {
   mirrored: boolean
 }
 
-/** `undefined` for a row that holds no block, or one for mirrors alone. */
+/** `undefined` for a row without a block, or with a block held only for mirrors. */
 export function rowStat(key: BlockKey, row: Row | undefined): RowStat | undefined {
   if (row?.block === undefined || isMirrorsOnly(row.claims)) return undefined
   const { block } = row
@@ -161,7 +161,7 @@ export function rowStat(key: BlockKey, row: Row | undefined): RowStat | undefine
   }
 }
 
-/** What is left of a row after everything before the position was deleted. */
+/** The remainder of a row after deleting everything before the position. */
 export function without(row: Row | undefined, before: Position): Row | undefined {
   if (row === undefined || !partsOf(row).some((part) => isBefore(part, before))) return row
   const block = row.block !== undefined && isBefore(row.block, before) ? undefined : row.block
@@ -169,7 +169,7 @@ export function without(row: Row | undefined, before: Position): Row | undefined
   return block === undefined && claims.length === 0 ? undefined : { block, claims }
 }
 
-/** All parts of a row that lie in a segment. */
+/** The positions of a row's block and proofs. */
 export function partsOf({ block, claims }: Row): Position[] {
   return block === undefined ? [...claims] : [block, ...claims]
 }

@@ -1,34 +1,34 @@
 /**
- * What sums and collecting need of each block that is held, in memory. A long put changes a slot here and
- * there, again and again, and to read these slots reads most of the index each time. There is room for as
- * many small blocks as a node of a few machines has. Beyond that slots are read as they change.
+ * Slot cache: the per-block data that slot summaries and garbage collection need, as linked lists of
+ * fixed-size records. A long put dirties scattered slots repeatedly, and rereading them would scan most of
+ * the index each time. Slots that do not fit are read from the index.
  */
 import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
 import { digestOf, type Fingerprinted, type Summed } from './slot-digest.ts'
 import { TombstoneSets } from './tombstone-sets.ts'
 
-/** Blocks that are remembered: some 10 MB. */
+/** Cache capacity in blocks: about 10 MB. */
 const BLOCKS_MAX = 131_072
-/** Room is made for so many blocks at a time. */
+/** Records allocated at a time. */
 const CHUNK_BLOCKS = 2_048
-/** A slot with more blocks is read: a change looks at each block before its own. */
+/** Larger slots are not cached, because an update searches the slot linearly. */
 const SLOT_BLOCKS_MAX = 32
 
-/** Of SHA-256 and BLAKE3. A slot with a longer multihash is read. */
+/** Length for SHA-256 and BLAKE3. A slot with a longer multihash is not cached. */
 const MULTIHASH_BYTES = 34
-/** Of its claims. An unclaimed block has the number of its ending there. */
+/** Digest of the block's claims. An unclaimed block stores the id of its tombstone set here instead. */
 const DIGEST_BYTES = 32
 const SIZE_AT = MULTIHASH_BYTES + DIGEST_BYTES
 const REPLICAS_AT = SIZE_AT + 4
 const RECORD_BYTES = REPLICAS_AT + 1
 
-/** In the place of a record's number: the slot is not known, or there is no further block in it. */
+/** Sentinel record numbers: the slot is not cached; end of the slot's list. */
 const UNKNOWN = 0
 const END = 1
 
 const NO_PART = Buffer.alloc(0)
 
-/** Where a block is in its slot, or would be. */
+/** A block's position in its slot's list, or its insertion point. */
 interface Place {
   before: number
   at: number
@@ -41,7 +41,7 @@ export class SlotCache {
   readonly #most: number
   /** The first record of each slot. */
   readonly #first = new Uint32Array(SLOTS)
-  /** The record after each, in the order of keys. */
+  /** The successor of each record, in key order. */
   #next = new Uint32Array(2)
   readonly #chunks: Buffer[] = []
   readonly #endings = new TombstoneSets()
@@ -50,12 +50,12 @@ export class SlotCache {
   #unused = 2
   readonly #key = Buffer.alloc(MULTIHASH_BYTES)
 
-  /** @param most how many blocks there is room for */
+  /** @param most capacity in blocks */
   constructor(most = BLOCKS_MAX) {
     this.#most = most
   }
 
-  /** There is no room for another block. */
+  /** Whether every record is in use. */
   get isFull(): boolean {
     return this.#free === END && this.#unused === this.#most + 2
   }
@@ -64,7 +64,7 @@ export class SlotCache {
     return this.#first[slot] !== UNKNOWN
   }
 
-  /** These are all blocks of the slot. */
+  /** Caches the complete contents of a slot. */
   learn(slot: number, blocks: readonly Fingerprinted[]): void {
     this.forget(slot)
     if (blocks.length > SLOT_BLOCKS_MAX) return
@@ -89,7 +89,7 @@ export class SlotCache {
     this.#unused = 2
   }
 
-  /** A block of a known slot is like this now, or not held any more. */
+  /** Updates or removes a block, if its slot is cached. */
   set(slot: number, key: BlockKey, block: Fingerprinted | undefined): void {
     if (!this.isKnown(slot)) return
     if (key.length !== 2 * MULTIHASH_BYTES) {
@@ -97,7 +97,7 @@ export class SlotCache {
       return
     }
     const place = this.#find(slot, key)
-    // What is kept for a mirror alone is in no sum.
+    // A block retained only by a mirror is in no summary.
     if (block === undefined || (isEnded(block.claims) && block.mirrored === true)) this.#drop(slot, place)
     else if (place.isThere) this.#write(place.at, block)
     else this.#add(slot, place, block)
@@ -116,7 +116,7 @@ export class SlotCache {
     return { before, at: END, isThere: false, passed }
   }
 
-  /** Whether the key that is looked for comes before this one, or after. Most differ in their fifth byte. */
+  /** Compares the search key with a record's key. Most differ in their fifth byte. */
   #compare(chunk: Buffer, from: number): number {
     for (let i = 0; i < MULTIHASH_BYTES; i++) {
       const order = (this.#key[i] as number) - (chunk[from + i] as number)
@@ -125,7 +125,7 @@ export class SlotCache {
     return 0
   }
 
-  /** Adds the unclaimed blocks of a slot to the list. Returns false, and adds none, if it has to be read. */
+  /** Appends a slot's unclaimed blocks to the list. Returns false, adding none, on a cache miss. */
   listEnded(slot: number, list: Fingerprinted[]): boolean {
     const before = list.length
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
@@ -147,7 +147,7 @@ export class SlotCache {
     return this.isKnown(slot)
   }
 
-  /** All blocks of a known slot, in the order of their keys. */
+  /** All blocks of a cached slot, in key order. */
   *blocks(slot: number): Generator<Summed, void> {
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
       const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
@@ -170,7 +170,7 @@ export class SlotCache {
     this.#free = at
   }
 
-  /** Adds the block whose key was looked for last. Without room for it the slot is not known any more. */
+  /** Inserts the block last searched for. If it does not fit, the slot is evicted. */
   #add(slot: number, { before, at, passed }: Place, block: Fingerprinted): void {
     const added = passed < SLOT_BLOCKS_MAX ? this.#take() : undefined
     if (added === undefined) {
@@ -196,7 +196,7 @@ export class SlotCache {
     return this.#chunks[Math.floor((record - 2) / CHUNK_BLOCKS)] as Buffer
   }
 
-  /** A record that is not in use; undefined if there is no room for another. */
+  /** Allocates a record. Undefined if the cache is full. */
   #take(): number | undefined {
     const free = this.#free
     if (free !== END) {

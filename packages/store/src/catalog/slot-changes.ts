@@ -10,11 +10,11 @@ import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclai
 
 export type { Fingerprinted } from './slot-digest.ts'
 
-/** Where the blocks are read from. */
+/** The source of a slot's blocks. */
 export interface SlotSource {
-  /** The blocks of these slots, in ascending order; within a slot in the order of their keys. */
+  /** Visits the blocks of these slots: slots ascending, and in key order within a slot. */
   slots(slots: readonly number[], take: (slot: number, block: Fingerprinted) => void): Promise<void>
-  /** The blocks of all slots from `slot` on up to `end`. */
+  /** The blocks of a run of slots, from `slot` up to the returned `end`. */
   run(slot: number): Promise<Run>
 }
 
@@ -25,7 +25,7 @@ export interface Run {
 }
 
 export interface EndedSlots extends UnclaimedSlots {
-  /** The unclaimed blocks of those slots that are known, and the slots of all others. */
+  /** Unclaimed blocks found in the cache, and the slots that must be read from the index. */
   read: Fingerprinted[]
   unread: number[]
 }
@@ -35,36 +35,36 @@ export class SlotChanges {
   readonly #changed = new Uint32Array(SLOTS)
   /** Bit N - 1 of a slot is set if that slot was last returned with blocks of this N. */
   readonly #reported = new Uint32Array(SLOTS)
-  /** No slot below it has a changed bit. */
+  /** Lower bound of the changed slots. */
   #next = SLOTS
-  /** Slots that were there at the opening are returned one by one. This is the next one to be read. */
+  /** Next slot of the initial sweep, which reports every slot that existed at open. */
   #sweep: number
   /** Slots that were read ahead and not returned yet. */
   #ahead: number[] = []
-  /** The blocks of these slots, unless they changed since. */
+  /** The read-ahead blocks of those slots. Dropped when a slot changes. */
   readonly #blocks = new Map<number, readonly Fingerprinted[]>()
   #reading: Promise<void> | undefined
-  /** The slots that are being summed up, for each call of `take`. */
+  /** The slots being summarized, per call of `take`. */
   readonly #summing = new Set<ReadonlyMap<number, Sum>>()
-  /** Reads of slots that are under way, and what has changed since the first of them began. */
+  /** Number of slot reads in flight, and the slots that changed since the first began. */
   #reads = 0
   readonly #changedWhileReading = new Set<number>()
   readonly #contents: SlotCache
   readonly #unclaimed = new Unclaimed()
 
-  /** @param remembered how many blocks need not be read when their slots change */
+  /** @param remembered capacity of the slot cache, in blocks */
   constructor({ sweep, remembered }: { sweep: boolean; remembered?: number }) {
     this.#sweep = sweep ? 0 : SLOTS
     this.#contents = new SlotCache(remembered)
   }
 
-  /** Something in the slot changed for this N. */
+  /** Marks the slot as changed for this N. */
   mark(slot: number, replicas: number): void {
     this.#note(slot, replicas)
     this.#contents.forget(slot)
   }
 
-  /** A block that was like `before` is like `after` now. Undefined: it is not held. */
+  /** Records that a block changed from `before` to `after`. Undefined means not held. */
   changed(key: BlockKey, before: Fingerprinted | undefined, after: Fingerprinted | undefined): void {
     const slot = slotOf(key)
     const isCounted = before !== undefined && after === undefined && this.#collected(slot, before)
@@ -81,8 +81,8 @@ export class SlotChanges {
   }
 
   /**
-   * A block was deleted. If nobody claimed it, it was in no summary, and there is only one less to count: the
-   * slot is not summed up again. Returns false if it has to be.
+   * Fast path for deleting an unclaimed block: it is in no summary, so only a counter changes. Returns false
+   * if the slot must be summarized again.
    */
   #collected(slot: number, { size, claims, mirrored }: Fingerprinted): boolean {
     const isCounted =
@@ -92,13 +92,13 @@ export class SlotChanges {
     return true
   }
 
-  /** What was last noted of the slot still holds. */
+  /** Whether the slot's last summary is still current. */
   #isSummedUp(slot: number): boolean {
     if (this.#changed[slot] !== 0 || this.#blocks.has(slot)) return false
     return this.#summing.size === 0 || ![...this.#summing].some((slots) => slots.has(slot))
   }
 
-  /** Marks everything that was ever returned as changed. */
+  /** Marks every slot that was ever reported as changed. */
   markAll(): void {
     for (let slot = 0; slot < SLOTS; slot++) {
       const bits = this.#reported[slot] as number
@@ -111,12 +111,12 @@ export class SlotChanges {
     this.#sweep = SLOTS
   }
 
-  /** All unclaimed blocks that are held. */
+  /** Totals of the unclaimed blocks that are held. */
   get endedTotal(): EndedTotal {
     return this.#unclaimed.total
   }
 
-  /** The next slots with unclaimed blocks, and these as far as they need not be read. */
+  /** The next slots with unclaimed blocks, with those blocks where they are cached. */
   endedSlots(options: EndedSlotsOptions): EndedSlots {
     const page: EndedSlots = { ...this.#unclaimed.slots(options), read: [], unread: [] }
     for (const slot of page.slots) {
@@ -131,7 +131,7 @@ export class SlotChanges {
     this.#next = Math.min(this.#next, slot)
   }
 
-  /** Summaries of what changed, at most `limit`. */
+  /** Takes at most `limit` summaries of changed slots. */
   async take(limit: number, source: SlotSource): Promise<SlotSummary[]> {
     const taken: SlotSummary[] = []
     while (taken.length < limit) {
@@ -154,7 +154,7 @@ export class SlotChanges {
     return taken
   }
 
-  /** Adds up all blocks of these slots, and reads those that are not known. */
+  /** Summarizes these slots, reading those that are not cached. */
   async #sumUp(sums: ReadonlyMap<number, Sum>, source: SlotSource): Promise<void> {
     const read = new Map<number, Fingerprinted[]>()
     for (const [slot, sum] of sums) {
@@ -168,7 +168,7 @@ export class SlotChanges {
       } else read.set(slot, [])
     }
     if (read.size === 0) return
-    // Room that is made while it is read would come too late for the first blocks.
+    // Decide now: space freed during the read would come too late for its first blocks.
     const learns = !this.#contents.isFull
     this.#reads++
     try {
@@ -185,7 +185,7 @@ export class SlotChanges {
     }
   }
 
-  /** Remembers what was read of slots that have not changed meanwhile. */
+  /** Caches the slots that did not change while they were read. */
   #learn(read: ReadonlyMap<number, readonly Fingerprinted[]>): void {
     for (const [slot, blocks] of read) {
       if (!this.#changedWhileReading.has(slot)) this.#contents.learn(slot, blocks)
@@ -196,7 +196,7 @@ export class SlotChanges {
     if (--this.#reads === 0) this.#changedWhileReading.clear()
   }
 
-  /** Takes the next slots that changed, in ascending order. Another change marks them again. */
+  /** Takes the next changed slots in ascending order. A later change marks them again. */
   #takeChanged(limit: number): Map<number, Sum> {
     const sums = new Map<number, Sum>()
     for (; this.#next < SLOTS && sums.size < limit; this.#next++) {
@@ -208,7 +208,7 @@ export class SlotChanges {
     return sums
   }
 
-  /** Marks the next slot that the sweep has yet to return. Returns false if there is none. */
+  /** Marks the next slot of the initial sweep. Returns false when the sweep is done. */
   async #sweepOne(source: SlotSource): Promise<boolean> {
     if (this.#ahead.length === 0) {
       if (this.#sweep >= SLOTS) return false
@@ -216,7 +216,7 @@ export class SlotChanges {
       await this.#reading
     }
     const slot = this.#ahead.shift()
-    // A slot that was returned since the opening is marked if it has changed again.
+    // Skip any N already reported since open: a later change marks it by itself.
     if (slot !== undefined) this.#markBits(slot, ~(this.#reported[slot] as number))
     return true
   }
@@ -239,7 +239,7 @@ export class SlotChanges {
     }
   }
 
-  /** Leaves out summaries that are empty and never had blocks. Those without room stay marked. */
+  /** Omits empty summaries that never had blocks. Summaries beyond the limit stay marked. */
   #report(sum: Sum, room: number): SlotSummary[] {
     const { slot } = sum
     const returned: SlotSummary[] = []

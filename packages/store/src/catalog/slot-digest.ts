@@ -1,6 +1,6 @@
 /**
- * Sums up the blocks of one slot for each N: how many, their bytes, and a fingerprint over their keys and
- * claims. A put changes slots all over, and most have a block or two: what waits for its sum is kept small.
+ * Slot summaries for anti-entropy: per replication factor (N), the block count, the bytes, and a fingerprint
+ * of keys and claims. A put touches many slots with a block or two each, so the pending state is kept small.
  */
 import { createHash, type Hash, hash } from 'node:crypto'
 import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged, multihashOf } from '@cairn/core'
@@ -13,32 +13,32 @@ export interface Fingerprinted {
   size: number
   replicas: number
   claims: readonly (Register & Aged)[]
-  /** A mirror here keeps the block, whoever else claims it. */
+  /** A local mirror retains the block, regardless of other claims. */
   mirrored?: boolean
 }
 
-/** A block as it goes into a sum. */
+/** A block's contribution to a summary. */
 export interface Summed {
   /** Its multihash and the digest of its claims. */
   part: Uint8Array
   size: number
-  /** 0 if nobody claims it. */
+  /** 0 if the block is unclaimed. */
   replicas: number
 }
 
-/** Parts of a fingerprint that are hashed at a time. */
+/** Fingerprint parts hashed per update. */
 const PARTS_MAX = 256
 
 interface Group {
   blocks: number
   bytes: number
-  /** What is not hashed yet, … */
+  /** Parts that are not hashed yet. */
   parts: Uint8Array[]
-  /** … and the hash of what came before it. It has memory of its own, which V8 does not see. */
+  /** Running hash of the earlier parts. Created lazily: it holds native memory that V8 does not track. */
   digest: Hash | undefined
 }
 
-/** The bit of an N, as a number that is not negative. */
+/** The bit for a replication factor, as an unsigned number. */
 export function bit(replicas: number): number {
   return (1 << (replicas - 1)) >>> 0
 }
@@ -50,9 +50,9 @@ function* replicasIn(bits: number): Generator<number, void> {
 
 export class Sum {
   readonly slot: number
-  /** Every N that is summed up. */
+  /** Bit set of the replication factors being summarized. */
   readonly bits: number
-  /** Its blocks of which every claim has ended. */
+  /** Totals of the blocks that have only tombstones. */
   readonly ended: EndedTotal = { blocks: 0, bytes: 0 }
   #groups: Map<number, Group> | undefined
 
@@ -72,7 +72,7 @@ export class Sum {
     if (this.#covers(replicas)) this.#count(size, replicas, multihashOf(key), digestOf(claims))
   }
 
-  /** The same for a block of which only that is known. */
+  /** Like `add`, for a block from the slot cache. */
   addSummed({ part, size, replicas }: Summed): void {
     if (replicas === 0) {
       this.ended.blocks++
@@ -110,14 +110,14 @@ export class Sum {
 
 function fingerprintOf({ parts, digest }: Group): string {
   const rest = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts)
-  // as a text, since memory that OpenSSL allocates costs more than the hash
+  // Digest to a string: a buffer allocated by OpenSSL costs more than the hash.
   const whole = digest === undefined ? hash('sha256', rest, 'binary') : digest.update(rest).digest('binary')
   return Buffer.from(whole, 'binary').toString('hex', 0, FINGERPRINT_BYTES)
 }
 
 let last: { claims: readonly Register[]; digest: Uint8Array } | undefined
 
-/** What was put together has the same claims, whose digest is worked out once. */
+/** Digest of a claim set. Memoizes the last one, since blocks of one upload have the same claims. */
 export function digestOf(claims: readonly Register[]): Uint8Array {
   if (last === undefined || !isUnchanged(last.claims, claims)) last = { claims, digest: claimsDigest(claims) }
   return last.digest

@@ -1,4 +1,4 @@
-/** The index as the source from which changed slots are summed up. */
+/** Adapter that reads slot contents from the index for slot summaries. */
 import type { Catalog } from './catalog.ts'
 import { type RowStat, rowStat } from './row.ts'
 import type { Run, SlotSource } from './slot-changes.ts'

@@ -1,4 +1,4 @@
-/** How a change of one row changes what is in use: bytes of each segment, and blocks and bytes in all. */
+/** Space accounting: the effect of a row change on each segment's live bytes and on the store's totals. */
 import type { BlockKey } from '@cairn/core'
 import { sectionHeadBytes } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
@@ -18,16 +18,16 @@ export interface RowChange {
   key: BlockKey
   before: Row | undefined
   after: Row | undefined
-  /** Written into the present segment, if there is one. */
+  /** A deletion marker written to the active segment, if any. */
   deletion?: unknown
 }
 
-/** The bytes of a segment that are in use for a block. */
+/** Live bytes that a block accounts for in its segment. */
 export function blockWeight(key: BlockKey, size: number): number {
   return sectionHeadBytes(key.length / 2, size) + size
 }
 
-/** What the change adds to and takes from the bytes in use of each segment. */
+/** Reports the change in live bytes of each affected segment. */
 export function weigh(change: RowChange, at: Position, add: (segment: number, weight: number) => void): void {
   const { key, before, after, deletion } = change
   if (before?.block !== after?.block) {
@@ -43,7 +43,7 @@ export function weigh(change: RowChange, at: Position, add: (segment: number, we
 }
 
 const NONE: readonly RowClaim[] = []
-/** Most blocks have a claim or two, for which a set is more work than a search. */
+/** Most blocks have a claim or two, for which a linear search beats a set. */
 const SEARCHED_MAX = 8
 
 function without(claims: readonly RowClaim[], others: readonly RowClaim[]): readonly RowClaim[] {

@@ -1,7 +1,7 @@
 /**
- * Unclaimed blocks, read from the index alone: proofs are only read when a block goes. Blocks that are held
- * are found through the slots that are known to have some. Collected ones are searched row by row, a stretch
- * at a time. The same search finds blocks with a live claim and many old ended ones.
+ * Listing of garbage collection candidates and tombstones, from the index alone. Held blocks are found
+ * through per-slot counts. Collected blocks are found by a paged scan, which also finds live blocks with many
+ * expired tombstones.
  */
 import { type BlockKey, isEnded, isMirrorClaim, isMirrorsOnly, SLOTS, sharedClaims } from '@cairn/core'
 import { type Aged, replicasOf } from '../contract/claims.ts'
@@ -12,11 +12,11 @@ import type { EndedSlots } from './slot-changes.ts'
 
 export interface EndedIn {
   catalog: Catalog
-  /** How long ago a claim is known to have ended, ms. */
+  /** Age of a tombstone, ms. */
   endedForMs: (claim: Aged) => number
 }
 
-/** Unclaimed blocks that are held in these slots, in one walk over the index. */
+/** The unclaimed blocks held in these slots, in one index scan. */
 export async function endedPage(
   where: EndedIn,
   { slots, read, unread, next, version }: EndedSlots
@@ -31,7 +31,7 @@ export async function endedPage(
   return { blocks, spent: [], next, slots, version }
 }
 
-/** Collected blocks, and old ended claims beside live ones, slot by slot until there are enough. */
+/** Collected blocks, and expired tombstones of live blocks, slot by slot until the page is full. */
 export async function collectedPage(where: EndedIn, options: EndedOptions): Promise<EndedPage> {
   const { fromSlot, limit, spentAfterMs = Number.POSITIVE_INFINITY } = options
   const { slots, end } = await where.catalog.run(fromSlot)
@@ -49,12 +49,12 @@ export async function collectedPage(where: EndedIn, options: EndedOptions): Prom
   return { ...page, next: end < SLOTS ? end : undefined }
 }
 
-/** For how long at least all of these claims have ended, ms. */
+/** Age of the youngest of these tombstones, ms. */
 function ageOf({ endedForMs }: EndedIn, claims: readonly Aged[]): number {
   return claims.reduce((least, claim) => Math.min(least, endedForMs(claim)), Number.POSITIVE_INFINITY)
 }
 
-/** Ended claims of mirrors are left out: their mirrors remove them. */
+/** Omits the tombstones of mirrors, which the mirrors remove themselves. */
 function endedCopy(where: EndedIn, key: BlockKey, { block, claims: all }: Row): EndedPage['blocks'] {
   if (!isEnded(all) || isMirrorsOnly(all)) return []
   const claims = sharedClaims(all) as readonly RowClaim[]

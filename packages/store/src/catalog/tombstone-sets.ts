@@ -1,15 +1,15 @@
 /**
- * The claims of unclaimed blocks, by a number. What is removed together has the same ones, which are kept
- * once for all of it.
+ * Intern table of tombstone sets, by id. Blocks that are deleted together have the same tombstones, which the
+ * slot cache then stores once.
  */
 import { isUnchanged } from '@cairn/core'
 import type { Fingerprinted } from './slot-digest.ts'
 
 export type Ending = Pick<Fingerprinted, 'replicas' | 'claims'>
 
-/** The last so many are kept. A long removal needs one a second. */
+/** Number of most recent sets retained. A long deletion adds one per second. */
 const ENDINGS_MAX = 1_024
-/** One with more claims is not kept, so that all take 1 MB at most. */
+/** Larger sets are not retained, which bounds the table at 1 MB. */
 const CLAIMS_MAX = 4
 const NOT_KEPT = 0
 
@@ -30,7 +30,7 @@ export class TombstoneSets {
     return this.#last
   }
 
-  /** Undefined if it is not kept any more. */
+  /** Undefined if the set is no longer retained. */
   of(number: number): Ending | undefined {
     return this.#byNumber.get(number)
   }

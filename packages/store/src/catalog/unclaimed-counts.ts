@@ -1,4 +1,4 @@
-/** How many unclaimed blocks each slot had when it was last summed up, and in which order that changed. */
+/** Per-slot counts of unclaimed blocks as of the last summary, versioned for incremental listing. */
 import { SLOTS } from '@cairn/core'
 import type { EndedTotal } from '../contract/store.ts'
 
@@ -11,19 +11,19 @@ export interface EndedSlotsOptions {
 export interface UnclaimedSlots {
   slots: number[]
   next: number | undefined
-  /** The present version. Asking with it as `since` gives only what has changed after this. */
+  /** The current version. Pass it as `since` to get only later changes. */
   version: number
 }
 
-/** Slots that share a page. A page is made when the first of them has an unclaimed block. */
+/** Slots per page. A page is allocated when one of its slots first has an unclaimed block. */
 const PAGE_SLOTS = 64
-/** What a page has of each slot. */
+/** Field offsets of a slot within a page. */
 const [BLOCKS, BYTES, VERSION, FIELDS] = [0, 1, 2, 3]
 
 export class Unclaimed {
   readonly #pages = new Array<Float64Array | undefined>(SLOTS / PAGE_SLOTS).fill(undefined)
   readonly #total: EndedTotal = { blocks: 0, bytes: 0 }
-  /** Rises with each look at a slot that has, or had, unclaimed blocks. */
+  /** Incremented whenever a slot that has or had unclaimed blocks is summarized. */
   #version = 0
 
   get total(): EndedTotal {
@@ -34,7 +34,7 @@ export class Unclaimed {
     return this.#read(slot, BLOCKS)
   }
 
-  /** The slot was summed up, and has these. */
+  /** Records the totals from a slot's summary. */
   note(slot: number, { blocks, bytes }: EndedTotal): void {
     if (blocks === 0 && this.#read(slot, VERSION) === 0) return
     this.#count(slot, blocks - this.#read(slot, BLOCKS), bytes - this.#read(slot, BYTES))
@@ -47,8 +47,8 @@ export class Unclaimed {
   }
 
   /**
-   * The next slots that have, or had, unclaimed blocks, and were summed up since a version. Ends once they
-   * have enough blocks together.
+   * The next slots that have or had unclaimed blocks and were summarized after version `since`. Stops once
+   * they hold `limit` blocks.
    */
   slots({ fromSlot, limit, since = 0 }: EndedSlotsOptions): UnclaimedSlots {
     const page: UnclaimedSlots = { slots: [], next: undefined, version: this.#version }

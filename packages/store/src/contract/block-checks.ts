@@ -1,11 +1,11 @@
-/** Blocks are kept whole, once, and are never returned damaged. */
+/** Store contract: blocks are stored intact and once, and are never returned corrupt. */
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { type BlockKey, blockKey } from '@cairn/core'
 import { type Facts, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
 
 export const blockChecks: Facts = {
-  'what is put is got, and survives opening again': async ({ store, reopen }) => {
+  'a stored block can be read, also after reopening': async ({ store, reopen }) => {
     const blocks = [
       sampleBlock(1, 0),
       sampleBlock(2, 1),
@@ -19,7 +19,7 @@ export const blockChecks: Facts = {
       assert.equal(again.usage().bytes, 2 * 1024 * 1024 + 1001)
     }
   },
-  'sha2-512 and blake3 name blocks too': async ({ store }) => {
+  'sha2-512 and blake3 keys are supported': async ({ store }) => {
     const text = new TextEncoder().encode('cairn')
     const sha512 = blockKey(Uint8Array.of(0x13, 64, ...hash('sha512', text, 'buffer')))
     // BLAKE3's own test vectors: the hash of no bytes.
@@ -29,7 +29,7 @@ export const blockChecks: Facts = {
     assert.deepEqual(await store.get(sha512), text)
     assert.deepEqual(await store.get(blake3), new Uint8Array(0))
   },
-  'a good copy is verified, and a bad one put aside': async ({ store, damage }, lost) => {
+  'verified() accepts an intact copy and drops a corrupt one': async ({ store, damage }, lost) => {
     const [good, bad] = [sampleBlock(1), sampleBlock(2)]
     await store.put([good, bad].map((block) => ({ ...block, claims: [ONE] })))
     await damage?.(bad.key)
@@ -39,7 +39,7 @@ export const blockChecks: Facts = {
     assert.equal(await store.verified(bad.key), undefined)
     assert.deepEqual(lost, [bad.key])
   },
-  'a copy goes under the very claims that are named alone, whatever comes meanwhile': async ({ store }) => {
+  'letGo deletes a copy only if its claims are unchanged, even in a race': async ({ store }) => {
     const blocks = [1, 2, 3, 4].map((seed) => sampleBlock(seed))
     const [same, other, ended, racing] = blocks.map(({ key }) => key) as [
       BlockKey,
@@ -57,11 +57,11 @@ export const blockChecks: Facts = {
     assert.equal(await store.get(same), undefined)
     for (const key of [other, ended, racing]) assert.ok(await store.get(key), key)
   },
-  'what was never put is absent': async ({ store }) => {
+  'a block that was never put is absent': async ({ store }) => {
     assert.equal(await store.get(sampleBlock(1).key), undefined)
     assert.equal(await store.stat(sampleBlock(1).key), undefined)
   },
-  'bytes that do not match their key are refused, and nothing of the call is kept': async ({ store }) => {
+  'bytes that do not match their key are rejected, and nothing is stored': async ({ store }) => {
     const [good, bad] = [sampleBlock(1), { ...sampleBlock(2), bytes: sampleBlock(3).bytes }]
     const error = await failure(
       store.put([
@@ -74,10 +74,10 @@ export const blockChecks: Facts = {
     assert.equal(await store.get(good.key), undefined)
     assert.equal(store.usage().blocks, 0)
   },
-  'a block above 2 MiB is refused': async ({ store }) => {
+  'a block above 2 MiB is rejected': async ({ store }) => {
     await failure(store.put([{ ...sampleBlock(1, 2 * 1024 * 1024 + 1), claims: [ONE] }]), 'BLOCK_TOO_LARGE')
   },
-  'the same block put many times at once is kept once': async ({ store }) => {
+  'concurrent puts of one block store it once': async ({ store }) => {
     const block = sampleBlock(1)
     const entry = { ...block, claims: [ONE] }
     await Promise.all(Array.from({ length: 20 }, () => store.put([entry, entry])))
@@ -85,7 +85,7 @@ export const blockChecks: Facts = {
     assert.equal(store.usage().bytes, block.bytes.length)
     const before = store.usage().diskBytes
     await store.put([entry])
-    assert.equal(store.usage().diskBytes, before, 'putting again costs no room')
+    assert.equal(store.usage().diskBytes, before, 'a repeated put uses no space')
   },
   'a deleted block is absent, and can be put again': async ({ store, reopen }) => {
     const [kept, gone] = [sampleBlock(1), sampleBlock(2)]
@@ -99,7 +99,7 @@ export const blockChecks: Facts = {
     assert.deepEqual(await again.get(gone.key), gone.bytes)
     assert.deepEqual((await again.stat(gone.key))?.claims, [TWO])
   },
-  'a damaged copy is never returned: it is told once, absent, and can be put again': async (opened, lost) => {
+  'a corrupt copy is never returned, is reported once, and can be replaced': async (opened, lost) => {
     const { store, damage } = opened
     if (damage === undefined) return
     const [hurt, fine] = [sampleBlock(1, 5000), sampleBlock(2, 5000)]
@@ -114,7 +114,7 @@ export const blockChecks: Facts = {
     await store.put([{ ...hurt, claims: [ONE] }])
     assert.deepEqual(await store.get(hurt.key), hurt.bytes)
   },
-  'the caller may change its bytes once a put settled, and those it got': async ({ store }) => {
+  'buffers passed to a settled put or returned by get may be modified': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     const mine = bytes.slice()
     await store.put([{ key, bytes: mine, claims: [ONE] }])

@@ -1,10 +1,10 @@
-/** Claims are kept with their blocks, and the latest of each claimant counts. */
+/** Store contract: claims are stored with their blocks, and each claimant's latest claim wins. */
 import assert from 'node:assert/strict'
 import type { BlockKey, HeldClaim } from '@cairn/core'
 import { type Facts, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
 
 export const claimChecks: Facts = {
-  'claims are kept with their proofs, sorted by claimant': async ({ store, reopen }) => {
+  'claims are stored with their proofs, sorted by claimant': async ({ store, reopen }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [TWO, ONE] }])
     for await (const again of nowAndReopened(store, reopen)) {
@@ -16,7 +16,7 @@ export const claimChecks: Facts = {
       })
     }
   },
-  'claims without bytes join a block that is held, durably': async ({ store, reopen }) => {
+  'claims without bytes are added durably to a held block': async ({ store, reopen }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [ONE] }])
     await store.put([{ key, claims: [TWO] }])
@@ -28,9 +28,7 @@ export const claimChecks: Facts = {
     await failure(store.put([{ key: sampleBlock(1).key, claims: [ONE] }]), 'NOT_FOUND')
     assert.equal(store.usage().blocks, 0)
   },
-  'claims for blocks that are not held are left out where the caller wants to hear of them': async ({
-    store
-  }) => {
+  'with `absent`, claims for missing blocks are skipped and reported': async ({ store }) => {
     const [held, other] = [sampleBlock(1), sampleBlock(2)]
     await store.put([{ ...held, claims: [ONE] }])
     const absent = new Set<BlockKey>()
@@ -43,13 +41,13 @@ export const claimChecks: Facts = {
     assert.deepEqual((await store.stat(held.key))?.claims, [ONE, ended])
     assert.equal(await store.known(other.key), undefined)
   },
-  'of many claims in one call none is kept when one is refused': async ({ store }) => {
+  'if one claim of a call is rejected, none is stored': async ({ store }) => {
     const blocks = Array.from({ length: 200 }, (_, i) => sampleBlock(i + 1))
     await store.put(blocks.slice(0, -1).map((block) => ({ ...block, claims: [ONE] })))
     await failure(store.put(blocks.map(({ key }) => ({ key, claims: [TWO] }))), 'NOT_FOUND')
     for (const { key } of blocks.slice(0, -1)) assert.deepEqual((await store.stat(key))?.claims, [ONE])
   },
-  'one call may bring the bytes and the claims of a block apart': async ({ store }) => {
+  'one call may carry the bytes and claims of a block in separate entries': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([
       { key, claims: [ONE] },
@@ -67,7 +65,7 @@ export const claimChecks: Facts = {
     await store.put([{ key, bytes, claims: [later, late] }])
     assert.deepEqual((await store.stat(key))?.claims, [later])
   },
-  'of two claims with one sequence the ended one wins': async ({ store }) => {
+  'at equal sequence, the tombstone wins': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     const ended = { ...ONE, live: false }
     await store.put([{ key, bytes, claims: [ONE] }])
@@ -75,7 +73,7 @@ export const claimChecks: Facts = {
     await store.put([{ key, claims: [ONE] }])
     assert.deepEqual((await store.stat(key))?.claims, [ended])
   },
-  'N is the most that a live claim wants, else the most that an ended one did': async ({ store }) => {
+  'the replication factor is the maximum over live claims, else tombstones': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [ONE, TWO] }])
     await store.put([{ key, claims: [{ ...TWO, live: false }] }])
@@ -83,7 +81,7 @@ export const claimChecks: Facts = {
     await store.put([{ key, claims: [{ ...ONE, live: false }] }])
     assert.equal((await store.stat(key))?.replicas, 5)
   },
-  "a malformed claim is the caller's bug": async ({ store }) => {
+  'a malformed claim throws RangeError': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     const wrong: Partial<HeldClaim>[] = [
       { claimant: '' },

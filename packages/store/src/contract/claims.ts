@@ -1,7 +1,6 @@
 /**
- * The claims on one block as a set of registers: how two sets merge, how many copies they ask for, how they
- * are written, and the digest by which two holders compare them. Merging in any order and any number of times
- * gives the same set (state-based CRDT, Shapiro et al. 2011).
+ * A block's claims as a set of last-writer-wins registers: merge, encoding, and the digest that anti-entropy
+ * compares. Merging is commutative, associative and idempotent (state-based CRDT, Shapiro et al. 2011).
  */
 import { hash } from 'node:crypto'
 import {
@@ -39,24 +38,26 @@ const claimCodec: Codec<HeldClaim> = struct({
   proof: bytes(PROOF_BYTES_MAX)
 })
 
-/** The claims of one block, on disk. */
+/** Encoding of one block's claims. */
 export const claimsCodec: Codec<HeldClaim[]> = list(claimCodec, CLAIMS_PER_BLOCK_MAX)
 
 const comparedCodec = list(struct({ claimant, sequence: varint, live: bool }), CLAIMS_PER_BLOCK_MAX)
 
 const CLAIMANT = new RegExp(`^(?:[0-9a-f]{2}){1,${CLAIMANT_BYTES_MAX}}$`)
 
-/** @throws RangeError for a claim that no caller may make. */
+/** @throws RangeError for a malformed claim */
 export function checkClaims(claims: readonly HeldClaim[]): void {
   for (const { claimant, sequence, replicas, proof } of claims) {
     if (!CLAIMANT.test(claimant)) {
-      throw new RangeError(`a claimant has 1 to ${CLAIMANT_BYTES_MAX} bytes`)
+      throw new RangeError(`a claimant must have 1 to ${CLAIMANT_BYTES_MAX} bytes`)
     }
-    if (!Number.isSafeInteger(sequence) || sequence < 0) throw new RangeError(`not a sequence: ${sequence}`)
+    if (!Number.isSafeInteger(sequence) || sequence < 0)
+      throw new RangeError(`invalid claim sequence: ${sequence}`)
     if (!Number.isInteger(replicas) || replicas < 1 || replicas > REPLICAS_MAX) {
-      throw new RangeError(`replicas are 1 to ${REPLICAS_MAX}, not ${replicas}`)
+      throw new RangeError(`replicas must be 1 to ${REPLICAS_MAX}, not ${replicas}`)
     }
-    if (proof.length > PROOF_BYTES_MAX) throw new RangeError(`a proof has at most ${PROOF_BYTES_MAX} bytes`)
+    if (proof.length > PROOF_BYTES_MAX)
+      throw new RangeError(`a proof must not exceed ${PROOF_BYTES_MAX} bytes`)
   }
 }
 
@@ -97,13 +98,20 @@ export function replaceClaims<C extends Register>(held: readonly C[], fresh: rea
   return [...merged.values()].sort(byClaimant)
 }
 
-/** Both together, sorted by claimant. @throws CairnError TOO_LARGE beyond `CLAIMS_PER_BLOCK_MAX` live ones */
+/**
+ * Merges two claim sets, sorted by claimant. @throws CairnError TOO_LARGE above `CLAIMS_PER_BLOCK_MAX` live
+ * claims
+ */
 export function mergeClaims<C extends Register & Aged>(held: readonly C[], added: readonly C[]): C[] {
   const merged = withinLimit(replaceClaims(held, newClaims(held, added)))
   if (merged.length <= CLAIMS_PER_BLOCK_MAX) return merged
-  throw new CairnError('TOO_LARGE', `a block is kept by ${CLAIMS_PER_BLOCK_MAX} names and pins already`, {
-    hint: 'let go of some that share it (cairn pin ls, cairn ref ls --all), or keep several below one'
-  })
+  throw new CairnError(
+    'TOO_LARGE',
+    `a block is already referenced by ${CLAIMS_PER_BLOCK_MAX} names and pins`,
+    {
+      hint: 'remove some that share it (cairn pin ls, cairn ref ls --all), or group several under one name'
+    }
+  )
 }
 
 export interface Aged {
@@ -127,9 +135,7 @@ function byClaimant(a: Register, b: Register): number {
   return a.claimant < b.claimant ? -1 : a.claimant > b.claimant ? 1 : 0
 }
 
-/**
- * The digest by which two holders compare a block's claims. Proofs are left out: a claim may have several.
- */
+/** The digest of a block's claims for anti-entropy. Excludes proofs, since one claim may have several. */
 export function claimsDigest(claims: readonly Register[]): Uint8Array {
   return hash('sha256', encode(comparedCodec, [...comparedClaims(claims)]), 'buffer')
 }

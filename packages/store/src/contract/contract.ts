@@ -1,6 +1,6 @@
 /**
- * What every store must do, as facts that can be run: `for (const [fact, check] of storeContract(open))
- * test(fact, check)`. Takes no test framework, so that other stores can run it under their own.
+ * The conformance suite for `Store` implementations: `for (const [name, check] of storeContract(open))
+ * test(name, check)`. It uses no test framework, so other stores can run it under their own.
  */
 import type { BlockKey } from '@cairn/core'
 import { blockChecks } from './block-checks.ts'

@@ -1,10 +1,10 @@
-/** A full store goes on serving, and a closed one refuses. */
+/** Store contract: a full store keeps serving, and a closed store rejects calls. */
 import assert from 'node:assert/strict'
 import { CairnError } from '@cairn/core'
 import { ENDED, type Facts, ONE, ROOMY_BYTES, type Sample, sampleBlock } from './samples.ts'
 
 export const limitChecks: Facts = {
-  'a full store refuses with FULL, reads, deletes, and takes again once there is room': async ({ store }) => {
+  'a full store rejects puts, serves reads and deletes, and recovers': async ({ store }) => {
     const held: Sample[] = []
     let refused: Sample | undefined
     let seed = 0
@@ -26,13 +26,13 @@ export const limitChecks: Facts = {
     for (const { key, bytes } of held) assert.deepEqual(await store.get(key), bytes)
     assert.equal(await store.get(refused.key), undefined)
     const over = held.map(({ key }) => ({ key, claims: [ENDED] }))
-    await store.put(over) // this is what leads to room
+    await store.put(over) // tombstones are accepted, since they free space
     await store.collect(over)
-    await until('there is room again', () => !store.usage().full)
+    await until('space is available again', () => !store.usage().full)
     await store.put([{ ...refused, claims: [ONE] }])
     assert.deepEqual(await store.get(refused.key), refused.bytes)
   },
-  'a closed store takes no calls': async ({ store }) => {
+  'a closed store rejects calls': async ({ store }) => {
     await store.close()
     await assert.rejects(store.get(sampleBlock(1).key), RangeError)
     await assert.rejects(store.put([{ ...sampleBlock(1), claims: [ONE] }]), RangeError)
@@ -40,7 +40,7 @@ export const limitChecks: Facts = {
   }
 }
 
-/** Waits, at most ten seconds, for what a store does in its own time, such as compaction. */
+/** Waits up to ten seconds for background work such as compaction. */
 async function until(what: string, condition: () => boolean): Promise<void> {
   for (let i = 0; i < 1000; i++) {
     if (condition()) return

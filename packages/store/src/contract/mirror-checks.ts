@@ -1,4 +1,4 @@
-/** A copy that only a mirror claims is read, and does not count as a copy. */
+/** Store contract: a copy claimed only by a mirror is readable, but does not count as a replica. */
 import assert from 'node:assert/strict'
 import { slotOf } from '@cairn/core'
 import {
@@ -17,7 +17,7 @@ const MIRRORS_END = { ...MIRRORS, sequence: 2, live: false }
 const listed = { collected: false, fromSlot: 0, limit: 10 }
 
 export const mirrorChecks: Facts = {
-  'a copy under a mirror alone is read, and is no copy to anybody who counts': async ({ store, reopen }) => {
+  'a mirror-only copy is readable and does not count as a replica': async ({ store, reopen }) => {
     const one = sampleBlock(1)
     await store.put([{ ...one, claims: [MIRRORS] }])
     for await (const again of nowAndReopened(store, reopen)) {
@@ -37,18 +37,18 @@ export const mirrorChecks: Facts = {
       assert.deepEqual(page.keys, [one.key])
     }
   },
-  "a holder's copy that a mirror keeps too counts as before, and does not go": async ({ store }) => {
+  'a replica that a mirror also claims still counts, and is not deleted': async ({ store }) => {
     const one = sampleBlock(1)
     await store.put([{ ...one, claims: [ONE] }])
     const before = await store.changes(10)
     await store.put([{ key: one.key, claims: [MIRRORS] }])
-    assert.deepEqual(await store.changes(10), before, 'compared by what is shared')
+    assert.deepEqual(await store.changes(10), before, 'mirror claims are not compared')
     assert.equal((await store.heads([one.key]))[0]?.mirrored, true)
     assert.deepEqual((await store.stat(one.key))?.claims, [ONE])
     await store.letGo([{ key: one.key, claims: [ONE] }])
     await store.put([{ key: one.key, claims: [ENDED] }])
-    assert.deepEqual((await store.changes(10))[0]?.blocks, 0, 'nobody claims it')
-    assert.deepEqual((await store.ended(listed)).blocks, [], 'but the mirror does')
+    assert.deepEqual((await store.changes(10))[0]?.blocks, 0, 'no shared claim is live')
+    assert.deepEqual((await store.ended(listed)).blocks, [], 'the mirror still retains it')
     await store.collect([{ key: one.key, claims: [ENDED] }])
     assert.deepEqual(await store.get(one.key), one.bytes)
     await store.unmirror([{ key: one.key, claim: MIRRORS_END }])
@@ -61,7 +61,7 @@ export const mirrorChecks: Facts = {
     assert.equal(await store.get(one.key), undefined)
     assert.equal((await store.known(one.key))?.held, false)
   },
-  "what a mirror's end leaves to nobody goes, and what others keep stays": async ({ store, reopen }) => {
+  'unmirror deletes only the blocks that no other claim retains': async ({ store, reopen }) => {
     const [alone, both, other] = [1, 2, 3].map((seed) => sampleBlock(seed)) as [Sample, Sample, Sample]
     const another = sampleClaim(`02${'ab'.repeat(32)}`)
     await store.put([
@@ -83,7 +83,7 @@ export const mirrorChecks: Facts = {
       )
     }
   },
-  'an older end does not take from a mirror what it has claimed again': async ({ store }) => {
+  'a stale unmirror does not override a newer claim of the mirror': async ({ store }) => {
     const one = sampleBlock(1)
     await store.put([{ ...one, claims: [{ ...MIRRORS, sequence: 3 }] }])
     await store.unmirror([{ key: one.key, claim: MIRRORS_END }])

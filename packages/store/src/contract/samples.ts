@@ -1,17 +1,17 @@
-/** What the facts of the contract are told with: sample blocks and claims, and a store for each check. */
+/** Fixtures of the store contract: sample blocks and claims, and the store under test. */
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { type BlockKey, blockKey, CairnError, fromHex, type HeldClaim } from '@cairn/core'
 import type { Store } from './store.ts'
 
-/** A new, empty store for one check. @param capacity how many bytes it has room for */
+/** A new, empty store for one check. */
 export interface Opened {
   store: Store
-  /** Closes the store, and leaves nothing behind. */
+  /** Closes the store and removes its data. */
   close: () => Promise<void>
-  /** Closes and opens the store again. Absent if it keeps nothing. */
+  /** Closes and reopens the store. Absent if the store is not persistent. */
   reopen?: () => Promise<Store>
-  /** Damages the copy of a block without the store's knowledge. Absent if that can't be done. */
+  /** Corrupts a block without the store's knowledge. Absent if that is impossible. */
   damage?: (key: BlockKey) => Promise<void>
 }
 
@@ -20,14 +20,14 @@ export interface ContractOptions {
   onLost: (key: BlockKey) => void
 }
 
-/** Room for all that the facts put, and for the least that a disk store takes. */
+/** Enough capacity for every check, and above the minimum of a disk store. */
 export const ROOMY_BYTES = 40 * 1024 * 1024
 
-/** What a fact does with a new store. `lost` has the keys of the copies that the store told as lost. */
+/** One check against a new store. `lost` collects the keys that the store reports to `onLost`. */
 export type Check = (opened: Opened, lost: BlockKey[]) => Promise<void>
 export type Facts = Readonly<Record<string, Check>>
 
-/** A block of `size` bytes that no other `seed` gives, and its key. */
+/** A block of `size` bytes that is unique to `seed`, and its key. */
 export function sampleBlock(seed: number, size = 100): { key: BlockKey; bytes: Uint8Array } {
   const bytes = new Uint8Array(size)
   const view = new DataView(bytes.buffer)
@@ -55,7 +55,7 @@ function sha256Key(bytes: Uint8Array): BlockKey {
   return blockKey(Uint8Array.of(0x12, 32, ...hash('sha256', bytes, 'buffer')))
 }
 
-/** `count` blocks of one slot, as one block in 2^16 is. Remembered, because the search takes a while. */
+/** `count` blocks of the same slot. Memoized, because only one block in 2^16 qualifies. */
 export function sameSlot(count: number): Sample[] {
   const [high, low] = fromHex(sampleBlock(1).key.slice(4, 8))
   for (; found.length < count; nextSeed++) {
@@ -69,13 +69,13 @@ export function sameSlot(count: number): Sample[] {
 const found: Sample[] = []
 let nextSeed = 2
 
-/** The store as it is, and then as it is once opened again. */
+/** Yields the store, then the reopened store. */
 export async function* nowAndReopened(store: Store, reopen?: () => Promise<Store>): AsyncGenerator<Store> {
   yield store
   if (reopen) yield await reopen()
 }
 
-/** The error with which `work` fails. It must have this code. */
+/** Asserts that `work` fails with this code, and returns the error. */
 export async function failure(work: Promise<unknown>, code: string): Promise<CairnError> {
   try {
     await work
@@ -84,5 +84,5 @@ export async function failure(work: Promise<unknown>, code: string): Promise<Cai
     assert.equal(error.code, code)
     return error
   }
-  assert.fail(`no ${code}`)
+  assert.fail(`expected the error ${code}`)
 }

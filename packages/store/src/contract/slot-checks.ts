@@ -1,4 +1,4 @@
-/** Slots are listed and summed up, which is how members compare what they hold. */
+/** Store contract: the slot listings and summaries that anti-entropy compares. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { type BlockKey, concat, fromHex, type HeldClaim, slotOf, toHex } from '@cairn/core'
@@ -7,7 +7,7 @@ import { type Facts, nowAndReopened, ONE, type Sample, sameSlot, sampleBlock, TW
 import type { BlockStat, SlotSummary, Store } from './store.ts'
 
 export const listChecks: Facts = {
-  'a slot is listed in order of key, in pages': async ({ store, reopen }) => {
+  'a slot is listed in key order, in pages': async ({ store, reopen }) => {
     const blocks = sameSlot(5)
     const slot = slotOf(blocks[0]?.key as BlockKey)
     const other = sampleBlock(0)
@@ -28,7 +28,7 @@ export const listChecks: Facts = {
       assert.deepEqual(await again.list(slot === 0 ? 1 : slot - 1, { limit: 3 }), [])
     }
   },
-  'many slots are listed at once as one by one': async ({ store, reopen }) => {
+  'a batched listing equals the individual listings': async ({ store, reopen }) => {
     const blocks = [...Array.from({ length: 40 }, (_, i) => sampleBlock(i)), ...sameSlot(5)]
     await store.put(blocks.map((block) => ({ ...block, claims: [TWO, ONE] })))
     const slots = [...new Set(blocks.map(({ key }) => slotOf(key)))].reverse()
@@ -41,7 +41,7 @@ export const listChecks: Facts = {
       assert.deepEqual(await again.lists([], 3), new Map())
     }
   },
-  'heads are stats but for the proofs, in the order asked; what is not held has none': async ({ store }) => {
+  'heads are stats without proofs, in request order': async ({ store }) => {
     const [one, two] = [sampleBlock(1), sampleBlock(2)]
     await store.put([{ ...one, claims: [TWO, ONE] }])
     const [first, none, second] = await store.heads([one.key, two.key, one.key])
@@ -52,9 +52,7 @@ export const listChecks: Facts = {
       of.map(({ claimant, sequence, live }) => [claimant, sequence, live])
     assert.deepEqual(said(first?.claims), said(claims))
   },
-  'read gives bytes and claims with proofs, in the order asked; none of what is not held': async ({
-    store
-  }) => {
+  'read returns bytes and claims with proofs, in request order': async ({ store }) => {
     const [one, two, none] = [sampleBlock(1), sampleBlock(2), sampleBlock(3)]
     await store.put([
       { ...one, claims: [ONE, TWO] },
@@ -70,7 +68,7 @@ export const listChecks: Facts = {
 }
 
 export const changeChecks: Facts = {
-  'after open every slot that holds blocks has changed, once': async ({ store, reopen }) => {
+  'after opening, every non-empty slot is reported once': async ({ store, reopen }) => {
     const blocks = [...sameSlot(3), sampleBlock(0)]
     await store.put(blocks.map((block) => ({ ...block, claims: [ONE] })))
     const first = await drain(store)
@@ -78,7 +76,7 @@ export const changeChecks: Facts = {
     assert.deepEqual(await store.changes(100), [])
     if (reopen) assert.deepEqual(await drain(await reopen()), first)
   },
-  'a slot whose blocks want different N has a summary for each': async ({ store }) => {
+  'a slot has one summary per replication factor': async ({ store }) => {
     const [a, b, c] = sameSlot(3)
     await store.put([
       { ...a, claims: [ONE] },
@@ -94,7 +92,7 @@ export const changeChecks: Facts = {
       ]
     )
   },
-  'a put, a claim and a delete each change the summary, and back': async ({ store }) => {
+  'puts, claims and deletes change the summary reversibly': async ({ store }) => {
     const [a, b] = sameSlot(2) as [Sample, Sample]
     await store.put([{ ...a, claims: [ONE] }])
     const [before] = await drain(store)
@@ -105,7 +103,7 @@ export const changeChecks: Facts = {
     await store.put([{ key: a.key, claims: [{ ...ONE, sequence: 2 }] }])
     assert.notEqual((await drain(store))[0]?.fingerprint, before?.fingerprint)
   },
-  'what became empty is returned once, with no blocks': async ({ store }) => {
+  'an emptied slot is reported once, with no blocks': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     const empty = { slot: slotOf(key), replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }
     await store.put([{ key, bytes, claims: [ONE] }])
@@ -118,13 +116,13 @@ export const changeChecks: Facts = {
     assert.deepEqual(await drain(store), [{ ...empty, replicas: 5 }])
     assert.deepEqual(await drain(store), [])
   },
-  'what came and went between two calls is not returned': async ({ store }) => {
+  'a block added and deleted between two calls is not reported': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [ONE] }])
     await store.delete([key])
     assert.deepEqual(await drain(store), [])
   },
-  'the fingerprint does not depend on the order of arrival, nor on proofs': async ({ store }) => {
+  'the fingerprint is independent of arrival order and of proofs': async ({ store }) => {
     const blocks = sameSlot(3)
     const claims = [{ ...TWO, proof: new Uint8Array(9) }, ONE]
     for (const block of blocks.toReversed()) await store.put([{ ...block, claims }])
@@ -132,7 +130,7 @@ export const changeChecks: Facts = {
   }
 }
 
-/** Takes all changes, in calls of two. */
+/** Drains all changes, two at a time. */
 async function drain(store: Store): Promise<SlotSummary[]> {
   const all: SlotSummary[] = []
   for (;;) {

@@ -1,34 +1,34 @@
 /**
- * What a block store is, whether it keeps blocks in memory or in segments on a disk: the types and limits
- * that all stores share. `contract.ts` has the same as tests.
+ * The `Store` interface, with the types and limits that the memory and disk stores share. `contract.ts` is
+ * its conformance suite. An ended claim is a tombstone; a block that has only tombstones is unclaimed.
  */
 import type { Usage } from '@cairn/blocks'
 import { type BlockKey, type HeldClaim, PART_BYTES_MAX, type Register, type SlotSummary } from '@cairn/core'
 
 /** A claimant is a kind and a hash of owner and id (core's `claimantOf`). */
 export const CLAIMANT_BYTES_MAX = 33
-/** A claim's proof is the signed part that it came in. */
+/** A claim's proof is the signed part that carried it. */
 export const PROOF_BYTES_MAX = PART_BYTES_MAX
 /**
- * Claims on one block, with those that ended lately: an upload every three minutes, for as long as an end is
- * remembered. Each takes 65 bytes in the index, which are written again with each change.
+ * Maximum claims per block, including tombstones: one upload every three minutes for as long as tombstones
+ * are retained. Each takes 65 bytes of the index row, which is rewritten on every change.
  */
 export const CLAIMS_PER_BLOCK_MAX = 4096
 export interface Entry {
   key: BlockKey
-  /** Absent if claims are only added to a block that is held already. Must not change until `put` settles. */
+  /** Omit to add claims to a block that is already held. Must not be modified until `put` settles. */
   bytes?: Uint8Array
   claims: readonly HeldClaim[]
-  /** The caller has just compared the bytes with the key, so they are not hashed again. */
+  /** The caller has just verified the bytes against the key, so they are not hashed again. */
   verified?: true
-  /** How long others have known that these claims ended, ms; 0 if absent. */
+  /** Age of the tombstones among the claims, as reported by other nodes, ms. Default 0. */
   endedForMs?: number
 }
 
-/** What a claim says, without what proves it. */
+/** A claim without its proof. */
 export type ClaimHead = Omit<HeldClaim, 'proof'>
 
-/** What the index knows of a block. No segment is read for it. */
+/** The index's data on a block. Obtaining it reads no segment. */
 export interface BlockHead {
   key: BlockKey
   size: number
@@ -36,11 +36,11 @@ export interface BlockHead {
   replicas: number
   /** Sorted by claimant, without those of mirrors. */
   claims: readonly ClaimHead[]
-  /** A mirror here keeps it, so it must not be let go of. */
+  /** A local mirror retains the block, so it must not be trimmed. */
   mirrored?: true
 }
 
-/** A block as it goes to another member. */
+/** A block as it is sent to another node. */
 export interface HeldBlock {
   bytes: Uint8Array
   claims: readonly HeldClaim[]
@@ -49,18 +49,18 @@ export interface HeldBlock {
 export interface BlockStat {
   key: BlockKey
   size: number
-  /** The most that a live claim wants; if none is live, the most that an ended one did; 1 if none at all. */
+  /** Replication factor: the maximum over live claims, else over tombstones, else 1. */
   replicas: number
   /** Sorted by claimant. */
   claims: readonly HeldClaim[]
 }
 
-/** A block that is held or was collected. Its ended claims stop an older claim from bringing it back. */
+/** A held or collected block. Its tombstones prevent an older claim from resurrecting it. */
 export interface KnownBlock extends Omit<BlockStat, 'size'> {
   held: boolean
 }
 
-/** The same without proofs, read from the index alone. */
+/** `KnownBlock` without proofs, read from the index alone. */
 export type KnownHead = Omit<KnownBlock, 'claims'> & Pick<BlockHead, 'claims'>
 
 export type { SlotSummary } from '@cairn/core'
@@ -75,42 +75,42 @@ export interface EndedOptions {
   collected: boolean
   fromSlot: number
   limit: number
-  /** For blocks that are held: only in slots that changed since the page with this `version`. */
+  /** For held blocks: only slots that changed since the page with this `version`. */
   since?: number
-  /** With `collected`: also list claims that ended this long ago on blocks that somebody still claims, ms. */
+  /** With `collected`: also list tombstones of at least this age on blocks that are still claimed, ms. */
   spentAfterMs?: number
 }
 
 export interface EndedPage {
   blocks: EndedCopy[]
-  /** Blocks with a live claim and many old ended ones, and those. */
+  /** Claimed blocks with many expired tombstones, each with those tombstones. */
   spent: EndedCopy[]
   next: number | undefined
-  /** For blocks that are held: the slots that were looked into, and the version to ask with next. */
+  /** For held blocks: the slots that were examined, and the version to pass next. */
   slots?: readonly number[]
   version?: number
 }
 
-/** Unclaimed blocks that are held. */
+/** Totals of the unclaimed blocks that are held. */
 export interface EndedTotal {
   blocks: number
   bytes: number
 }
 
-/** A block with ended claims. By this machine's clock all ended at least this long ago; 0 if unknown. */
+/** A block with tombstones. `forMs` is the age of the youngest by the local clock; 0 if unknown. */
 export interface EndedCopy extends KnownCopy {
   replicas: number
   size: number
   forMs: number
 }
 
-/** Old ended claims are dropped only if there are this many: the block is then written again. A guess. */
+/** Expired tombstones of a claimed block are dropped only from this many on, since it is rewritten. */
 export const SPENT_LEAST = 16
-/** Blocks with such claims on one page. */
+/** Maximum number of such blocks per page. */
 export const SPENT_PAGE = 8
 
 export interface MirroredOptions {
-  /** The mirror's claimant, as `claimantOf` gives it. */
+  /** The mirror's claimant, from `claimantOf`. */
   claimant: string
   fromSlot: number
   limit: number
@@ -121,7 +121,7 @@ export interface MirroredPage {
   next: number | undefined
 }
 
-/** A block, and the claims that it had when it was agreed that it may go. */
+/** A block, and the claims that it had when its deletion was agreed. */
 export interface KnownCopy {
   key: BlockKey
   claims: readonly Register[]
@@ -129,77 +129,76 @@ export interface KnownCopy {
 
 export interface Store {
   /**
-   * Once it resolves, data, directory entries and claims are durable. Bytes are compared with their keys
-   * before anything is written. If the call rejects with one of the codes below, it has stored nothing. After
-   * a crash each entry is either whole or absent. Putting the same again writes nothing. A full store still
-   * takes as many ends of claims as it has room for, if the call has nothing else: it then rejects with FULL,
-   * and the next call goes on.
-   *
-   * With `absent`, claims for blocks that are not held are left out, and the keys of those added to it.
-   *
-   * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, NOT_FOUND (claims for a block not held, unless they
-   * have all ended), FULL, READ_ONLY, TOO_MANY_FILES, DISK_FAILED. RangeError for a malformed claim.
+   * Stores blocks and claims. When it resolves, data, directory entries and claims are durable. Bytes are
+   * verified before anything is written, and a call rejected with one of the codes below has stored nothing.
+   * After a crash each entry is either complete or absent. Repeating a put writes nothing.
+   * Exception: for a call with only tombstones, a full store writes as many as fit and then rejects with
+   * FULL; the next call continues.
+   * With `absent`, claims for blocks that are not held are skipped, and their keys are added to the set.
+   * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, NOT_FOUND (live claims for a block that is not held),
+   * FULL, READ_ONLY, TOO_MANY_FILES, DISK_FAILED. RangeError for a malformed claim.
    */
   put(entries: readonly Entry[], absent?: Set<BlockKey>): Promise<void>
-  /** Verified before it is returned. A damaged copy is deleted, told to `onLost`, and counts as absent. */
+  /** Returns verified bytes. A corrupt copy is deleted, reported to `onLost`, and treated as absent. */
   get(key: BlockKey): Promise<Uint8Array | undefined>
   /**
-   * As `get` for each key. The results are in the order of the keys, the reads in that of the disk.
-   * `asTheyAre`: they are not verified, for a reader who does that.
+   * Batched `get`. Reads in disk order and returns results in key order. `asTheyAre` skips verification, for
+   * a reader that verifies the bytes itself.
    */
   getMany(keys: readonly BlockKey[], asTheyAre?: boolean): Promise<(Uint8Array | undefined)[]>
   stat(key: BlockKey): Promise<BlockStat | undefined>
   /**
-   * Like `stat`, but only if the copy's bytes were verified within the scrub period, or are so now. A promise
-   * to keep the copy can rely on that.
+   * Like `stat`, but only if the bytes were verified within the scrub period or verify now. A promise to
+   * retain the copy can rely on it.
    */
   verified(key: BlockKey): Promise<BlockStat | undefined>
   /**
-   * Blocks with their claims, for other members. The bytes are not verified here: each member does that with
-   * what it gets, and says which copy was wrong.
+   * Blocks with their claims, for other nodes. The bytes are not verified here: the receiver verifies them
+   * and reports corrupt copies.
    */
   read(keys: readonly BlockKey[]): Promise<(HeldBlock | undefined)[]>
   /** The heads of these keys, in their order. */
   heads(keys: readonly BlockKey[]): Promise<(BlockHead | undefined)[]>
-  /** As `stat`, but also of a block that was collected. */
+  /** Like `stat`, but includes collected blocks. */
   known(key: BlockKey): Promise<KnownBlock | undefined>
-  /** As `known` for each key, in one go. */
+  /** Batched `known`. */
   knownMany(keys: readonly BlockKey[]): Promise<(KnownBlock | undefined)[]>
-  /** As `heads`, but also of blocks that were collected. */
+  /** Like `heads`, but includes collected blocks. */
   knownHeads(keys: readonly BlockKey[]): Promise<(KnownHead | undefined)[]>
-  /** The blocks of a slot, sorted by key, without those that are here only for mirrors. */
+  /** The blocks of a slot in key order, without those held only for mirrors. */
   list(slot: number, options: ListOptions): Promise<BlockHead[]>
-  /** The first blocks of each of these slots, at most `limit` a slot. Cheaper than one slot at a time. */
+  /** The first `limit` blocks of each slot. Cheaper than one `list` per slot. */
   lists(slots: readonly number[], limit: number): Promise<Map<number, BlockHead[]>>
   /**
-   * Unclaimed blocks, those that are held or those that were `collected`, slot by slot until there are
-   * `limit`. `next` is where to go on, and undefined at the end. Blocks that are held are listed as of the
-   * last `changes`.
+   * Unclaimed blocks, either held or `collected`, slot by slot until there are `limit`. `next` is the slot to
+   * continue from; undefined at the end. Held blocks are listed as of the last `changes`.
    */
   ended(options: EndedOptions): Promise<EndedPage>
   /** How many unclaimed blocks are held, as of the last `changes`. */
   endedTotal(): EndedTotal
   /** Deletes blocks with their claims, durably. Ignores keys that are not held. */
   delete(keys: readonly BlockKey[]): Promise<void>
-  /** The same, but only for blocks whose claims are still exactly these, and that no mirror here keeps. */
+  /**
+   * Trims surplus replicas: deletes blocks whose claims are still exactly these and that no mirror retains.
+   */
   letGo(copies: readonly KnownCopy[]): Promise<void>
-  /** Deletes unclaimed blocks, and keeps their ended claims, so that no older claim brings them back. */
+  /** Garbage collection: deletes unclaimed blocks, and keeps their tombstones to prevent resurrection. */
   collect(copies: readonly KnownCopy[]): Promise<void>
   /**
-   * Forgets ended claims: all of a collected block, if they are these, or these of a block that is held and
-   * has others. Ignores blocks whose claims have changed.
+   * Drops tombstones: all of a collected block, or the given ones of a block that is still claimed. Ignores
+   * blocks whose claims have changed.
    */
   forget(copies: readonly KnownCopy[]): Promise<void>
-  /** For each key, the bytes of the block if this mirror's live claim keeps it. Reads the index alone. */
+  /** For each key, the block's size if this mirror's live claim retains it. Reads only the index. */
   mirroredSizes(keys: readonly BlockKey[], claimant: string): Promise<(number | undefined)[]>
-  /** Blocks that a mirror's live claim keeps, slot by slot until there are `limit`. */
+  /** Blocks that a mirror's live claim retains, slot by slot until there are `limit`. */
   listMirrored(options: MirroredOptions): Promise<MirroredPage>
-  /** Ends a mirror's claims, and deletes blocks that nothing else keeps. */
+  /** Ends a mirror's claims, and deletes the blocks that no other claim retains. */
   unmirror(entries: readonly { key: BlockKey; claim: HeldClaim }[]): Promise<void>
   /**
-   * What has changed since it was last returned, at most `limit` summaries. After the opening that is
-   * everything; [] means nothing. A slot that has lost its last block of an N is returned once with `blocks`
-   * 0.
+   * At most `limit` summaries of slots that changed since they were last returned; after opening, that is
+   * every non-empty slot. A slot that lost its last block of a replication factor is returned once, with
+   * `blocks` 0.
    */
   changes(limit: number): Promise<SlotSummary[]>
   usage(): Usage
@@ -208,10 +207,10 @@ export interface Store {
 
 /** Options that every store takes. */
 export interface StoreOptions {
-  /** Bytes that the store may take in all, at least `CAPACITY_MIN` on a disk. */
+  /** Maximum total size in bytes. A disk store needs at least `CAPACITY_MIN`. */
   capacity: number
-  /** A copy was found damaged and deleted, so the block is missing from now on. */
+  /** Called when a corrupt copy has been deleted. */
   onLost?: (key: BlockKey, replicas: number | undefined) => void
-  /** This machine's clock, ms. */
+  /** The local wall clock, ms since 1970. */
   nowMs?: () => number
 }

@@ -1,4 +1,4 @@
-/** Blocks whose claims have ended are collected, and in time forgotten. */
+/** Store contract: garbage collection of unclaimed blocks, and expiry of their tombstones. */
 import assert from 'node:assert/strict'
 import { CairnError, slotOf, toHex } from '@cairn/core'
 import {
@@ -15,7 +15,7 @@ import {
 import { SPENT_LEAST } from './store.ts'
 
 export const collectChecks: Facts = {
-  'a block whose claims have all ended is told apart, and in no slot': async ({ store, reopen }) => {
+  'a block with only tombstones is listed as unclaimed, and is in no summary': async ({ store, reopen }) => {
     const [ended, mixed, bare] = [1, 2, 3].map((seed) => sampleBlock(seed)) as [Sample, Sample, Sample]
     await store.put([
       { ...ended, claims: [ENDED] },
@@ -35,7 +35,7 @@ export const collectChecks: Facts = {
         (await again.ended({ collected: false, fromSlot: slotOf(ended.key) + 1, limit: 10 })).blocks,
         []
       )
-      assert.ok(await again.get(ended.key), 'it is there until it is collected')
+      assert.ok(await again.get(ended.key), 'it is readable until it is collected')
       latest = again
     }
     await latest.put([{ key: ended.key, claims: [TWO] }])
@@ -46,14 +46,14 @@ export const collectChecks: Facts = {
       'claimed again'
     )
   },
-  'a collected block is gone, its claims are kept, and it can be put again': async ({ store, reopen }) => {
+  'a collected block leaves its tombstones, and can be put again': async ({ store, reopen }) => {
     const [one, two] = [sampleBlock(1), sampleBlock(2)]
     await store.put([one, two].map((block) => ({ ...block, claims: [ENDED] })))
     await store.collect([
       { key: one.key, claims: [ENDED] },
       { key: two.key, claims: [ENDED, TWO] }
     ])
-    assert.ok(await store.get(two.key), 'under other claims than those named it stays')
+    assert.ok(await store.get(two.key), 'it stays if its claims differ from those given')
     for await (const again of nowAndReopened(store, reopen)) {
       assert.equal(await again.get(one.key), undefined)
       assert.equal(await again.stat(one.key), undefined)
@@ -68,20 +68,20 @@ export const collectChecks: Facts = {
       )
       assert.deepEqual([again.usage().blocks, again.usage().bytes], [1, two.bytes.length])
       await again.put([{ key: one.key, claims: [{ ...TWO, live: false }] }])
-      assert.equal((await again.known(one.key))?.claims.length, 2, 'ended claims are added')
+      assert.equal((await again.known(one.key))?.claims.length, 2, 'tombstones are added')
       await assert.rejects(again.put([{ key: one.key, claims: [TWO] }]), (error) =>
         CairnError.is(error, 'NOT_FOUND')
       )
       await again.put([{ ...one, claims: [sampleClaim('04')] }])
       assert.deepEqual(await again.get(one.key), one.bytes)
-      assert.equal((await again.stat(one.key))?.claims.length, 3, 'and what had ended is not forgotten')
+      assert.equal((await again.stat(one.key))?.claims.length, 3, 'the tombstones are retained')
       await again.delete([one.key])
       assert.equal(await again.known(one.key), undefined)
       await again.put([{ ...one, claims: [ENDED] }])
       await again.collect([{ key: one.key, claims: [ENDED] }])
     }
   },
-  'what is claimed while it is collected stays': async ({ store }) => {
+  'a block that is claimed during collection stays': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [ENDED] }])
     const claim = store.put([{ key, claims: [TWO] }])
@@ -92,7 +92,7 @@ export const collectChecks: Facts = {
   }
 }
 
-/** How long ago the claims of these tests ended, ms. */
+/** Age of the tombstones in these checks, ms. */
 const OLD_MS = 1_000_000
 const OLD = Array.from({ length: SPENT_LEAST }, (_, i) => ({
   ...ENDED,
@@ -102,7 +102,7 @@ const OLD = Array.from({ length: SPENT_LEAST }, (_, i) => ({
 const page = { collected: true, fromSlot: 0, limit: 10, spentAfterMs: OLD_MS - 1_000 }
 
 export const forgetChecks: Facts = {
-  'what was collected is told with its age, and forgotten once that is enough': async ({ store, reopen }) => {
+  'collected blocks are listed with their age, and can be forgotten': async ({ store, reopen }) => {
     const [old, fresh] = [sampleBlock(1), sampleBlock(2)]
     await store.put([{ key: old.key, claims: [ENDED], endedForMs: OLD_MS }])
     await store.put([{ ...fresh, claims: [ENDED], endedForMs: OLD_MS }])
@@ -122,11 +122,11 @@ export const forgetChecks: Facts = {
       { key: fresh.key, claims: [ENDED] }
     ])
     assert.equal(await latest.known(old.key), undefined)
-    assert.equal((await latest.known(fresh.key))?.claims.length, 2, 'what has changed stays')
+    assert.equal((await latest.known(fresh.key))?.claims.length, 2, 'a block whose claims changed stays')
     await latest.put([{ ...old, claims: [ONE] }])
     assert.deepEqual((await latest.stat(old.key))?.claims, [ONE])
   },
-  'claims that ended long ago can be dropped where others live, and no more': async ({ store, reopen }) => {
+  'expired tombstones of a block are dropped only beside a live claim': async ({ store, reopen }) => {
     const [many, few] = [sampleBlock(1), sampleBlock(2)]
     const fresh = { ...ENDED, claimant: 'f0' }
     for (const block of [many, few]) await store.put([{ ...block, claims: [ONE, MIRRORS] }])
@@ -134,7 +134,7 @@ export const forgetChecks: Facts = {
     await store.put([{ key: many.key, claims: OLD, endedForMs: OLD_MS }])
     await store.put([{ key: few.key, claims: OLD.slice(1), endedForMs: OLD_MS }])
     await store.put([many, few].map(({ key }) => ({ key, claims: [fresh] })))
-    assert.deepEqual(await store.changes(10), before, 'what ended beside a live claim is not compared')
+    assert.deepEqual(await store.changes(10), before, 'tombstones beside a live claim are not compared')
     assert.deepEqual((await store.ended({ ...page, collected: false })).spent, [])
     const { blocks, spent } = await store.ended(page)
     assert.deepEqual(blocks, [])
@@ -146,8 +146,12 @@ export const forgetChecks: Facts = {
       { key: many.key, claims: OLD.map((claim) => ({ ...claim, sequence: 1 })) },
       { key: few.key, claims: [ONE, ...OLD.slice(1), fresh] }
     ])
-    assert.equal((await store.stat(many.key))?.claims.length, 2 + OLD.length, 'other claims than those')
-    assert.equal((await store.stat(few.key))?.claims.length, 1 + OLD.length, 'never all')
+    assert.equal((await store.stat(many.key))?.claims.length, 2 + OLD.length, 'the given claims differ')
+    assert.equal(
+      (await store.stat(few.key))?.claims.length,
+      1 + OLD.length,
+      'the last live claim is never dropped'
+    )
     await store.forget(spent)
     for await (const again of nowAndReopened(store, reopen)) {
       assert.deepEqual((await again.stat(many.key))?.claims, [ONE, fresh])

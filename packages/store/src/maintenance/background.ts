@@ -1,7 +1,7 @@
 /**
- * The jobs that work while nobody waits. The compactor is woken when something was deleted or refused. The
- * scrubber reads everything again once in six days (seven are promised). The watch looks after the files. The
- * first two have a budget of bytes a second, and go on where they were after a restart.
+ * Background maintenance loops: compaction (woken by deletions and by FULL), the scrub (one pass in six days;
+ * seven are promised) and the segment monitor. Compaction and the scrub are rate-limited and resume after a
+ * restart.
  */
 import type { ScrubStatus } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -20,20 +20,20 @@ import {
 } from './scrub.ts'
 import { type MonitorContext, SegmentMonitor } from './segment-monitor.ts'
 
-/** One round of the scrub, s. A day less than promised, because a node may be off for a while. */
+/** Duration of one scrub pass, s. A day less than promised, to allow for downtime. */
 const SCRUB_ROUND_S = 6 * 24 * 60 * 60
-/** The least speed. With it a round of 1 GiB takes an hour. */
+/** Minimum scrub rate: 1 GiB in about an hour. */
 const SCRUB_BYTES_PER_SECOND_MIN = 256 * 1024
-/** A segment that was verified less than this ago is not read again yet, ms. */
+/** Minimum interval between two scrubs of a segment, ms. */
 const SCRUB_EVERY_MS = SCRUB_ROUND_S * 1000
 const SCRUB_IDLE_MS = 60_000
-/** How often the index's checksums are checked, ms. For a million blocks this takes a second of processor. */
+/** Interval of the index checksum check, ms. It takes a second of CPU per million blocks. */
 const INDEX_EVERY_MS = 24 * 60 * 60 * 1000
-/** Everything is read again within this, ms. That is promised, and a day more than a round takes. */
+/** The promised scrub period, ms: a day longer than one pass. */
 const SCRUB_PROMISED_MS = SCRUB_EVERY_MS + 24 * 60 * 60 * 1000
-/** How often to look for something to compact, ms, if nothing wakes the compactor earlier. */
+/** Polling interval of an idle compactor, ms. */
 const COMPACT_IDLE_MS = 10_000
-/** A quarter of what an old disk can write. */
+/** A quarter of an old disk's write throughput. */
 export const COMPACT_BYTES_PER_SECOND = 32 * 1024 * 1024
 
 export interface BackgroundContext
@@ -41,7 +41,7 @@ export interface BackgroundContext
     Omit<MonitorContext, 'room'> {
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
-  /** Milliseconds since 1970, for when a segment was last verified. */
+  /** Wall clock for the stored scrub times, ms since 1970. */
   nowMs: () => number
   onError: (error: CairnError) => void
 }
@@ -63,7 +63,7 @@ export class Background {
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
   #lost = 0
   #indexReadMs: number
-  /** Calls of `compactNow` that wait. Meanwhile the budget does not apply. */
+  /** Pending calls of `compactNow`. They suspend the rate limit. */
   #hurried = 0
 
   constructor(context: BackgroundContext) {
@@ -87,12 +87,12 @@ export class Background {
     )
   }
 
-  /** Mends what the opening found missing. */
+  /** Salvages the segments that were found missing or truncated at open. */
   async mend(losses: readonly SegmentLoss[]): Promise<void> {
     if (losses.length > 0) this.#count(await this.#exclusive(() => this.#watch.mend(losses)))
   }
 
-  /** Compares the files with the index. Resolves with the blocks that were missing. */
+  /** Checks the segment files against the index. Resolves with the affected blocks. */
   async #look(): Promise<Salvaged> {
     return this.#count(await this.#exclusive(() => this.#watch.look()))
   }
@@ -102,7 +102,7 @@ export class Background {
     return mended
   }
 
-  /** Something was deleted, or there was no room: the compactor looks at once. */
+  /** Wakes the compactor, after a deletion or a write rejected with FULL. */
   wake(): void {
     this.#compactPace.wake()
   }
@@ -131,7 +131,7 @@ export class Background {
     return { ...status, oldestMs: Number.isFinite(oldestMs) ? oldestMs : 0, lost: this.#lost }
   }
 
-  /** Whether a sealed segment was verified within the scrub period. Newer ones were when written. */
+  /** Whether a sealed segment was verified within the scrub period. */
   isScrubbed(segment: number): boolean {
     const { segments, nowMs } = this.#context
     const row = segments.get(segment)
@@ -139,7 +139,7 @@ export class Background {
     return row?.sealed === true && atMs - readAtMs(row, atMs) < SCRUB_PROMISED_MS
   }
 
-  /** Reads and verifies everything, as fast as possible. @throws CairnError STORE_DAMAGED, UNREACHABLE */
+  /** Scrubs the whole store without a rate limit. @throws CairnError STORE_DAMAGED, UNREACHABLE */
   async scrubNow({ onProgress, signal }: ScrubOptions): Promise<ScrubReport> {
     const report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
     const pace = new RateLimiter(() => Number.POSITIVE_INFINITY)
@@ -164,12 +164,12 @@ export class Background {
     report.lost.push(...lost, ...saved)
     signal?.throwIfAborted()
     if (!pace.stopped) return report
-    throw new CairnError('UNREACHABLE', 'the store was closed before all was read', {
-      hint: 'start the node again, and the scrub'
+    throw new CairnError('UNREACHABLE', 'the store was closed before the scrub finished', {
+      hint: 'restart the node and run the scrub again'
     })
   }
 
-  /** Compacts as long as it is worth it. */
+  /** Compacts until no segment is worth it. */
   async compactNow(): Promise<void> {
     this.#hurried++
     this.#compactPace.wake()
@@ -199,7 +199,7 @@ export class Background {
 
   #compacting: Promise<unknown> = Promise.resolve()
 
-  /** One compaction at a time, because two must not empty the same segment. */
+  /** Serializes compaction and salvage, which must not work on the same segment at once. */
   #exclusive<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#compacting.then(work)
     this.#compacting = done.catch(() => undefined) // the caller handles the failure
@@ -237,7 +237,7 @@ export class Background {
   }
 }
 
-/** How many bytes a second the scrub may read, with this much on disk. */
+/** The scrub rate for a store of this size, in bytes per second. */
 export function scrubBytesPerSecond(bytes: number): number {
   return Math.max(SCRUB_BYTES_PER_SECOND_MIN, bytes / SCRUB_ROUND_S)
 }

@@ -1,8 +1,7 @@
 /**
- * Makes room. Of a sealed segment with little in use, what is in use is written again at the end, and the
- * file is removed. Normally that is done if less than half is in use, so that a freed byte costs at most one
- * that is written. Once room runs out, it is done with up to nine tenths in use. Reads are never held up, and
- * a crash may happen after any step.
+ * Segment compaction: copies the live data of a mostly dead segment to the end of the log and removes the
+ * file. The threshold is 50% live, or 90% when space is scarce. It never blocks reads, and is crash-safe
+ * after every step.
  */
 import type { BlockKey } from '@cairn/core'
 import type { Op } from '../blocks/operations.ts'
@@ -16,31 +15,31 @@ import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
 import type { RateLimiter } from './rate-limiter.ts'
 import type { ScrubContext } from './scrub.ts'
 
-/** How much of a segment may be in use for it to be compacted: a freed byte costs at most one written. */
+/** Maximum live fraction of a segment to compact: freeing a byte costs at most one written. */
 const IN_USE_MAX = 0.5
-/** The same when room runs out: each freed byte may cost up to nine. */
+/** The same when space is scarce: freeing a byte may cost nine. */
 const IN_USE_MAX_SCARCE = 0.9
-/** Room is scarce below this part of the capacity. */
+/** Space is scarce when less than this fraction of the capacity is free. */
 const SCARCE = 1 / 16
-/** Short sealed segments, from crashes, that are left alone: less than a quarter of the usual size. */
+/** Number of short sealed segments (under a quarter of the usual size) tolerated before they are merged. */
 const SHORT_MAX = 8
 /**
- * The part of the capacity that deletions may take. A deletion is kept while any older segment exists. Beyond
- * this limit the oldest segments are written again, one after the other, however much of them is in use. 32
- * GiB of a TiB are 700 million deletions.
+ * Fraction of the capacity that deletion markers may use. A marker is needed while any older segment exists,
+ * so above this limit the oldest segments are compacted however live they are. 32 GiB of one TiB hold 700
+ * million markers.
  */
 const DELETIONS_MAX = 1 / 32
-/** Bytes that are moved in one write. */
+/** Bytes relocated per write. */
 const MOVE_BYTES_MAX = 2 * 1024 * 1024
 const MOVE_OPS_MAX = 256
 
 export interface CompactContext extends ScrubContext {
   room: Room
-  /** Waits if more bytes were moved than the budget allows. */
+  /** Limits the rate at which bytes are relocated. */
   pace: RateLimiter
 }
 
-/** Compacts the segment with the best ratio. Returns false if none is worth it. */
+/** Compacts the segment with the lowest live fraction. Returns false if none is worth it. */
 export async function compactOne(context: CompactContext): Promise<boolean> {
   const scarce = context.room.full || context.room.free < context.room.capacity * SCARCE
   const victim = choose(context, scarce)
@@ -51,13 +50,13 @@ export async function compactOne(context: CompactContext): Promise<boolean> {
   return true
 }
 
-/** Removes the file of a segment in which nothing is needed any more. */
+/** Removes a segment that has no live data. */
 export async function dropSegment(
   { writer, files, room, segments }: Pick<CompactContext, 'writer' | 'files' | 'room' | 'segments'>,
   segment: number
 ): Promise<void> {
   const { size } = segments.get(segment) as SegmentRow
-  // Synced before the file goes. Otherwise a power cut could take the moves out of the index.
+  // Sync the index before removing the file, or a power failure could lose the new positions.
   await writer.setSegment(segment, { doomed: true })
   await files.remove(segment)
   room.segments -= size
@@ -71,7 +70,7 @@ function choose({ segments, writer, room }: CompactContext, scarce: boolean): nu
   let deletionBytes = 0
   const short: number[] = []
   for (const [segment, { size, live, deletions = 0, sealed, doomed }] of segments) {
-    if (doomed) return segment // removing it failed before, perhaps after its file was gone
+    if (doomed) return segment // an earlier removal failed, perhaps after the unlink
     deletionBytes += deletions * DELETION_WEIGHT_BYTES
     if (!sealed || segment === writer.segment) continue
     oldest = Math.min(segment, oldest ?? segment)
@@ -84,7 +83,7 @@ function choose({ segments, writer, room }: CompactContext, scarce: boolean): nu
   return deletionBytes > room.capacity * DELETIONS_MAX ? oldest : undefined
 }
 
-/** Seals the segment that is being written, if much of it was deleted. Only then it can be compacted. */
+/** Seals the active segment if it is mostly dead, so that it can be compacted. */
 async function sealActive({ segments, writer }: CompactContext): Promise<boolean> {
   const active = segments.get(writer.segment)
   if (active === undefined || active.size <= ALIGN_BYTES || active.live / active.size > IN_USE_MAX)
@@ -93,10 +92,7 @@ async function sealActive({ segments, writer }: CompactContext): Promise<boolean
   return true
 }
 
-/**
- * Writes everything again that is in use in the segment. Returns false if something is left, because it was
- * stopped or refused.
- */
+/** Relocates all live data of the segment. Returns false if some remains, after a stop or a failure. */
 async function empty(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
   const { files, catalog, nonce, segments, writer, pace } = context
   const { size } = segments.get(victim) as SegmentRow
@@ -145,13 +141,13 @@ async function* movesOf(
   if (ops.length > 0) yield ops
 }
 
-/** Whether a deletion is still needed: there is a segment that may hold what it deletes. */
+/** Whether a deletion marker is still needed, because a segment that may hold the deleted data exists. */
 function isNeeded(before: Position, victim: number, segments: ReadonlyMap<number, SegmentRow>): boolean {
   for (const segment of segments.keys()) if (segment !== victim && segment <= before.segment) return true
   return false
 }
 
-/** Damaged records hide what is in the segment, so every row of the index is looked at instead. */
+/** Fallback for a segment with corrupt records: finds its live data by scanning the whole index. */
 async function emptyByIndex({ catalog, reader, writer }: CompactContext, victim: number): Promise<boolean> {
   const inVictim = ({ segment }: Position): boolean => segment === victim
   for await (const [key, row] of catalog.all()) {

@@ -1,4 +1,4 @@
-/** A budget of bytes a second for work in the background. Whoever has spent too much waits. */
+/** Byte rate limiter for background work. Callers spend first and then wait until the debt is repaid. */
 const WAIT_MS_MAX = 1000
 
 export class RateLimiter {
@@ -12,7 +12,7 @@ export class RateLimiter {
     this.#bytesPerSecond = bytesPerSecond
   }
 
-  /** Resolves once the budget covers `bytes`, which were spent already. After `stop` it resolves at once. */
+  /** Accounts for `bytes` already spent, and resolves when the rate allows more, or at once after `stop`. */
   async spend(bytes: number): Promise<void> {
     this.#owed += bytes
     while (!this.#stopped) {
@@ -26,7 +26,7 @@ export class RateLimiter {
     }
   }
 
-  /** Waits, but not beyond `stop` or `wake`. Does not keep the process alive. */
+  /** Sleeps until the timeout, `stop` or `wake`. Does not keep the process alive. */
   wait(ms: number): Promise<void> {
     return this.#wait(ms, false)
   }
@@ -45,7 +45,7 @@ export class RateLimiter {
     })
   }
 
-  /** Ends all waiting. */
+  /** Wakes all sleepers. */
   wake(): void {
     for (const done of [...this.#waiting]) done()
   }

@@ -1,8 +1,8 @@
 /**
- * What happens when a store is opened. The index is compared with the segments. The end of the last segment,
- * which may not have been synced, is made certain. Groups that the index lacks are taken in. What is whole at
- * that end is written again instead of trusted, because after a failed sync the page cache may show bytes
- * that the disk never got (fsyncgate). Nothing else is ever cut.
+ * Crash recovery at open: checks the index against the segments, makes the possibly unsynced tail of the last
+ * segment durable, and replays the groups that the index lacks. Intact tail groups are rewritten rather than
+ * trusted, because after a failed fsync the page cache may show bytes that never reached the disk
+ * (fsyncgate). Only that tail is ever truncated.
  */
 import { rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -22,14 +22,14 @@ export interface Recovery {
   files: Files
   nonce: Buffer
   writeBufferBytes: number
-  /** The time now, s, by this machine's clock. */
+  /** The local wall clock, s. */
   nowS: number
-  /** Make the index again in any case. */
+  /** Rebuild the index unconditionally. */
   rebuild: boolean
   onProgress?: ((progress: RecoveryProgress) => void) | undefined
 }
 
-/** While segments are taken in: bytes that were read, and bytes that there are. */
+/** Replay progress: bytes read so far, total bytes, and blocks found. */
 export interface RecoveryProgress {
   bytes: number
   total: number
@@ -44,7 +44,7 @@ export interface Recovered {
   end: Position | undefined
   /** There may be rows with claims and no block. */
   orphans: boolean
-  /** Segments of which the disk has less than the index says. */
+  /** Segments that are missing or shorter than the index records. */
   losses: SegmentLoss[]
 }
 
@@ -52,7 +52,7 @@ const INDEX_NAME = 'index'
 const REBUILD_NAME = 'rebuild'
 const IN_USE_NAME = 'in-use'
 
-/** The nonce on the first segment page that can be read. */
+/** The nonce from the first readable segment header. */
 export async function segmentNonce(
   files: Files,
   sizes: ReadonlyMap<number, number>
@@ -68,12 +68,12 @@ export function indexDirectory(directory: string): string {
   return join(directory, INDEX_NAME)
 }
 
-/** A file that makes the next opening rebuild the index. */
+/** Marker file that makes the next open rebuild the index. */
 export function rebuildMark(directory: string): string {
   return join(directory, REBUILD_NAME)
 }
 
-/** A file that exists from before the index is opened until after it was closed. */
+/** Marker file that exists while the index is open. Finding it at open means a crash. */
 export function inUseMark(directory: string): string {
   return join(directory, IN_USE_NAME)
 }
@@ -83,7 +83,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
   const [mark, inUse] = [rebuildMark(files.directory), inUseMark(files.directory)]
   const [marked, crashed] = await Promise.all([isThere(mark), isThere(inUse)])
   const directory = indexDirectory(files.directory)
-  // The index itself may have ended the process, because LevelDB does not survive all kinds of damage.
+  // A corrupt index may have caused the crash: LevelDB aborts on some kinds of corruption.
   if (recovery.rebuild || marked || (crashed && !(await areTablesWhole(directory)))) {
     await Catalog.destroy(directory)
   }
@@ -105,7 +105,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
   }
 }
 
-/** Takes in what the index lacks. Undefined if it is damaged or belongs to other segments. */
+/** Replays what the index lacks. Undefined if the index is corrupt or belongs to other segments. */
 async function catchUp(
   recovery: Recovery,
   catalog: Catalog,
@@ -141,7 +141,7 @@ async function openCatalog(directory: string, writeBufferBytes: number): Promise
   }
 }
 
-/** Segments with their sizes. If the last one never got a group, it is removed. */
+/** Lists the segments with their sizes. Removes trailing files that lack a valid first page. */
 async function usableSegments({ files, nonce }: Recovery): Promise<Map<number, number>> {
   const sizes = await files.list()
   for (const segment of [...sizes.keys()].reverse()) {
@@ -155,7 +155,7 @@ async function usableSegments({ files, nonce }: Recovery): Promise<Map<number, n
   return sizes
 }
 
-/** Removes segments that compaction had finished with when the process stopped. */
+/** Finishes the segment removals that a stop interrupted. */
 async function finishRemovals(
   files: Files,
   sizes: Map<number, number>,
@@ -168,7 +168,7 @@ async function finishRemovals(
   }
 }
 
-/** What the disk had when the index was written, and no longer has. */
+/** The segments that are missing or shorter than the index records. */
 function lossesOf(
   segments: ReadonlyMap<number, SegmentRow>,
   sizes: ReadonlyMap<number, number>
@@ -245,7 +245,7 @@ interface Span {
   size: number
 }
 
-/** Up to where the segment was certainly synced, by its records or by the index, which follows syncs. */
+/** The offset up to which the segment is known to be durable, from its records or from the index. */
 async function durableEnd(recovery: Recovery, span: Span): Promise<number> {
   let durable = span.from
   for await (const { record } of scanSegment({ ...recovery, ...span }))
@@ -254,9 +254,8 @@ async function durableEnd(recovery: Recovery, span: Span): Promise<number> {
 }
 
 /**
- * Makes the whole groups at the end of a segment durable, cuts off what follows, and returns where it ends
- * then. The groups are written again where they lie, with the same bytes. So a crash may happen after any
- * step, and none needs room.
+ * Makes the intact groups at a segment's tail durable, truncates the rest, and returns the new size. The
+ * groups are rewritten in place with the same bytes, so each step is crash-safe and needs no free space.
  */
 async function secure(recovery: Recovery, span: Span): Promise<number> {
   const { files } = recovery
@@ -275,7 +274,7 @@ async function secure(recovery: Recovery, span: Span): Promise<number> {
   return end
 }
 
-/** Which blocks of a group match their keys. */
+/** Verifies the blocks of a group, and returns a predicate for the intact ones. */
 async function goodBlocks(files: Files, { record }: ScannedGroup): Promise<(block: number) => boolean> {
   const good = new Set<number>()
   for (const [i, { key, size, offset }] of record.blocks.entries()) {

@@ -1,7 +1,7 @@
 /**
- * Mends what a disk has lost while the store ran: the file of a segment is gone, cut, or another one. Every
- * row that the index has there is looked at. What an open file or the rest of it still gives is written
- * again. The rest is lost: it no longer counts, and other members are asked for it.
+ * Salvage of segment files that were removed, truncated or replaced. Every index row in the affected range is
+ * examined. Data still readable through an open descriptor is rewritten; the rest is dropped as lost, and
+ * repaired from other nodes.
  */
 import type { BlockKey } from '@cairn/core'
 import { CairnError, counted } from '@cairn/core'
@@ -15,20 +15,20 @@ import type { Room } from '../segments/room.ts'
 import { dropSegment } from './compact.ts'
 import type { ScrubContext } from './scrub.ts'
 
-/** Rows that are looked at and written in one go. */
+/** Rows salvaged per batch. */
 const MEND_ROWS = 256
 const MEND_BYTES = 8 * 1024 * 1024
 
 export interface SegmentLoss {
   segment: number
   change: Change
-  /** The first byte that is missing or can't be trusted. */
+  /** Offset of the first missing or untrusted byte. */
   from: number
 }
 
 export interface SalvageContext extends ScrubContext {
   room: Room
-  /** A block that was about to be lost was written again. */
+  /** Called for each salvaged block. */
   onSaved: (key: BlockKey) => void
 }
 
@@ -37,7 +37,7 @@ export interface Salvaged {
   lost: BlockKey[]
 }
 
-/** Compares the files of all segments with what the index says of them. */
+/** Checks all segment files against the index. */
 export async function findLosses(
   files: Files,
   segments: ReadonlyMap<number, SegmentRow>
@@ -52,7 +52,7 @@ export async function findLosses(
   return losses
 }
 
-/** Saves what can be saved of these segments, and deletes the rest. Compaction must not run meanwhile. */
+/** Rewrites the readable data of these segments and drops the rest. Compaction must not run meanwhile. */
 export async function salvage(context: SalvageContext, losses: readonly SegmentLoss[]): Promise<Salvaged> {
   const { catalog, writer, segments, room } = context
   const mended: Salvaged = { saved: [], lost: [] }
@@ -78,7 +78,7 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
     if (change !== 'shorter') await dropSegment(context, segment)
     else {
       room.segments -= row.size - from
-      await writer.setSegment(segment, { size: from, scrubbedAtMs: 0 }) // the rest is verified soon
+      await writer.setSegment(segment, { size: from, scrubbedAtMs: 0 }) // the remainder is scrubbed soon
     }
   }
   return mended
@@ -109,7 +109,7 @@ async function mendRows(
 
 const isSaved = (op: Op | undefined): boolean => op?.type === 'move' && op.bytes !== undefined
 
-/** If there is no room for a block that is to be saved, it is lost. */
+/** A block that cannot be rewritten for lack of space is lost. */
 async function written(writing: Promise<void>, lose: () => Promise<void> | undefined): Promise<void> {
   try {
     await writing
@@ -121,12 +121,12 @@ async function written(writing: Promise<void>, lose: () => Promise<void> | undef
 
 const SAID: Record<Change, string> = {
   gone: 'is gone',
-  replaced: 'is another file than was written',
-  shorter: 'was cut',
-  written: 'was written to by somebody else'
+  replaced: 'was replaced by another file',
+  shorter: 'was truncated',
+  written: 'was modified by another program'
 }
 
-/** The error that the owner of the store is told. */
+/** The error that reports the loss to the operator. */
 export function lossError(
   files: Files,
   losses: readonly SegmentLoss[],
@@ -135,10 +135,10 @@ export function lossError(
   const [first] = losses as [SegmentLoss]
   const more = losses.length === 1 ? '' : `, and ${losses.length - 1} more changed`
   const what = `the disk lost data: ${files.path(first.segment)} ${SAID[first.change]}${more}`
-  const kept = saved.length === 0 ? '' : `; saved from it: ${counted(saved.length, 'block')}`
+  const kept = saved.length === 0 ? '' : `; salvaged: ${counted(saved.length, 'block')}`
   const fetched =
-    lost.length === 0 ? '' : `; fetched again from the other members: ${counted(lost.length, 'block')}`
+    lost.length === 0 ? '' : `; to be repaired from other nodes: ${counted(lost.length, 'block')}`
   return new CairnError('DISK_FAILED', `${what}${kept}${fetched}`, {
-    hint: 'look at the system log for errors of the disk, and whether something else writes to this folder'
+    hint: 'check the system log for disk errors, and that no other program writes to this directory'
   })
 }

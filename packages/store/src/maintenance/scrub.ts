@@ -1,7 +1,7 @@
 /**
- * Reads everything again, beginning with what was not read for longest, past the page cache if the system
- * allows it, and compares it with its hashes. A damaged copy is deleted and reported, so that the node
- * fetches it again. If a group's record is damaged, what is still good in the group is written again.
+ * The scrub: rereads segments, least recently verified first, bypassing the page cache where possible, and
+ * verifies every hash. A corrupt copy is deleted and reported for repair. The intact data of a group with a
+ * corrupt record is rewritten.
  */
 import fs from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
@@ -18,10 +18,10 @@ import { scanSegment } from '../segments/scan.ts'
 import { matchesInWorker } from '../segments/verify.ts'
 import type { RateLimiter } from './rate-limiter.ts'
 
-/** The index notes the progress after so many bytes. A stop makes the scrub read at most that much twice. */
+/** Checkpoint interval. After a restart, at most this many bytes are read twice. */
 const PROGRESS_BYTES = 32 * 1024 * 1024
 
-/** A part of a segment, from one byte up to before another. */
+/** A half-open byte range of a segment. */
 type Span = readonly [from: number, to: number]
 
 export interface ScrubContext {
@@ -34,18 +34,16 @@ export interface ScrubContext {
 }
 
 export interface ScrubReport {
-  /** Blocks that were read and compared. */
+  /** Blocks verified. */
   blocks: number
   bytes: number
-  /**
-   * Blocks that were damaged or missing and were reported. Only those that could be saved are not deleted.
-   */
+  /** Blocks found corrupt or missing. They were deleted, unless they could be salvaged. */
   lost: BlockKey[]
-  /** Groups with a damaged record. What was good in them was written again. */
+  /** Groups with a corrupt record. Their intact data was rewritten. */
   records: number
 }
 
-/** All segments, beginning with the one that was neither read nor written for longest. */
+/** All segments, least recently verified or created first. */
 export function scrubOrder(segments: ReadonlyMap<number, SegmentRow>): number[] {
   const knownMs = ({ scrubbedAtMs, madeAtMs = 0 }: SegmentRow): number => Math.max(scrubbedAtMs, madeAtMs)
   return [...segments]
@@ -54,12 +52,12 @@ export function scrubOrder(segments: ReadonlyMap<number, SegmentRow>): number[] 
     .map(([segment]) => segment)
 }
 
-/** When a segment was read last. Never, if a clock that was wrong wrote a time that is still to come. */
+/** The time of a segment's last scrub. A time in the future, from a wrong clock, counts as never. */
 export function readAtMs({ scrubbedAtMs }: SegmentRow, nowMs: number): number {
   return scrubbedAtMs > nowMs ? 0 : scrubbedAtMs
 }
 
-/** The first of them that holds anything and was not read for `everyMs`. */
+/** The first non-empty segment that has not been scrubbed for `everyMs`. */
 export function scrubNext(
   segments: ReadonlyMap<number, SegmentRow>,
   everyMs: number,
@@ -75,11 +73,11 @@ export interface ScrubAim {
   report: ScrubReport
   pace: RateLimiter
   nowMs: () => number
-  /** After each group. */
+  /** Called after each group. */
   onGroup?: () => void
 }
 
-/** Scrubs a segment from a byte on. Stops when the pace does, or when compaction has taken the segment. */
+/** Scrubs a segment from an offset. Ends early if the limiter stops or compaction removes the segment. */
 export async function scrubSegment(context: ScrubContext, from: Position, aim: ScrubAim): Promise<void> {
   const { files, segments, writer } = context
   const { segment } = from
@@ -100,7 +98,7 @@ export async function scrubSegment(context: ScrubContext, from: Position, aim: S
   }
 }
 
-/** Compares group by group. Returns the spans without an intact record. */
+/** Verifies group by group. Returns the ranges that have no intact record. */
 async function readGroups(
   context: ScrubContext,
   { segment, offset: from }: Position,
@@ -130,7 +128,7 @@ async function readGroups(
   return gaps
 }
 
-/** Compares everything that is in use in one group. Returns false if its record is damaged. */
+/** Verifies the live blocks of one group. Returns false if its record is corrupt. */
 async function scrubGroup(
   { catalog, reader, nonce }: ScrubContext,
   { record, bytes, report }: { record: GroupRecord; bytes: Buffer; report: ScrubReport }
@@ -150,7 +148,7 @@ async function scrubGroup(
   return section !== undefined && readRecord(section, nonce, record) !== undefined
 }
 
-/** Writes again what is still good in groups with a damaged record. The rest is lost. */
+/** Rewrites the intact data of groups with a corrupt record. The rest is lost. */
 async function rescue(
   { catalog, reader, writer }: ScrubContext,
   segment: number,
@@ -176,8 +174,8 @@ interface Direct {
 const WASM_PAGE_BYTES = 65_536
 
 /**
- * Opens a file past the page cache if possible, because memory that is still right would hide a bit that
- * flipped on disk. The next read overwrites what this one returned. Undefined if there is no such file.
+ * Opens a file with O_DIRECT if possible, because an intact cached page would hide corruption on disk. Each
+ * read reuses the buffer of the previous one. Undefined if the file does not exist.
  */
 async function openDirect(path: string): Promise<Direct | undefined> {
   const file = await openFirst(path, [
@@ -185,7 +183,7 @@ async function openDirect(path: string): Promise<Direct | undefined> {
     fs.constants.O_RDONLY
   ])
   if (file === undefined) return undefined
-  // O_DIRECT needs memory that begins at a page. This does, and a Buffer does not.
+  // O_DIRECT needs page-aligned memory. WebAssembly memory is aligned; a Buffer is not.
   let memory = new WebAssembly.Memory({ initial: 48 })
   return {
     async read(offset, length) {

@@ -1,6 +1,6 @@
 /**
- * Checks again and again whether the disk still has what the index says. A segment that has changed is
- * mended. If the whole directory is gone, or can't be mended, the store counts as empty from then on.
+ * Segment monitor: periodically checks the segment files against the index, and salvages those that changed.
+ * If the directory is gone or salvage fails, the store counts as empty from then on.
  */
 import { CairnError } from '@cairn/core'
 import { ALIGN_BYTES } from '../segments/format.ts'
@@ -15,22 +15,22 @@ import {
 } from './salvage.ts'
 import { scrubSegment } from './scrub.ts'
 
-/** How often the files are checked, ms. A lost copy must not count for a minute. */
+/** Bounds of the check interval, ms. A lost replica must be noticed within a minute. */
 const WATCH_MS_MIN = 10_000
 const WATCH_MS_MAX = 40_000
-/** So many ms more between checks for each segment. So checking takes a few hundredths of a core at most. */
+/** Check interval per segment, ms. Limits the cost to a few percent of one core. */
 const WATCH_MS_PER_SEGMENT = 1
 
 export interface MonitorContext extends SalvageContext {
   nowMs: () => number
   onError: (error: CairnError) => void
-  /** No file of the store is there any more. */
+  /** Called when the store's files are gone for good. */
   onGone: (error: CairnError) => void
 }
 
 export class SegmentMonitor {
   readonly #context: MonitorContext
-  /** The budget for reading segments again that somebody else has written to. */
+  /** Unlimited; it only lets `stop` end the scrub of externally modified segments. */
   readonly #pace = new RateLimiter(() => Number.POSITIVE_INFINITY)
   #gone: CairnError | undefined
 
@@ -38,7 +38,7 @@ export class SegmentMonitor {
     this.#context = context
   }
 
-  /** Why the store counts as empty. Undefined if it does not. */
+  /** The reason why the store counts as empty, if it does. */
   get gone(): CairnError | undefined {
     return this.#gone
   }
@@ -52,7 +52,7 @@ export class SegmentMonitor {
     this.#pace.stop()
   }
 
-  /** Returns what was missing. Compaction must not run meanwhile. */
+  /** Runs one check and returns the affected blocks. Compaction must not run meanwhile. */
   async look(): Promise<Salvaged> {
     const { files, segments } = this.#context
     if (this.#gone !== undefined) return { saved: [], lost: [] }
@@ -82,7 +82,7 @@ export class SegmentMonitor {
       }
     } catch (cause) {
       if (!CairnError.is(cause, 'READ_ONLY') && !CairnError.is(cause, 'DISK_FAILED')) throw cause
-      this.#giveUp(`${lossError(files, losses, mended).message}, and it takes no writes: ${cause.message}`)
+      this.#giveUp(`${lossError(files, losses, mended).message}, and writes fail: ${cause.message}`)
       return mended
     }
     if (mended.saved.length + mended.lost.length > 0) onError(lossError(files, losses, mended))
@@ -90,8 +90,8 @@ export class SegmentMonitor {
   }
 
   #giveUp(why: string): void {
-    this.#gone = new CairnError('DISK_FAILED', `the disk is gone, so nothing on it counts any more: ${why}`, {
-      hint: 'bring the disk back and restart the node; until then the other members make up for its copies'
+    this.#gone = new CairnError('DISK_FAILED', `the disk is gone, so its replicas no longer count: ${why}`, {
+      hint: 'reattach the disk and restart the node; meanwhile other nodes replace its replicas'
     })
     this.#context.onGone(this.#gone)
   }

@@ -1,6 +1,6 @@
 /**
- * What the memory store holds: sizes and claims by slot and key. What an entry changes is decided here before
- * any byte is kept.
+ * Index of the memory store: sizes and claims by slot and key. A put is planned here before any bytes are
+ * stored.
  */
 import {
   type BlockKey,
@@ -29,7 +29,7 @@ import {
 } from '../contract/store.ts'
 import { verifyBytes } from '../segments/verify.ts'
 
-/** What one entry changes. */
+/** The effect of one entry. */
 export interface Change {
   key: BlockKey
   /** Present when the block is new. */
@@ -46,9 +46,9 @@ interface Held {
 
 export class Ledger {
   readonly #slots = new Map<number, Map<BlockKey, Held>>()
-  /** The ended claims of blocks that were collected. */
+  /** The tombstones of collected blocks. */
   readonly #collected = new Map<BlockKey, readonly HeldClaim[]>()
-  /** For claims that have ended: since when that is known. */
+  /** When each tombstone was first seen. */
   readonly #endedMs = new Map<BlockKey, ReadonlyMap<string, number>>()
   readonly #changes = new SlotChanges({ sweep: false })
   readonly #nowMs: () => number
@@ -59,7 +59,7 @@ export class Ledger {
     this.#nowMs = nowMs
   }
 
-  /** What others are told of a block, without mirrors' claims. */
+  /** A block as other nodes see it, without the claims of mirrors. */
   stat(key: BlockKey): BlockStat | undefined {
     const held = this.#held(key)
     if (held === undefined) return undefined
@@ -83,7 +83,7 @@ export class Ledger {
     return keys.slice(0, limit).map((key) => this.stat(key) as BlockStat)
   }
 
-  /** The changes that a put makes, one for each key, after all checks. */
+  /** Validates a put and returns its changes, one per key. */
   plan(entries: readonly Entry[], absent?: Set<BlockKey>): Change[] {
     const plan: Change[] = []
     for (const { key, bytes, claims, verified, endedForMs = 0 } of unite(entries)) {
@@ -94,8 +94,8 @@ export class Ledger {
         continue
       }
       if (bytes === undefined && held === undefined && !isEnded(claims)) {
-        throw new CairnError('NOT_FOUND', `claims for ${key}, which is not held here`, {
-          hint: 'send the block along with its claims'
+        throw new CairnError('NOT_FOUND', `cannot add claims to block ${key}: it is not stored here`, {
+          hint: 'send the block together with its claims'
         })
       }
       const merged = mergeClaims(held?.claims ?? this.#collected.get(key) ?? [], claims)
@@ -113,7 +113,7 @@ export class Ledger {
     return claims && { key, held: held !== undefined, replicas: replicasOf(claims), claims }
   }
 
-  /** Forgets the block and keeps its ended claims. */
+  /** Removes the block and keeps its tombstones. */
   collect(key: BlockKey, claims: readonly HeldClaim[], endedForMs = 0): void {
     const since = this.#dated(key, claims, endedForMs)
     this.remove(key)
@@ -134,7 +134,7 @@ export class Ledger {
     return Math.min(...claims.map(({ claimant }) => nowMs - (known?.get(claimant) ?? nowMs)))
   }
 
-  /** Blocks with a live claim and many old ended ones. */
+  /** Claimed blocks with many expired tombstones. */
   #spent(afterMs: number): EndedPage['spent'] {
     const spent: EndedPage['spent'] = []
     for (const key of [...this.#slots.values()].flatMap((held) => [...held.keys()])) {
@@ -147,7 +147,7 @@ export class Ledger {
     return spent
   }
 
-  /** Collected blocks are listed all at once, because memory does not hold that many. */
+  /** Lists collected blocks in a single page, since a memory store is small. */
   ended(options: EndedOptions): EndedPage {
     const { collected, fromSlot, spentAfterMs = Number.POSITIVE_INFINITY } = options
     const blocks: EndedPage['blocks'] = []
@@ -170,7 +170,7 @@ export class Ledger {
     return { blocks, spent, slots, next, version }
   }
 
-  /** The ended blocks that are still held, as of the last `changes`. */
+  /** Totals of the unclaimed blocks that are held, as of the last `changes`. */
   get endedTotal(): EndedTotal {
     return this.#changes.endedTotal
   }
@@ -199,7 +199,7 @@ export class Ledger {
     this.bytes -= held.size
   }
 
-  /** Blocks that a mirror's live claim keeps, all at once. */
+  /** All blocks that a mirror's live claim retains. */
   mirrored(mirror: string, fromSlot: number): BlockKey[] {
     const slots = [...this.#slots].filter(([slot]) => slot >= fromSlot)
     const keys = slots.flatMap(([, held]) => [...held.keys()])
@@ -225,7 +225,7 @@ export class Ledger {
   }
 }
 
-/** Makes one entry for each key, with its bytes if any has them, and all claims. */
+/** Merges entries by key: the first bytes given, and all claims. */
 export function unite(entries: readonly Entry[]): Entry[] {
   const united = new Map<BlockKey, Entry>()
   for (const entry of entries) {
@@ -242,7 +242,7 @@ export function unite(entries: readonly Entry[]): Entry[] {
   return [...united.values()]
 }
 
-/** Bytes that claims take on a disk. */
+/** Encoded size of the claims. */
 export function claimsBytes(claims: readonly HeldClaim[]): number {
   return encode(claimsCodec, [...claims]).length
 }

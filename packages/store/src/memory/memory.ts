@@ -1,6 +1,6 @@
 /**
- * The store in memory: for tests, the simulator, and nodes that keep nothing. It does all that a disk store
- * does, but for being durable.
+ * The in-memory `Store`, for tests, the simulator and ephemeral nodes. It meets the same contract as the disk
+ * store, except for durability.
  */
 import {
   type BlockKey,
@@ -29,7 +29,7 @@ interface Memory {
   blocks: Map<BlockKey, Uint8Array>
   /** Bytes of blocks and of claims, as a disk would need for them. */
   used: number
-  /** The last put was refused for want of room, and nothing was removed since. */
+  /** The last put was rejected for lack of space, and nothing has been removed since. */
   full: boolean
 }
 
@@ -136,7 +136,7 @@ function remove(memory: Memory, key: BlockKey): void {
   memory.full = false
 }
 
-/** The bytes of a block. A copy that is not what its key says is removed, and told to `onLost`. */
+/** Returns verified bytes. A corrupt copy is removed and reported to `onLost`. */
 function whole(memory: Memory, key: BlockKey, onLost: StoreOptions['onLost']): Uint8Array | undefined {
   const bytes = memory.blocks.get(key)
   if (bytes === undefined || matches(key, bytes)) return bytes
@@ -165,7 +165,7 @@ function letGo(memory: Memory, { key, claims }: KnownCopy): void {
   if (isUnchanged(held.claims, claims)) remove(memory, key)
 }
 
-/** The block goes, its ended claims stay. */
+/** Deletes the block and keeps its tombstones. */
 function collect(memory: Memory, { key, claims }: KnownCopy): void {
   const { ledger, blocks } = memory
   const held = ledger.stat(key)
@@ -176,7 +176,7 @@ function collect(memory: Memory, { key, claims }: KnownCopy): void {
   memory.full = false
 }
 
-/** Ended claims go: all of a block that was collected; of one that is held these, beside others that live. */
+/** Drops tombstones: all of a collected block, or the given ones of a block that is still claimed. */
 function forget(memory: Memory, { key, claims }: KnownCopy): void {
   const { ledger, blocks } = memory
   const known = ledger.known(key)
@@ -192,7 +192,7 @@ function forget(memory: Memory, { key, claims }: KnownCopy): void {
   ledger.set(key, blocks.get(key)?.length ?? 0, rest)
 }
 
-/** The claim of a mirror ends; the block goes with it if nothing else keeps it. */
+/** Ends a mirror's claim, and deletes the block if no other claim retains it. */
 function unmirror(memory: Memory, { key, claim }: { key: BlockKey; claim: HeldClaim }, capacity: number) {
   const claims = memory.ledger.claims(key)
   const own = claims.find(({ claimant }) => claimant === claim.claimant)

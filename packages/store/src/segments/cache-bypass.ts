@@ -1,7 +1,7 @@
 /**
- * Which reads go past the page cache (O_DIRECT). Most long blocks are read once, by a restore or a repair. To
- * fill the cache with them takes more of the processor than hashing them does, and drives out what is read
- * often. So a long block goes through the cache only when it is read again before long.
+ * Page cache bypass (O_DIRECT) for large reads. Most large blocks are read once, by a restore or a repair;
+ * caching them costs more CPU than hashing them, and evicts hot data. A large block is therefore cached only
+ * on its second recent read.
  */
 import fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -13,12 +13,12 @@ import type { Position } from './record.ts'
 const openFd = promisify(fs.open)
 const readFd = promisify(fs.read)
 
-/** Shorter blocks gain more by what the system reads ahead of them. */
+/** Smaller blocks gain more from the kernel's read-ahead. */
 const LONG_BYTES = 256 * 1024
-/** How many reads of long blocks are remembered: of some gigabytes, about what a page cache holds. */
+/** Number of recent large reads tracked: a few gigabytes, about the size of a page cache. */
 export const REMEMBERED_MAX = 4_096
 
-/** A segment that is open. Whoever closes it closes `direct`, too. */
+/** An open segment. The code that closes it must also close `direct`. */
 export interface Readable {
   readonly path: string
   direct?: Promise<number> | undefined
@@ -29,8 +29,8 @@ export class CacheBypass {
   readonly #lately = new Set<string>()
 
   /**
-   * Fills `bytes`, and may overwrite the rest of their last page. False if they must be read the usual way,
-   * which also reports what is wrong with the disk.
+   * Fills `bytes`, and may overwrite the rest of their last page. Returns false if the caller must do a
+   * buffered read, which also reports disk errors.
    */
   async read(file: Readable, bytes: Uint8Array, at: Position): Promise<boolean> {
     const pages = this.#works ? pagesOf(bytes, at) : undefined
@@ -40,7 +40,7 @@ export class CacheBypass {
       const { bytesRead } = await readFd(await file.direct, pages, 0, pages.length, at.offset)
       return bytesRead >= bytes.length
     } catch (cause) {
-      if (isErrno(cause, 'EINVAL')) this.#works = false // this file system has no such reads
+      if (isErrno(cause, 'EINVAL')) this.#works = false // this file system does not support O_DIRECT
       return false
     }
   }
@@ -54,7 +54,7 @@ export class CacheBypass {
   }
 }
 
-/** The whole pages that a long block begins, where it has one of the buffers for blocks to itself. */
+/** The read target rounded up to whole pages, if it is a large, aligned block in its own pooled buffer. */
 function pagesOf({ buffer, byteOffset, length }: Uint8Array, { offset }: Position): Uint8Array | undefined {
   if (length < LONG_BYTES || offset % ALIGN_BYTES !== 0 || byteOffset !== 0 || !isShared(buffer))
     return undefined

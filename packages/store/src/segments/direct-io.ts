@@ -1,8 +1,7 @@
 /**
- * Writes past the page cache (O_DIRECT). With syncs this is twice as fast, and takes a tenth of the processor
- * time. Memory, offset and length must lie at page boundaries. Blocks that do (`buffers.ts`) are written from
- * where they are. What lies between them is gathered in one piece of memory that is used again. If a file
- * system has no O_DIRECT, writes go the usual way.
+ * O_DIRECT writes: with syncs, twice as fast as buffered writes at a tenth of the CPU time. Memory, offset
+ * and length must be page-aligned. Aligned blocks are written in place; everything else is copied into a
+ * reused slab. Falls back to buffered writes where O_DIRECT is unsupported.
  */
 import fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -15,19 +14,19 @@ const openFd = promisify(fs.open)
 const closeFd = promisify(fs.close)
 const writevFd = promisify(fs.writev)
 
-/** Shorter writes go through the cache. They return at once, and one sync brings many of them to disk. */
+/** Shorter writes are buffered: they return at once, and one sync flushes many. */
 const DIRECT_BYTES_MIN = 256 * 1024
-/** Bytes of the largest group: one block of 2 MiB with a record of claims. */
+/** Fits the largest group: a 2 MiB block with a record full of claims. */
 const SLAB_BYTES = 4 * 1024 * 1024
 
 export interface DirectWriter {
-  /** Writes everything at the offset. Returns false if this write must go the usual way. */
+  /** Writes all buffers at the offset. Returns false if the caller must do a buffered write instead. */
   write(path: string, offset: number, buffers: readonly Buffer[]): Promise<boolean>
   /** Closes the file that was last written. */
   close(): Promise<void>
 }
 
-/** One write at a time, because they share the memory. */
+/** Callers must write one at a time, because writes share the slab. */
 export function directWriter(): DirectWriter {
   let works = fs.constants.O_DIRECT !== undefined
   let slab: Buffer | undefined
@@ -45,7 +44,7 @@ export function directWriter(): DirectWriter {
     try {
       file = { path, fd: await openFd(path, fs.constants.O_WRONLY | fs.constants.O_DIRECT) }
     } catch (cause) {
-      works = !isErrno(cause, 'EINVAL') // tmpfs and some network file systems do not have it
+      works = !isErrno(cause, 'EINVAL') // unsupported on tmpfs and some network file systems
     }
     return file?.fd
   }
@@ -62,7 +61,7 @@ export function directWriter(): DirectWriter {
         let rest = wholePages(buffers, slab)
         for (let at = offset; rest.length > 0; ) {
           const { bytesWritten } = await writevFd(fd, rest, at)
-          // a full disk takes only a part: the usual way reports that
+          // A full disk accepts only a part; the buffered write reports the error.
           if (bytesWritten === 0 || bytesWritten % ALIGN_BYTES !== 0) return false
           at += bytesWritten
           rest = after(rest, bytesWritten)
@@ -70,14 +69,14 @@ export function directWriter(): DirectWriter {
         return true
       } catch (cause) {
         if (!isErrno(cause, 'EINVAL')) throw cause
-        works = false // the device wants other boundaries
+        works = false // the device needs a different alignment
         return false
       }
     }
   }
 }
 
-/** The same bytes as whole pages, in their order. Parts that are none are copied to the slab. */
+/** The same bytes as page-aligned buffers. Unaligned parts are copied to the slab. */
 function wholePages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
   const pieces: Buffer[] = []
   let [from, to] = [0, 0]
@@ -98,7 +97,7 @@ function wholePages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
   return pieces
 }
 
-/** What is left to write after some bytes. */
+/** The remainder of `buffers` after `written` bytes. */
 export function after(buffers: readonly Buffer[], written: number): Buffer[] {
   let rest = written
   let i = 0

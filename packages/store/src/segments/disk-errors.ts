@@ -1,7 +1,7 @@
 /**
- * What the operating system's errors mean for a store. Room, file descriptors and write permission may come
- * back, so those errors are typed, and callers try again. An index can be made again. Any other error of a
- * disk means that it has failed.
+ * Translation of OS and LevelDB errors into store errors. Free space, file descriptors and write access can
+ * come back, so they get codes that callers retry on; a damaged index can be rebuilt. Any other error means
+ * that the disk has failed.
  */
 import { systemCode, systemWords } from '@cairn/blocks/fs'
 import { CairnError, type ErrorCode, isError, sized } from '@cairn/core'
@@ -16,7 +16,7 @@ const MEANINGS: Record<string, ErrorCode> = {
   LEVEL_CORRUPTION: 'STORE_DAMAGED'
 }
 
-/** LevelDB passes on the words of strerror, and not the number. */
+/** LevelDB reports the strerror text, not the errno. */
 const WORDS: readonly (readonly [string, keyof typeof MEANINGS])[] = [
   ['No space left on device', 'ENOSPC'],
   ['Disk quota exceeded', 'EDQUOT'],
@@ -26,14 +26,14 @@ const WORDS: readonly (readonly [string, keyof typeof MEANINGS])[] = [
 ]
 
 const HINTS: Partial<Record<ErrorCode, string>> = {
-  FULL: 'make room on the disk, or raise its quota: then it takes blocks again by itself',
-  READ_ONLY: 'mount the file system for writing; reads go on',
+  FULL: 'free some disk space or raise the quota; the node then accepts blocks again by itself',
+  READ_ONLY: 'remount the file system read-write; reads still work',
   TOO_MANY_FILES: 'raise the limit on open files (`ulimit -n`)',
-  STORE_DAMAGED: 'restart the node: it makes the index again from the segments',
-  DISK_FAILED: 'look at the system log for errors of the disk; the other members hold what this one held'
+  STORE_DAMAGED: 'restart the node to rebuild the index from the segments',
+  DISK_FAILED: 'check the system log for disk errors; other nodes hold replicas of its data'
 }
 
-/** The CairnError for an error of the file system or of the index. A CairnError stays as it is. */
+/** Converts a file system or index error to a CairnError. A CairnError is returned unchanged. */
 export function storeError(cause: unknown, doing: string): CairnError {
   if (CairnError.is(cause)) return cause
   const { code, said } = meaning(cause)
@@ -44,7 +44,7 @@ export function storeError(cause: unknown, doing: string): CairnError {
   })
 }
 
-/** LevelDB says only that it failed to open, and has the reason as its cause. */
+/** Searches the cause chain, because LevelDB wraps the real reason in a generic open error. */
 function meaning(cause: unknown): { code: ErrorCode; said: string } {
   const said = isError(cause) ? systemWords(cause) : String(cause)
   for (let error = cause; isError(error); error = error.cause) {
@@ -58,7 +58,7 @@ function meaning(cause: unknown): { code: ErrorCode; said: string } {
 
 export function fullError(capacity: number): CairnError {
   return new CairnError('FULL', `this node has used all of its ${sized(capacity)}`, {
-    hint: 'nothing is lost: the others take what is new; for more here: cairn start --capacity SIZE'
+    hint: 'nothing is lost, and other nodes store new data; to store more here: cairn start --capacity SIZE'
   })
 }
 

@@ -1,6 +1,6 @@
 /**
- * The files of a store. Segments are numbered, kept open up to a limit, and read and written at positions.
- * The directory is synced after each change of its entries. All errors are typed.
+ * Segment file I/O: numbered files, a bounded pool of open descriptors, and positional reads and writes. The
+ * directory is synced after every create and remove. All errors are CairnErrors.
  */
 import fs from 'node:fs'
 import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
@@ -24,9 +24,9 @@ const truncateFd = promisify(fs.ftruncate)
 const statFd = promisify(fs.fstat)
 const syncFd = promisify(fs.fdatasync)
 
-/** Segments that are open at a time, some twice. 128 of 256 MiB are 32 GiB. Opening one takes some 20 us. */
+/** Maximum open segments (each may have two descriptors): 32 GiB of data. Opening one takes about 20 µs. */
 const OPEN_FILES_MAX = 128
-/** So many bytes are copied in some 10 us. */
+/** Largest synchronous read. Copying this much takes about 10 µs. */
 const AT_ONCE_BYTES = 64 * 1024
 const SEGMENT_NAME = /^(\d{8})\.car$/
 
@@ -43,11 +43,11 @@ export class Files {
   readonly #once: CacheBypass | undefined
   readonly #atOnce = new InlineReads()
   readonly #stretches = new ReadAhead()
-  /** What is read only so that the page cache has it goes here, all over each other. */
+  /** Shared scratch buffer for reads that only warm the page cache. */
   #unwanted: Buffer | undefined
   readonly #presence = new Presence()
   readonly #directory: fs.Stats
-  /** Callers that wait to open a segment, because all that may be open are in use. */
+  /** Callers waiting for a descriptor, because all are in use. */
   readonly #waiting: (() => void)[] = []
 
   private constructor(directory: string, found: fs.Stats, direct: boolean) {
@@ -57,13 +57,13 @@ export class Files {
     this.#once = direct ? new CacheBypass() : undefined
   }
 
-  /** `direct`: long writes and reads go past the page cache if the file system can do that. */
+  /** `direct`: use O_DIRECT for large reads and writes where the file system supports it. */
   static async open(directory: string, { direct = true }: { direct?: boolean } = {}): Promise<Files> {
     try {
       await mkdir(directory, { recursive: true })
       return new Files(directory, await stat(directory), direct)
     } catch (cause) {
-      throw storeError(cause, `cannot make ${directory}`)
+      throw storeError(cause, `cannot create ${directory}`)
     }
   }
 
@@ -88,25 +88,25 @@ export class Files {
   async isThere(): Promise<boolean> {
     const found = await statIfThere(this.directory)
     if (found?.dev !== this.#directory.dev) return false
-    // FAT numbers a folder anew now and then. In the place of one that was removed there is no identity.
+    // FAT may renumber a directory. A recreated directory has no identity file.
     return (
       found.ino === this.#directory.ino ||
       (await statIfThere(join(this.directory, IDENTITY_NAME))) !== undefined
     )
   }
 
-  /** What somebody else did to a segment's file. */
+  /** Detects external changes to a segment's file. */
   look(segment: number, expected: Expected): Promise<{ change: Change; size: number } | undefined> {
     return this.#presence.look(this.path(segment), expected)
   }
 
-  /** Up to `length` bytes. Fewer at the segment's end, and zeros where the disk can't read. */
+  /** Reads up to `length` bytes: fewer at the segment's end, and zeros for unreadable pages. */
   read(segment: number, offset: number, length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafeSlow(length)
     return readAround(bytes, offset, (part, at) => this.readInto(part, segment, at))
   }
 
-  /** Fills the buffer as far as there are bytes. */
+  /** Fills the buffer, up to the end of the file. */
   async readInto<T extends Uint8Array>(bytes: T, segment: number, offset: number): Promise<T> {
     const { length } = bytes
     return this.#using(segment, `cannot read segment ${segment}`, async (fd, file) => {
@@ -124,7 +124,9 @@ export class Files {
     })
   }
 
-  /** Whether a small block is in the page cache now, with its neighbours. The last may end after them. */
+  /**
+   * Reads ahead around a small block, with slack for one that crosses the end. Returns whether it is cached.
+   */
   #cache(fd: number, at: Position): Promise<boolean> {
     return this.#stretches.fetch(at, (from) => {
       this.#unwanted ??= Buffer.allocUnsafeSlow(STRETCH_BYTES + AT_ONCE_BYTES)
@@ -143,7 +145,7 @@ export class Files {
     })
   }
 
-  /** Like `write`, for groups: one at a time, whole pages, beginning at a page. */
+  /** Like `write`, for groups: one at a time, with page-aligned offset and length. */
   async append(segment: number, offset: number, buffers: readonly Buffer[]): Promise<void> {
     try {
       if (await this.#direct?.write(this.path(segment), offset, buffers)) return
@@ -153,10 +155,10 @@ export class Files {
     await this.write(segment, offset, buffers)
   }
 
-  /** Cuts off what lies beyond `size`. A file that is shorter or gone stays as it is. */
+  /** Truncates a segment to `size`. Does nothing if the file is shorter or missing. */
   async truncate(segment: number, size: number): Promise<void> {
     try {
-      await this.#using(segment, `cannot cut segment ${segment}`, async (fd) => {
+      await this.#using(segment, `cannot truncate segment ${segment}`, async (fd) => {
         if ((await statFd(fd)).size > size) await truncateFd(fd, size)
       })
     } catch (cause) {
@@ -169,16 +171,16 @@ export class Files {
     await this.#using(segment, `cannot sync segment ${segment}`, (fd) => syncFd(fd))
   }
 
-  /** Makes a new segment that begins with `page`. Its directory entry is durable. */
+  /** Creates a segment that begins with `page`, and makes its directory entry durable. */
   async create(segment: number, page: Buffer): Promise<void> {
     try {
-      await this.#direct?.close() // closes the segment before, which is sealed now
+      await this.#direct?.close() // closes the previous segment, which is now sealed
       this.#mayOpen(segment)
       const fd = await openFd(this.path(segment), 'wx+')
       this.#open.set(segment, openFile(this.path(segment), Promise.resolve(fd)))
       this.#presence.note(this.path(segment), await statFd(fd))
     } catch (cause) {
-      throw storeError(cause, `cannot make segment ${segment}`)
+      throw storeError(cause, `cannot create segment ${segment}`)
     }
     try {
       await this.write(segment, 0, [page])
@@ -189,7 +191,7 @@ export class Files {
     }
   }
 
-  /** Removes a segment's file. Reads that are under way can still finish. */
+  /** Removes a segment's file. Reads in flight can still finish. */
   async remove(segment: number): Promise<void> {
     try {
       await rm(this.path(segment), { force: true })
@@ -241,12 +243,12 @@ export class Files {
     const file = this.#open.get(segment) ?? openFile(this.path(segment))
     file.users++
     file.fd.catch(() => this.#forget(segment, file))
-    this.#open.delete(segment) // add it again: the map is in the order of last use
+    this.#open.delete(segment) // reinsert: the map is in LRU order
     this.#open.set(segment, file)
     return file
   }
 
-  /** Closes the segments used longest ago until there is room for this one. False if all are in use. */
+  /** Closes least recently used idle segments until this one may be opened. False if all are in use. */
   #mayOpen(segment: number): boolean {
     if (this.#open.has(segment)) return true
     for (const [other, file] of this.#open) {
@@ -295,8 +297,8 @@ async function openSegment(path: string): Promise<number> {
 }
 
 /**
- * Reads in one go. If the disk reports EIO, reads page by page, and gives a page that it can't read as zeros.
- * So only what lies in that page is lost. Everything that is read from segments is compared with a hash.
+ * Reads a range. On EIO it retries page by page and zero-fills unreadable pages, so that only their data is
+ * lost. This is safe because everything read from a segment is verified against a hash.
  */
 export async function readAround(
   bytes: Buffer,

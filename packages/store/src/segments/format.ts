@@ -1,21 +1,20 @@
 /**
- * How a segment is a CARv1 file and aligned to pages, too. It consists of CAR sections (length, CID, bytes),
- * filler sections that bring what follows to a page boundary, and the first page. docs/on-disk-format.md
- * describes the same.
+ * Segment layout: a valid CARv1 file that is also page-aligned. It consists of a header page, CAR sections
+ * (length, CID, bytes), and filler sections that pad to page boundaries. Specified in docs/on-disk-format.md.
  */
 import { hash } from 'node:crypto'
 import { type BlockKey, CairnError } from '@cairn/core'
 
-/** Groups begin and end at multiples of this, a page, so that O_DIRECT can write and read them. */
+/** Groups are aligned to this page size, as O_DIRECT requires. */
 export const ALIGN_BYTES = 4096
-/** Says whose store a directory is. */
+/** The file that holds the store's identity. */
 export const IDENTITY_NAME = 'store.json'
 /** Blocks of at least this size begin at a page boundary. That wastes 4 KiB, or an eighth, at most. */
 export const LARGE_BLOCK_BYTES = 32 * 1024
 
-/** CIDv1 with the codec raw, since the store does not know what the bytes mean. The multihash follows. */
+/** CIDv1 with the raw codec, since the store does not interpret blocks. The multihash follows. */
 const CID_PREFIX = Buffer.of(0x01, 0x55)
-/** Bytes of a section's length: enough for 256 MiB. */
+/** Maximum size of a section's length varint: enough for 256 MiB. */
 const LENGTH_BYTES_MAX = 4
 const SHA256_PREFIX = Uint8Array.of(0x12, 0x20)
 /** The shortest section: a length, a CID and no data. */
@@ -57,7 +56,7 @@ export function writeSectionHead(out: Buffer, at: number, multihash: Uint8Array,
   return start + CID_PREFIX.length + multihash.length
 }
 
-/** The section that begins at `at`. Undefined if there is no whole one. */
+/** Parses the section at `at`. Undefined if it is incomplete or malformed. */
 export function readSection(
   from: Buffer,
   at: number
@@ -82,7 +81,7 @@ export function sha256Multihash(bytes: Uint8Array): Buffer {
 
 export const SHA256_MULTIHASH_BYTES = 34
 
-/** How much filler brings `at`, plus `head` bytes after the filler, to a page boundary. */
+/** The filler length that aligns `at + head` to a page boundary. */
 export function padding(at: number, head = 0): number {
   const gap = (ALIGN_BYTES - ((at + head) % ALIGN_BYTES)) % ALIGN_BYTES
   return gap === 0 || gap >= FILLER_BYTES_MIN ? gap : gap + ALIGN_BYTES
@@ -91,7 +90,7 @@ export function padding(at: number, head = 0): number {
 const zeros = Buffer.alloc(2 * ALIGN_BYTES)
 const fillerHashes = new Map<number, Buffer>()
 
-/** Writes sections of zeros that take `length` bytes, as `padding` gave it. Returns where they end. */
+/** Writes zero-filled sections of `length` bytes in total, as computed by `padding`. Returns their end. */
 export function writeFiller(out: Buffer, at: number, length: number): number {
   if (length === 0) return at
   if (length === FILLER_BYTES_NEVER) {
@@ -101,14 +100,14 @@ export function writeFiller(out: Buffer, at: number, length: number): number {
   let multihash = fillerHashes.get(size)
   if (multihash === undefined) {
     multihash = sha256Multihash(zeros.subarray(0, size))
-    fillerHashes.set(size, multihash) // there are at most two pages of different lengths
+    fillerHashes.set(size, multihash) // bounded: a filler is shorter than two pages
   }
   const start = writeSectionHead(out, at, multihash, size)
   out.fill(0, start, start + size)
   return start + size
 }
 
-/** The first page. Its CAR header has the first section as root, which says whose segment this is. */
+/** The header page. Its CAR root is the first section, which identifies the store and the segment. */
 export function segmentPage(nonce: Uint8Array, segment: number): Buffer {
   const body = Buffer.alloc(SEGMENT_HEADER_BYTES)
   SEGMENT_MAGIC.copy(body)
@@ -150,7 +149,7 @@ export function isSegmentPage(page: Uint8Array, nonce: Uint8Array, segment: numb
   return false
 }
 
-/** The nonce of the store whose segment begins with `page`, for a store that has lost its identity. */
+/** Recovers the store's nonce from a header page, for a store that has lost its identity file. */
 export function nonceOfPage(page: Buffer, segment: number): Buffer | undefined {
   const at = page.indexOf(SEGMENT_MAGIC) + SEGMENT_MAGIC.length + 1
   const nonce = Buffer.from(page.subarray(at, at + NONCE_BYTES))

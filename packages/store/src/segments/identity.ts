@@ -1,8 +1,7 @@
 /**
- * The identity of a store's directory: its format, a random id, a nonce that marks this store's records, how
- * often it was opened, and the inode that this file had when it was written. A copy or a restored backup has
- * another inode, and so is noticed. A byte-for-byte image of the whole file system is not. Only other members
- * can notice that.
+ * The store's identity file: format version, random id, the nonce that marks its records, an open counter,
+ * and the file's own inode. A copy or a restored backup has a different inode and is detected. A block-level
+ * image of the file system is not; only other nodes can detect that.
  */
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rename, statfs } from 'node:fs/promises'
@@ -20,8 +19,8 @@ const FORMAT_OLDEST = 1
 const ID_BYTES = 16
 
 /**
- * File systems that give files new numbers with each mount, by Linux's f_type (statfs): FAT, exFAT and those
- * that a program serves (FUSE). A copy can't be told from the original there.
+ * File systems without stable inode numbers, by Linux f_type: FAT, exFAT and FUSE. Copies cannot be detected
+ * there.
  */
 const NUMBERED_ANEW = [0x4d44, 0x2011bab0, 0x65735546]
 
@@ -31,9 +30,9 @@ export interface Identity {
   oldest: number
   /** 16 bytes, hex. Public. */
   id: string
-  /** 16 bytes, hex. It must not leave the directory: with it, a stranger's block could pass for a record. */
+  /** 16 bytes, hex. Secret: with it, a crafted block could pass for a record. */
   nonce: string
-  /** Grows with each opening. */
+  /** Incremented at each open. */
   openings: number
   inode: string
 }
@@ -46,15 +45,15 @@ export interface Known {
   copied: boolean
 }
 
-/** Whether a file keeps its number as long as it exists. */
+/** Whether the file system has stable inode numbers. */
 async function keepsNumbers(directory: string): Promise<boolean> {
   return !NUMBERED_ANEW.includes((await statfs(directory)).type)
 }
 
 /**
- * Reads the identity and counts the opening, or makes a new identity. If it is lost or damaged and there are
- * segments, the new one has their nonce. Where a copy can't be told by its inode's number, each opening takes
- * a new id, so that no number is used twice whichever is opened.
+ * Reads the identity and increments its open counter, or creates one. A lost or corrupt identity is recreated
+ * with the nonce of the existing segments. Without stable inode numbers every open takes a new id, so that a
+ * copy and its original never reuse a number.
  * @throws CairnError NEWER_VERSION
  */
 export async function identify(
@@ -79,8 +78,8 @@ export async function identify(
 }
 
 /**
- * Makes a copied directory a store of its own, so that it is not noticed again. It gets another id, because
- * numbers that depend on the id and the opening must not be used twice, whatever the original goes on to do.
+ * Gives a copied directory its own identity. The id changes because numbers derived from the id and the open
+ * counter must never be reused, whatever the original does later.
  */
 export async function adopt(directory: string, identity: Identity): Promise<Identity> {
   return writeIdentity(directory, { ...identity, id: randomBytes(ID_BYTES).toString('hex') })
@@ -105,7 +104,7 @@ async function readIdentity(
   }
 }
 
-/** The inode's number, and its age if the file system tells: numbers of removed files are used again. */
+/** The inode number plus the birth time, if available, because inode numbers are reused. */
 async function inodeOf(file: FileHandle): Promise<string> {
   const { ino, birthtimeNs } = await file.stat({ bigint: true })
   return `${ino}.${birthtimeNs}`
@@ -129,7 +128,9 @@ function parse(text: string, directory: string): Identity {
   return identity
 }
 
-/** Writes a new file and renames it, with syncs. A copy keeps the inode that shows that it is one. */
+/**
+ * Replaces the file atomically and durably. A copy keeps the old inode value, so it stays marked as a copy.
+ */
 async function writeIdentity(directory: string, identity: Identity, copied = false): Promise<Identity> {
   const part = join(directory, `${IDENTITY_NAME}.part`)
   try {

@@ -1,12 +1,12 @@
 /**
- * Whether something small is read at once, on the event loop. What the machine has in memory comes in some
- * microseconds. That is less than waking a thread of the pool costs, and need not wait there behind writes
- * and syncs. After a read that had to wait for the disk, the thread pool does them for a while.
+ * Adaptive synchronous reads. A cached small read takes microseconds, less than a thread pool hand-off, and
+ * does not queue behind writes and syncs. After a read that had to wait for the disk, reads go to the thread
+ * pool for a while.
  */
 
-/** A read that takes longer than this, ms, did not come from memory. */
+/** A read slower than this, ms, is assumed to have missed the cache. */
 const WAITED_MS = 1
-/** While the disk is slow, one read within this time may hold up the event loop, ms. */
+/** On a slow disk, at most one read per this interval blocks the event loop, ms. */
 const LEAVE_MS = 1_000
 
 export class InlineReads {
@@ -17,9 +17,7 @@ export class InlineReads {
     this.#clock = clock
   }
 
-  /**
-   * Undefined if the thread pool must read it now. `read` must not return that. What it throws is passed on.
-   */
+  /** Runs `read` now, or returns undefined if the caller must use the thread pool. Errors propagate. */
   read<T extends object | number>(read: () => T): T | undefined {
     const startMs = this.#clock()
     if (startMs < this.#notBeforeMs) return undefined

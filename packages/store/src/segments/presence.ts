@@ -1,18 +1,17 @@
 /**
- * Whether the files of a store are still where they were. An open file can still be read after it was removed
- * or its file system unmounted, so only a look at the directory tells. It takes a few system calls for each
- * file.
+ * Detection of removed, replaced, truncated or modified segment files. An open descriptor still works after
+ * an unlink or unmount, so only a stat of the path reveals these.
  */
 import type { Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 
-/** What is wrong with a segment's file. `replaced`: it is another file. `written`: by somebody else. */
+/** The change to a segment's file. `replaced`: a different inode. `written`: modified externally. */
 export type Change = 'gone' | 'replaced' | 'shorter' | 'written'
 
 export interface Expected {
-  /** The least size that it must have, bytes. */
+  /** Minimum expected size in bytes. */
   size: number
-  /** Whether nothing is written to it any more. */
+  /** Whether the segment is immutable. */
   sealed: boolean
 }
 
@@ -21,7 +20,7 @@ type File = Pick<Stats, 'dev' | 'ino' | 'size' | 'mtimeMs'>
 export class Presence {
   readonly #files = new Map<string, File & { sealed: boolean }>()
 
-  /** Remembers a file as the right one. */
+  /** Records the expected state of a file. */
   note(path: string, { dev, ino, size, mtimeMs }: File, sealed = false): void {
     this.#files.set(path, { dev, ino, size, mtimeMs, sealed })
   }
@@ -30,7 +29,7 @@ export class Presence {
     this.#files.delete(path)
   }
 
-  /** Undefined if everything is as expected. What somebody else has written is reported once. */
+  /** Undefined if the file is as expected. An external write is reported once. */
   async look(
     path: string,
     { size, sealed }: Expected
@@ -40,7 +39,7 @@ export class Presence {
     const known = this.#files.get(path)
     const isSame = known === undefined || (known.dev === found.dev && known.ino === found.ino)
     const isUntouched = known?.size === found.size && known.mtimeMs === found.mtimeMs
-    // FAT and some network file systems change a file's number now and then.
+    // FAT and some network file systems occasionally change inode numbers.
     if (!isSame && !isUntouched) return { change: 'replaced', size: found.size }
     if (found.size < size) return { change: 'shorter', size: found.size }
     this.note(path, found, sealed)
@@ -48,7 +47,7 @@ export class Presence {
   }
 }
 
-/** Undefined if there is no such file, or no disk behind it any more. @throws any other error */
+/** Undefined if the file or its device is gone. @throws any other error */
 export async function statIfThere(path: string): Promise<Stats | undefined> {
   try {
     return await stat(path)

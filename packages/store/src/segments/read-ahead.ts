@@ -1,21 +1,21 @@
 /**
- * Small blocks that were put together lie together, and are mostly read together, though in another order.
- * Where the disk is waited for, each would cost a seek and a turn of the thread pool. So when a second one is
- * wanted of a stretch, all of that is read into the page cache, and the others are taken from there at once.
+ * Read-ahead for small blocks. Blocks written together are adjacent and are usually read together, in a
+ * different order, at one seek each. On the second miss in a range, the whole range is read into the page
+ * cache, and later reads are synchronous.
  */
 import type { Position } from './record.ts'
 
-/** A turning disk reads so much in a fifth of the time that it takes to find it. */
+/** Range size. A hard disk reads this much in a fifth of a seek time. */
 export const STRETCH_BYTES = 256 * 1024
-/** How many stretches are remembered: a gigabyte of small blocks. */
+/** Number of ranges tracked: a gigabyte of small blocks. */
 const STRETCHES_MAX = 4_096
-/** For how long what was read is taken to be in the page cache, ms. */
+/** How long a range is assumed to stay in the page cache, ms. */
 export const CACHED_MS = 10_000
 
 interface Stretch {
-  /** Undefined while one block alone was wanted. */
+  /** Undefined until the second miss. */
   reading: Promise<void> | undefined
-  /** From then on it is as if none had been wanted. */
+  /** Expiry of this entry. */
   untilMs: number
 }
 
@@ -28,8 +28,8 @@ export class ReadAhead {
   }
 
   /**
-   * For a small block that can't be read at once. Resolves with whether it can now.
-   * @param read reads the stretch that begins there. What is wrong with the disk the block's own read tells.
+   * Reports a miss for a small block. Resolves with whether the block is now cached.
+   * @param read reads the range at that offset. Its errors are ignored: the block's own read reports them.
    */
   async fetch({ segment, offset }: Position, read: (from: number) => Promise<unknown>): Promise<boolean> {
     const from = offset - (offset % STRETCH_BYTES)

@@ -1,7 +1,7 @@
 /**
- * The record at the beginning of every group, which says byte for byte what the group holds. One group is one
- * write. Its record says how long it is, so a reader never looks for records inside blocks. It has the
- * store's nonce, so that no block of a stranger can pass for a record.
+ * The group record: the header of every commit group, listing its blocks, claims, proofs and deletions. It
+ * states the group's length, so readers never search for records inside blocks, and it contains the store's
+ * nonce, so a crafted block cannot pass for a record.
  */
 import { type BlockKey, isError } from '@cairn/core'
 import {
@@ -14,12 +14,12 @@ import {
 
 const MAGIC = Buffer.from('CAIRNREC')
 const RECORD_VERSION = 1
-/** Magic, version, nonce, segment, offset, length, durable; five counts; where extensions begin. */
+/** Magic, version, nonce, segment, offset, length, durable, and five counts. */
 const HEAD_BYTES = 8 + 1 + NONCE_BYTES + 4 * 4 + 5 * 4
-/** The record of the largest group is shorter. A record that says it is longer is none. */
+/** Above the size of any valid record. A longer one is rejected. */
 const RECORD_BYTES_MAX = 16 * 1024 * 1024
 
-/** A place in the store: a segment, and a byte in it. A later position is greater. */
+/** A position in the log: a segment and a byte offset in it. */
 export interface Position {
   segment: number
   offset: number
@@ -49,11 +49,11 @@ export interface GroupRecord {
     replicas: number
     proof: number
   }[]
-  /** Everything of the key that lies before the position is deleted. */
+  /** Deletion markers: each deletes the key's block and claims stored before the position. */
   deletions: { key: number; before: Position }[]
 }
 
-/** What goes into a record while positions are not known yet. */
+/** The contents of a record before positions are assigned. */
 export interface Draft {
   keys: BlockKey[]
   blocks: { key: number; size: number }[]
@@ -64,7 +64,7 @@ export interface Draft {
 
 const CLAIM_FIXED_BYTES = 2 + 1 + 8 + 1 + 1 + 2
 
-/** Bytes that a draft takes as a section, with its CID. */
+/** Encoded size of a draft: section header with CID, and body. */
 export function recordBytes(draft: Draft): { head: number; body: number } {
   let body = HEAD_BYTES
   for (const key of draft.keys) body += 1 + key.length / 2
@@ -141,8 +141,8 @@ function writeClaim(out: Buffer, start: number, claim: GroupRecord['claims'][num
 }
 
 /**
- * How many bytes the record section takes that `bytes` begins with. Undefined if it does not begin with one.
- * Needs the first 64 bytes.
+ * Length of the record section at the start of `bytes`, or undefined if there is none. Needs the first 64
+ * bytes.
  */
 export function recordSectionBytes(bytes: Buffer): number | undefined {
   let length = 0
@@ -160,8 +160,8 @@ export function recordSectionBytes(bytes: Buffer): number | undefined {
 }
 
 /**
- * The record in a whole record section. Undefined if it is damaged, of another store, or not at its place.
- * Bytes after the known fields belong to a later version and are ignored.
+ * Parses a record section. Undefined if it is corrupt, belongs to another store, or names another position.
+ * Trailing bytes are reserved for later versions and ignored.
  */
 export function readRecord(section: Buffer, nonce: Uint8Array, place: Position): GroupRecord | undefined {
   const head = sectionHeadBytes(SHA256_MULTIHASH_BYTES, 0)
@@ -173,7 +173,7 @@ export function readRecord(section: Buffer, nonce: Uint8Array, place: Position):
     const record = parse(body, start, nonce)
     return record?.segment === place.segment && record.offset === place.offset ? record : undefined
   } catch (cause) {
-    if (isError(cause, 'RangeError')) return undefined // counts that lead beyond the end
+    if (isError(cause, 'RangeError')) return undefined // a count points past the end
     throw cause
   }
 }
@@ -197,7 +197,7 @@ function parse(body: Buffer, start: number, nonce: Uint8Array): GroupRecord | un
     return body.toString('hex', at - length, at)
   }
   const times = <T>(count: number, read: () => T): T[] => {
-    if (count > body.length) throw new RangeError('a count beyond the record')
+    if (count > body.length) throw new RangeError('a count exceeds the size of the record')
     return Array.from({ length: count }, read)
   }
   const [segment, offset, length, durable] = [u32(), u32(), u32(), u32()]

@@ -1,7 +1,6 @@
 /**
- * The limit on disk use: how much everything takes, and whether more may be written. Some room is held back,
- * so that a full store can still delete and compact. A ballast of files provides that room even if the file
- * system is full before the store is.
+ * Capacity accounting and write admission. Some space is reserved so that a full store can still delete and
+ * compact. Ballast files guarantee that space even if the file system fills up before the store does.
  */
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
@@ -11,33 +10,33 @@ import { isErrno } from './disk-errors.ts'
 import { syncDirectory } from './sync-directory.ts'
 
 const MiB = 1024 * 1024
-/** With less than this, bytes, the room that is held back would leave none for blocks. */
+/** Minimum capacity in bytes. Below it, the reserve would leave no space for blocks. */
 export const CAPACITY_MIN = 32 * MiB
 const SEGMENT_BYTES_MAX = 256 * MiB
 const SEGMENT_BYTES_MIN = 4 * MiB
 /** LevelDB's default. */
 const WRITE_BUFFER_BYTES_MAX = 4 * MiB
 const BALLAST_BYTES_MAX = 8 * MiB
-/** What one LevelDB compaction may write before it removes what it read, with default file limits. */
+/** Temporary space of one LevelDB compaction, with default file limits. */
 const INDEX_COMPACTION_BYTES_MAX = 64 * MiB
 /** Directories, the identity and LevelDB's small files. */
 const FIXED_BYTES = 64 * 1024
-/** After so many bytes were written to the index, its size is measured again. */
+/** The index size is measured again after this many bytes are written to it. */
 const MEASURE_EVERY_BYTES = MiB
 const BALLAST_RETRY_MS = 1000
 const BALLAST_NAME = 'ballast'
-/** Files use inodes, too, and LevelDB makes some four when it opens. */
+/** The ballast also reserves inodes: LevelDB creates about four files when it opens. */
 const BALLAST_FILES = 8
-/** Bytes that are checked at a ballast file's beginning. Random data never begins with so many zeros. */
+/** Bytes checked at the start of a ballast file. Random data never begins with this many zeros. */
 const BALLAST_HEAD_BYTES = 64
 
 /**
- * The part of the capacity that is kept for ends of claims. Each needs a proof of some 650 bytes. So all
- * blocks of 256 KiB can end before the first is collected, and some of smaller ones.
+ * Fraction of the capacity reserved for tombstones, each with a proof of about 650 bytes. It suffices to end
+ * the claims on all blocks of 256 KiB or more before the first is collected.
  */
 const ENDS = 1 / 256
 
-/** What a write is for: blocks and live claims, ends of claims, or operations that make room at once. */
+/** The purpose of a write: blocks and live claims, tombstones, or operations that free space. */
 export type Purpose = 'keep' | 'end' | 'free'
 
 export class Room {
@@ -51,21 +50,21 @@ export class Room {
   #index = 0
   #unmeasured = 0
   #ballast = 0
-  /** The smallest number of bytes that was refused to a put. 0 once there was room for it. */
+  /** Size of the last rejected put. Reset to 0 when a put of that size fits. */
   #refused = 0
   #retryAtMs = 0
-  /** How much of the ballast's room may go to ends of claims. The rest is for what makes room. */
+  /** Bytes of the released ballast that tombstones may use. The rest is for operations that free space. */
   #forEnds = 0
-  /** While the store opens, the little that this writes is admitted even if the capacity was lowered. */
+  /** While the store opens, its few writes are admitted even if the capacity was lowered. */
   opening = false
 
   constructor(directory: string, capacity: number) {
     if (!Number.isSafeInteger(capacity) || capacity < CAPACITY_MIN) {
       throw new CairnError(
         'BAD_CONFIG',
-        `a capacity of ${Number.isFinite(capacity) ? sized(capacity) : capacity} is too little`,
+        `a capacity of ${Number.isFinite(capacity) ? sized(capacity) : capacity} is too small`,
         {
-          hint: `give it at least ${CAPACITY_MIN / MiB}MiB: cairn start --capacity SIZE`
+          hint: `use at least ${CAPACITY_MIN / MiB}MiB: cairn start --capacity SIZE`
         }
       )
     }
@@ -76,18 +75,18 @@ export class Room {
     this.#ballastPath = join(directory, BALLAST_NAME)
   }
 
-  /** Everything on disk, bytes. */
+  /** Total bytes on disk. */
   get used(): number {
     return this.segments + this.#index + this.#unmeasured + this.#ballast + FIXED_BYTES
   }
 
-  /** The room that is held back: one segment to compact into, and what the index may take for a while. */
+  /** Reserved space: one segment to compact into, and the index's temporary growth. */
   get #reserve(): number {
     const index = 4 * this.writeBufferBytes + Math.min(this.#index, INDEX_COMPACTION_BYTES_MAX)
     return this.segmentBytesMax + index + this.#ballastBytes - this.#ballast
   }
 
-  /** How many bytes of blocks may still be written. Room for ending their claims is held back. */
+  /** Bytes available for blocks, after the reserve for tombstones. */
   get free(): number {
     return Math.max(0, this.#unreserved - this.capacity * ENDS)
   }
@@ -128,7 +127,7 @@ export class Room {
     this.#unmeasured = 0
   }
 
-  /** Makes the ballast if it is missing, at most once a second. Returns false if there is no room for it. */
+  /** Creates the ballast if it is missing, at most once a second. Returns false if there is no space. */
   async ballast(nowMs: number): Promise<boolean> {
     if (this.#ballast > 0) return true
     if (nowMs < this.#retryAtMs) return false
@@ -152,17 +151,17 @@ export class Room {
     const part = Buffer.alloc(this.#ballastBytes / BALLAST_FILES)
     try {
       await mkdir(this.#ballastPath, { recursive: true })
-      // Each file has other random bytes, because some file systems compress zeros and repeated data.
+      // Fresh random bytes per file, because some file systems compress or deduplicate.
       for (const path of this.#ballastPaths()) await writeFile(path, randomFillSync(part), { flush: true })
       return true
     } catch (cause) {
-      await rm(this.#ballastPath, { recursive: true, force: true }) // a part of it would be of no use
+      await rm(this.#ballastPath, { recursive: true, force: true }) // a partial ballast is useless
       if (['ENOSPC', 'EDQUOT', 'EFBIG', 'EROFS', 'EMFILE'].some((code) => isErrno(cause, code))) return false
       throw cause
     }
   }
 
-  /** Gives the ballast's room back to the file system. Returns false if there is no ballast. */
+  /** Deletes the ballast to free its space. Returns false if there is none. */
   async release(directory: string): Promise<boolean> {
     if (this.#ballast === 0) return false
     this.#ballast = 0
@@ -188,7 +187,7 @@ async function holdsRoom(path: string, size: number): Promise<boolean> {
   }
 }
 
-/** Removes the ballast before the store is open, because a store can't be opened on a full disk. */
+/** Deletes the ballast of a closed store, so that it can be opened on a full disk. */
 export async function dropBallast(directory: string): Promise<boolean> {
   return rm(join(directory, BALLAST_NAME), { recursive: true }).then(
     () => true,

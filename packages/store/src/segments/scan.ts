@@ -1,17 +1,17 @@
 /**
- * Reads a segment group by group, by its records alone. After a damaged record it looks for the next at each
- * page boundary. Only a record with this store's nonce that names its own place counts.
+ * Sequential scan of a segment's groups by their records. After a corrupt record it resynchronizes at page
+ * boundaries. A record is accepted only if it has this store's nonce and names its own position.
  */
 import type { Files } from './files.ts'
 import { ALIGN_BYTES } from './format.ts'
 import { type GroupRecord, readRecord, recordSectionBytes } from './record.ts'
 
-/** Bytes read at a time: the record of a group of a few large blocks, or 16 pages to look for the next. */
+/** Read size: enough for the record of a group of large blocks, or to probe 16 pages for the next record. */
 const WINDOW_BYTES = 64 * 1024
 
 export interface ScannedGroup {
   record: GroupRecord
-  /** The section of the record. Proofs lie in it at the record's offsets. */
+  /** The record's section, which contains the proofs at the recorded offsets. */
   section: Buffer
 }
 
@@ -24,7 +24,7 @@ export interface SegmentScan {
   size: number
 }
 
-/** Every whole group, as far as its length tells. The bytes of its blocks are not looked at. */
+/** Yields every group that fits within the segment. Does not verify block bytes. */
 export async function* scanSegment({
   files,
   nonce,

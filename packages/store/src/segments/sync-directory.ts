@@ -1,10 +1,10 @@
-/** What was made, renamed or removed in a directory is durable, where that must be asked for. */
+/** Directory fsync: makes creates, renames and removals durable, on systems that need it. */
 import { open } from 'node:fs/promises'
 import { isErrno } from './disk-errors.ts'
 
 /**
- * Windows refuses to flush a directory (EPERM), whose entries NTFS keeps in a journal of its own. Some
- * network file systems have no such call (EINVAL, ENOTSUP), and do it before they answer.
+ * Windows cannot flush a directory (EPERM), and NTFS journals its entries. Some network file systems lack the
+ * call (EINVAL, ENOTSUP), and commit entries before they reply.
  */
 const HAS_NONE = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
 

@@ -1,7 +1,7 @@
 /**
- * The only place where the store compares bytes with their key. SHA-2 comes straight from OpenSSL, because it
- * is most of the cost of reading and writing. Other hashes come from @cairn/blocks. Long blocks are hashed in
- * threads, so that the event loop stays free and two cores share the work.
+ * Hash verification of blocks against their keys, for the whole store. SHA-2 calls OpenSSL directly, because
+ * it dominates the cost of reads and writes; other hashes go through @cairn/blocks. Large blocks are hashed
+ * in worker threads.
  */
 import { hash } from 'node:crypto'
 import { verifyBlock } from '@cairn/blocks'
@@ -10,11 +10,12 @@ import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import type { Entry } from '../contract/store.ts'
 import { readSection } from './format.ts'
 
-/** Bytes that are hashed in one turn of the event loop. That takes 1.3 ms on a slow core. */
+/** Bytes hashed per event loop turn: 1.3 ms on a slow core. */
 const HASH_BYTES_PER_TURN = 512 * 1024
 
 /**
- * Verifies long blocks. Undefined if there are none. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
+ * Verifies the large blocks. Undefined if there are none. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE,
+ * BUSY
  */
 export function verifyLong(entries: readonly Entry[]): Promise<void> | undefined {
   const long: Promise<void>[] = []
@@ -33,7 +34,7 @@ export interface Named {
   bytes: Uint8Array
 }
 
-/** The short blocks whose bytes are wrong; `refuse` throws the reason. Hashes them in several turns. */
+/** The small blocks that fail verification; `refuse` throws the reason. Yields to the event loop. */
 export async function misnamed<T extends Named>(blocks: readonly T[]): Promise<ReadonlySet<T>> {
   const wrong = new Set<T>()
   let hashed = 0
@@ -57,8 +58,8 @@ function isNamed({ key, bytes }: Named): boolean {
 }
 
 /**
- * Verifies short bytes at once. Long ones go to a thread, and must not change until the promise settles.
- * @param isRead somebody waits to read them
+ * Verifies a small block synchronously, and a large one in a worker. The bytes must not change meanwhile.
+ * @param isRead a reader is waiting, so hash with priority
  * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
  */
 export function verifySoon(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> | undefined {
@@ -73,8 +74,8 @@ export async function verifyInWorker(key: BlockKey, bytes: Uint8Array, isRead = 
 }
 
 /**
- * Like `matches`, with long bytes off the event loop.
- * @param isRead somebody waits to read them
+ * Like `matches`, but hashes large blocks in a worker.
+ * @param isRead a reader is waiting, so hash with priority
  * @throws CairnError BUSY
  */
 export async function matchesInWorker(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<boolean> {
