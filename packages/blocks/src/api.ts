@@ -1,4 +1,4 @@
-/** What a node tells of the blocks that are kept, both to the program that runs it and to clients. */
+/** Status and result types of a node, shared by the embedded API and the HTTP client. */
 import type { FaultKind, Member, MirrorPhase, PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 

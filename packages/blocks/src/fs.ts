@@ -1,4 +1,4 @@
-/** Files and directories on disk to trees and back. The part of the package that needs Node. */
+/** Node-only entry point: conversion between files on disk and block trees. */
 export { diskError, systemCode, systemWords } from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'

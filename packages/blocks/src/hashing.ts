@@ -1,6 +1,4 @@
-/**
- * Hashing off the event loop, and the memory that blocks pass through. A part of the package that needs Node.
- */
+/** Node-only entry point: hashing in worker threads, and shared block buffers. */
 export { ASIDE_BYTES_MIN, type HashName, hashAside, sha256Soon } from './hashing/block-hash.ts'
 export { blockBuffers, freeNow, isPaged, isShared, paged } from './hashing/buffers.ts'
 export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } from './hashing/checksums.ts'

@@ -1,4 +1,4 @@
-/** Files and directories to blocks and back, CIDs, checksums, CAR. Runs in browsers too: no Node here. */
+/** Content addressing: UnixFS import and export, CIDs, checksums, CAR and encryption. Browser-safe. */
 
 export { DEFAULT_DIGESTS } from '#digests'
 export { digest, loadHash } from '#hash'

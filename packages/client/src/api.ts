@@ -1,4 +1,4 @@
-/** What a client does, and what it is made with. */
+/** The client's public interface and its options. */
 import type { Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Found, WithDigests } from './download/digest-lookup.ts'
@@ -45,53 +45,50 @@ import type { DirEntry, Source } from './upload/source.ts'
 export interface ClientOptions {
   /** The URL of one node's HTTP API. */
   url?: string
-  /**
-   * The URLs of several nodes. The first that can answer does. A node's own token goes before the common one.
-   */
+  /** The URLs of several nodes, tried in order. A per-node token overrides `token`. */
   urls?: readonly (string | { url: string; token?: string })[]
-  /** The node's token, from a file in its home. Reading does not need one. */
+  /** The node's API token, from the `token` file in its data directory. Not needed for reads. */
   token?: string
   /** Used in place of the global `fetch`. It is called with the URL as text. */
   fetch?: Fetch
-  /** A node that sends no byte of a block for this long is passed over, ms. */
+  /** How long a node may stall on a block before the next node is tried, ms. */
   stallMs?: number
-  /** Signs this client's refs, in place of the first node. The secret half of the key stays here. */
+  /**
+   * The key that signs this client's refs, instead of the first node's. The private key never leaves the
+   * client.
+   */
   key?: RefKey
   /**
-   * Whether blocks are read straight from their holders, if these say where they are, can be reached and let
-   * anybody read. Other blocks come from the nodes given. On by default, and only possible, on Node, where
-   * this library has sockets of its own.
+   * Read blocks directly from holders that are reachable and allow anonymous reads. Other blocks come through
+   * the configured nodes. On by default on Node; not available in browsers.
    */
   direct?: boolean
   /**
-   * Secrets of owners, 32 random bytes each. The first encrypts, and each opens what was encrypted with it.
-   * What a lost secret encrypted is lost.
+   * Encryption keys, 32 random bytes each. The first encrypts; all are tried for decryption. Data encrypted
+   * with a lost key cannot be recovered.
    */
   secrets?: readonly Uint8Array[]
   /**
-   * Whether puts encrypt unless they say otherwise. By default only in a network for strangers. A CAR is put
-   * as it is.
+   * Whether puts encrypt by default. Unless set, they do so only in a public network. CAR imports are never
+   * encrypted.
    */
   encrypt?: boolean
   /**
-   * A node's files by URL, such as `http://192.168.1.5:7490`. Blocks are read there first, without a token.
-   * With it no other node is needed.
+   * The URL of a node's file gateway, such as `http://192.168.1.5:7490`. Blocks are read there first, without
+   * a token. With this option, `url` may be omitted.
    */
   files?: string
   /**
-   * For how long a put tries again while nodes that it needs can't be reached, ms. 30 s by default. It does
-   * not try again where none of them ever answered.
+   * How long a put retries while the nodes it needs are unreachable, ms. Default: 30 s. It does not retry if
+   * none of them has ever answered.
    */
   holdOutMs?: number
   /**
-   * Whether long answers may lie in shared memory, on Node: there other threads hash them, which takes half
-   * of its work from the one that reads. `Blob`, `Response` and WebCrypto take no bytes that lie there. Off
-   * by default.
+   * On Node, receive large responses into shared memory, so that worker threads can hash them. This halves
+   * the main thread's work, but `Blob`, `Response` and WebCrypto reject such bytes. Default: false.
    */
   sharedMemory?: boolean
-  /**
-   * Called with each answer on which a node works for long: the status of a large tree, its removal, `usage`.
-   */
+  /** Reports the progress of long-running requests: the status or removal of a large tree, and `usage`. */
   onProgress?: OnWork
 }
 
@@ -130,44 +127,46 @@ export interface Client extends AdminCalls {
    * @throws NO_PROVIDER, BLOCK_CORRUPT, BAD_DAG, NOT_FOUND
    */
   get(cid: CID | string, options?: GetOptions): Promise<Got>
-  /** The CID of `CID/path`. A name can stand in place of the CID. @throws BAD_CID, NOT_FOUND */
+  /** Resolves `CID/path` or `name/path` to a CID. @throws BAD_CID, NOT_FOUND */
   locate(where: CID | string, options?: Signalled): Promise<CID>
-  /** The same as `CID/path`. Only the name is looked up. */
+  /** Resolves only the name in `name/path`, and returns the CID or `CID/path`. */
   place(where: CID | string, options?: Signalled): Promise<CID | string>
-  /** What is meant by a name, by what lists call it, or by a CID. @throws BAD_CID, NOT_FOUND, BAD_REQUEST */
+  /** Resolves a name, a label shown in listings, or a CID. @throws BAD_CID, NOT_FOUND, BAD_REQUEST */
   meant(where: string, options?: Signalled): Promise<Meant>
-  /** One verified block. With `decrypt`, what is in a block of an encrypted tree. @throws WRONG_SECRET */
+  /**
+   * Fetches one verified block. With `decrypt`, returns the plaintext of an encrypted block. @throws
+   * WRONG_SECRET
+   */
   getBlock(cid: CID | string, options?: Signalled & { decrypt?: boolean }): Promise<Uint8Array>
   /**
-   * Says that bytes which `getBlock` gave are not used any more, nor a part of them, so that their memory can
-   * take other blocks. If this is never called, they become garbage.
+   * Returns the buffer of a `getBlock` result for reuse. No part of it may be used afterwards. Optional:
+   * otherwise it is garbage-collected.
    */
   done(bytes: Uint8Array): void
-  /** The files, directories and symlinks below a CID, each with its path, and without the files' bytes. */
+  /** Lists the files, directories and symlinks below a CID with their paths, without file contents. */
   walk(cid: CID | string, options?: Signalled): List<WalkEntry>
-  /** The same with the files' bytes, as `putDir` takes it. */
+  /** Like `walk`, with file contents, in the form that `putDir` accepts. */
   getTree(cid: CID | string, options?: Signalled & { reuse?: boolean }): AsyncGenerator<TreeEntry, void>
   /** The entries of one directory. */
   ls(cid: CID | string, options?: Signalled): List<Entry>
-  /** What a CID or `CID/path` is, its digests, and how safe it is. */
+  /** The type, size, digests and replication status of a CID or `CID/path`. */
   stat(cid: CID | string, options?: Signalled): Promise<ContentStat>
-  /** The files below a CID, each with the digests that were kept of it: none of those put without. */
+  /** Lists the files below a CID with their stored digests. Files put without digests have none. */
   digests(cid: CID | string, options?: Signalled): List<WithDigests>
-  /** What has this digest (`sha256:HEX`, or md5, sha1, sha512) in all that is pinned. */
+  /** Finds the pinned files that have this digest (`sha256:HEX`, or md5, sha1, sha512). */
   find(digest: string, options?: Signalled): List<Found>
   status(): Promise<NodeStatus>
   status(cid: CID | string, options?: Signalled): Promise<DagStatus>
   /**
-   * What would be lost, or have too few copies, without the members `node:NAME`, `node:ID`, `zone:ZONE`: of
-   * all that is kept, and of each pin and ref.
-   * @throws NOT_FOUND, BAD_REQUEST for members that are not known
+   * Simulates the loss of nodes (`node:NAME`, `node:ID`, `zone:ZONE`): reports the data that would be lost or
+   * under-replicated, in total and per pin and ref.
+   * @throws NOT_FOUND, BAD_REQUEST for unknown nodes
    */
   whatIf(lose: readonly string[], options?: WhatIfOptions): Promise<WhatIf>
-  /** Only the numbers of `whatIf`, for all that is kept. */
+  /** Only the network-wide totals of `whatIf`. */
   safetyWithout(lose: readonly string[], options?: Signalled): Promise<Safety>
   /**
-   * Resolves when every block of the DAG has as many copies.
-   *
+   * Resolves when every block of the DAG has at least `replicas` replicas.
    * @example
    * const { cid } = await client.put('wanted')
    * (await client.waitFor(cid, { replicas: 1 })).verdict // 'healthy'
@@ -190,8 +189,7 @@ export interface Client extends AdminCalls {
    */
   readonly refs: Refs
   /**
-   * A name as values under keys, for many writers.
-   *
+   * Opens a name as a key-value bucket that supports concurrent writers.
    * @example
    * const notes = client.bucket('notes')
    * await notes.put('2024/may.txt', 'a note')
@@ -202,63 +200,63 @@ export interface Client extends AdminCalls {
   bucket(name: string): Bucket
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
-  /** The directories and files of what a ref keeps. Undefined if there is no such ref yet. */
+  /** The directories and files that a ref already retains. Undefined if the ref does not exist. */
   kept(name: string, options?: Signalled): Promise<Kept | undefined>
   readonly pins: Pins
   /** Keys for S3 clients. */
   readonly s3Keys: S3Keys
-  /** Tokens of the first node with fewer rights than its own. */
+  /** Restricted API tokens of the first node. */
   readonly tokens: Tokens
-  /** Pages that may call the first node. */
+  /** Web origins that may call the first node (CORS). */
   readonly origins: Origins
   /**
-   * Call this before a name moves on to `now`. If most of what it points to would go, that gets a pin for 30
-   * days. A put under a name does so by itself, and so does `refs.set`.
+   * Call before pointing a name to `now`. If most of its current content would be dropped, that version is
+   * pinned for 30 days. `refs.set` and puts under a name do this automatically.
    */
   spare(name: string, now: CID, options?: Signalled): Promise<Replaced | undefined>
   /**
-   * Makes a link by which others can read an encrypted file or folder: its CID, and a secret of its own.
-   * @throws BAD_REQUEST for what is not encrypted
+   * Creates a share link for an encrypted file or folder: a CID and a key of its own.
+   * @throws BAD_REQUEST if the content is not encrypted
    */
   share(where: CID | string, options?: ShareOptions): Promise<Shared>
   readonly car: {
     export(cid: CID | string, options?: Signalled): Promise<ReadableStream<Uint8Array>>
-    /** Puts the blocks of a CAR of one root, version 1 or 2. */
+    /** Imports a CAR (version 1 or 2) that has a single root. */
     import: (source: Source, options?: Omit<PutOptions, 'hash' | 'digests' | 'expect' | 'encrypt'>) => Put
   }
-  /** The first node stops telling of a member that is gone for good, unless it comes back. */
+  /** Removes a dead node from the first node's list. It reappears if it comes back online. */
   forget(id: string, options?: Signalled): Promise<void>
-  /** An address that opens the page of the first node in a browser and signs it in, once, within an hour. */
+  /** A one-time sign-in URL for the first node's web UI, valid for an hour. */
   page(): Promise<string>
   /**
-   * An address that opens a file, or a folder as a zip, in a browser, without a token, for a week. The first
-   * node serves it. The entries of a folder lie below it.
+   * A URL on the first node that serves a file, or a folder as a zip, without a token, for a week. A folder's
+   * entries are available below it.
    */
   link(cid: CID | string, options?: Signalled): Promise<{ url: string; untilMs: number }>
-  /** One string by which another machine joins. */
+  /** An invite string with which another machine can join the network. */
   invite(): Promise<string>
-  /** Has every holder of every block prove that it holds it, now. */
+  /** Challenges every holder of every block of the DAG to prove that it stores it. */
   prove(
     cid: CID | string,
     options?: Signalled & { onProgress?: (progress: ProofProgress) => void }
   ): Promise<ProofResult>
-  /** The first node reads all of its disk again now. @throws BUSY while it does already */
+  /** Scrubs the first node's disk now. @throws BUSY if a scrub is already running */
   scrub(options?: Signalled & { onProgress?: (progress: ScrubProgress) => void }): Promise<ScrubResult>
-  /** All members read their disks again. The first node asks them, and adds up. */
+  /** Scrubs the disks of all nodes, and sums up the results. */
   scrubNetwork(
     options?: Signalled & { onProgress?: (progress: ScrubProgress) => void }
   ): Promise<NetworkScrub>
-  /** What each name and pin keeps, for all owners, and how much of it no other keeps. */
+  /** Storage used by each name and pin of every owner, and the share that nothing else references. */
   usage(options?: Signalled): Promise<UsageReport>
   /**
-   * What the first node holds that nobody claims any more. With `now`, it is collected without a grace time.
+   * Reports the first node's unclaimed blocks. With `now`, garbage-collects them without the grace period.
    */
   gc(options?: Signalled & { now?: boolean }): Promise<GcResult>
   /**
-   * The first node leaves the network for good. With `force` it hands nothing over.
-   * @throws unless forced, TOO_FEW_REPLICAS or LAST_COPY when the others can't keep enough copies without it
+   * Decommissions the first node. With `force`, it leaves without handing over its replicas.
+   * @throws unless forced, TOO_FEW_REPLICAS or LAST_COPY if the other nodes cannot hold enough replicas
    */
   leave(options?: Signalled & { onProgress?: (left: LeaveProgress) => void; force?: boolean }): Promise<void>
-  /** The first node stops. */
+  /** Stops the first node. */
   stop(): Promise<void>
 }

@@ -1,6 +1,6 @@
 /**
- * The library that applications use: everything that a node offers, over HTTP to any of several nodes, with
- * every byte verified here. Runs in browsers too: `fetch` and streams; of Node only what `#post` chooses.
+ * Client construction: implements `Client` over the HTTP API of one or more nodes, verifying every block
+ * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
 import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
@@ -11,7 +11,7 @@ import { blocksByUrl } from './download/by-url.ts'
 import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
-import { asWritten } from './download/write-order.ts'
+import { asWritten } from './download/unicode-paths.ts'
 import { createReading, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
@@ -40,9 +40,8 @@ import { begun } from './upload/put.ts'
 const LOOK_MS = 500
 
 /**
- * A client of one or more nodes, by their HTTP API. Nothing is asked before a call does.
- *
- * @throws TypeError, CairnError BAD_CONFIG for what is no url of a node
+ * Creates a client for the HTTP API of one or more nodes. Sends no request until the first call.
+ * @throws TypeError, CairnError BAD_CONFIG for an invalid node URL
  */
 export function createClient(options: ClientOptions): Client {
   checkClientOptions(options)
@@ -95,7 +94,7 @@ function onceKnown<T>(ask: () => Promise<T>): () => Promise<T> {
   }
 }
 
-/** The client of whatever answers as nodes do. @param own calls that it answers in a way of its own */
+/** Builds a client over any transport. @param own calls that the transport implements itself */
 export function clientOver(
   { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: told = UNSAID }: ClientParts,
   own: Partial<Client> = {}

@@ -1,6 +1,6 @@
 /**
- * Another N for a network that runs. Each name and pin says how many copies its content wants, so each is
- * updated; what is put later follows a name of the network's own, which every member reads.
+ * Changing the replication factor of a running network. Every name and pin records its own factor, so each is
+ * updated; later puts take the default from a network-wide name that every node reads.
  */
 import { CairnError, COPIES_NAME } from '@cairn/core'
 import type { Client } from './api.ts'
@@ -12,15 +12,15 @@ export interface CopiesProgress {
 
 export interface CopiesChanged {
   replicas: number
-  /** How many names and pins want the new number now. */
+  /** Number of names and pins that now have the new factor. */
   changed: number
-  /** Names that only their owners can change, because they have another key. */
+  /** Names that could not be changed, because another key owns them. */
   others: string[]
 }
 
 /**
- * Resolves once all that the network's key keeps wants N copies. They are made, or let go of, from then on.
- * Safe to do again after a failure: what is done is left alone.
+ * Sets the replication factor of everything that the network's key owns. Replicas are then added or trimmed
+ * in the background. Idempotent, so it can be repeated after a failure.
  * @throws TOO_FEW_REPLICAS, REF_CONFLICT
  */
 export async function changeCopies(

@@ -1,4 +1,4 @@
-/** The library for applications: everything that a node offers, with every byte verified. */
+/** The Cairn client library: the full node API, with every block verified. */
 
 export { CairnError, type ErrorCode } from '@cairn/core'
 export type { Client, ClientOptions } from './api.ts'

@@ -1,4 +1,4 @@
-/** What few programs use, loaded by the first call that does: no page need wait for it. */
+/** Rarely used calls, loaded lazily to keep the browser bundle small. */
 
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
 export { createMirrors } from './names/mirrors.ts'

@@ -1,4 +1,4 @@
-/** Mirrors, whose code is loaded by the first call: few programs make one, and no page need wait for it. */
+/** Lazy proxy for the mirrors API, to keep the browser bundle small. */
 
 import type { By, Mirrors } from './names/mirrors.ts'
 import type { Refs } from './names/refs.ts'

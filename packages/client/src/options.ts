@@ -1,6 +1,5 @@
 /**
- * Which options each call of a client takes. One that no call knows is refused: a misspelt option that is
- * passed over in silence is a setting that its caller believes in.
+ * Option validation for client calls. Unknown options are rejected, so that a typo is never silently ignored.
  */
 import { nearest } from '@cairn/core'
 import type { Client, ClientOptions } from './api.ts'

@@ -1,4 +1,4 @@
-/** What a client is made of, for who answers its questions in another way than over HTTP. */
+/** Client internals, exported so that an embedded node can supply an in-process transport. */
 export { type ClientParts, clientOver } from './client.ts'
 export type { FetchBlock } from './download/fetch-blocks.ts'
 export type { Call, NodeAt, Nodes } from './nodes/nodes.ts'

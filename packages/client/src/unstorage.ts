@@ -21,7 +21,7 @@ export interface CairnDriver {
   clear(base?: string): Promise<void>
 }
 
-/** @param bucket the name under which all is kept */
+/** @param bucket the bucket that stores the values */
 export function cairnDriver(client: Pick<Client, 'bucket'>, bucket: string): CairnDriver {
   const values = client.bucket(bucket)
   const keysOf = async (base = ''): Promise<string[]> =>

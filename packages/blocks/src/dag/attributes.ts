@@ -1,7 +1,4 @@
-/**
- * A file's mode and the time of its last change, in the fields that UnixFS 1.5 has for both. They are written
- * only when asked for: with them a file has another CID.
- */
+/** UnixFS 1.5 file attributes: mode and mtime. Written only on request, since they change the CID. */
 import { Fields } from './dag-pb.ts'
 
 export interface Attributes {

@@ -1,6 +1,6 @@
 /**
- * CIDs and checksums: what a block is called, and whether bytes are the block that a name means. The
- * hash in the CID is the only checksum Cairn has, so a name without a strong one is refused here.
+ * CID creation, parsing and block verification. The CID's hash is a block's only checksum, so weak hashes are
+ * rejected.
  */
 
 import { BLOCK_BYTES_MAX, type BlockKey, blockKey, CairnError, equalBytes, multihashOf } from '@cairn/core'

@@ -1,8 +1,6 @@
 /**
- * dag-pb, the format of every block that links to others: protobuf with two fields, written with links
- * first and read in either order. Own code, since a stranger's block must cost little memory: links stay
- * views of the block, and nothing is allocated for a link before its CID is there.
- *
+ * dag-pb codec. Hand-written so that an untrusted block costs little memory: links stay views of the block.
+ * Links are written first and read in either order.
  * Spec: https://ipld.io/specs/codecs/dag-pb/spec/
  */
 import { CairnError, concat } from '@cairn/core'

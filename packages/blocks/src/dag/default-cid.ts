@@ -1,7 +1,6 @@
 /**
- * The CID of nearly every block: version 1, with the SHA-256 of a leaf or a node. It is told by its first
- * bytes, and made without reading them number by number, which is most of what a small block costs its
- * reader.
+ * Fast path for decoding the common CID (version 1, SHA-256, raw or dag-pb). Generic decoding would dominate
+ * the cost of reading a small block.
  */
 import { CID } from 'multiformats/cid'
 import { Digest } from 'multiformats/hashes/digest'

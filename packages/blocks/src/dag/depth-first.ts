@@ -1,7 +1,6 @@
 /**
- * One walk for all who read a DAG: depth first, in order, with a bounded number of blocks asked for ahead
- * of the consumer. Iterative, so that depth costs no stack; what waits is bounded, so that a hostile DAG
- * can't fill memory with links.
+ * Depth-first DAG traversal with bounded read-ahead. It is iterative and limits pending links, so a hostile
+ * DAG can exhaust neither stack nor memory.
  */
 import { badDag } from './dag-pb.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Where a name belongs in a sharded directory: the HAMT of UnixFS, whose hash is the first 64 bits of
- * murmur3-x64-128 (Appleby, smhasher), consumed from the highest bit on.
+ * The UnixFS HAMT for sharded directories. Names are placed by the first 64 bits of murmur3-x64-128 (Appleby,
+ * smhasher), most significant bit first.
  */
 import { CairnError } from '@cairn/core'
 import type { Attributes } from './attributes.ts'

@@ -1,7 +1,6 @@
 /**
- * Digests on Node: OpenSSL and BLAKE3's own code, called at once on the main thread. 1 MiB of sha2-256
- * costs 0.6 ms there; `subtle` halves that but copies its input and makes every caller asynchronous.
- * The browser's half is hash.web.ts; package.json's `#hash` chooses.
+ * Synchronous block hashing on Node, with OpenSSL and native BLAKE3. 1 MiB of sha2-256 takes 0.6 ms; `subtle`
+ * would halve the main thread's share, but copies its input and is asynchronous.
  */
 import { hash as native } from 'node:crypto'
 import { createRequire } from 'node:module'

@@ -1,6 +1,6 @@
 /**
- * Digests where there is no Node: plain JavaScript, synchronous so that both halves of `#hash` look the
- * same to their callers. A tenth of native speed, or less; still faster than most uplinks.
+ * Synchronous block hashing in browsers, in plain JavaScript. At most a tenth of native speed, but faster
+ * than most uplinks.
  */
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { HashName } from './cid.ts'

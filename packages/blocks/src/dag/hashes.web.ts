@@ -1,4 +1,4 @@
-/** Hashes that few blocks are named by, where there is no Node. */
+/** Rarely used block hashes, loaded lazily in browsers. */
 import { blake3 } from '@noble/hashes/blake3.js'
 import { sha512 } from '@noble/hashes/sha2.js'
 

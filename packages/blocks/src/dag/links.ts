@@ -1,6 +1,6 @@
 /**
- * What a block links to, for data of any kind, so that whole DAGs can be kept and moved without being
- * understood. Only links are decoded, so that browsers need no decoder for that.
+ * Link extraction from dag-pb, DAG-CBOR and DAG-JSON blocks, so that any DAG can be stored and copied without
+ * a full decoder.
  */
 import { CID } from 'multiformats/cid'
 import { CODECS, isInlined } from './cid.ts'

@@ -1,6 +1,6 @@
 /**
- * What a directory of UnixFS holds, sharded or not: its entries, and where one of a name is. What is read
- * comes from strangers: names and places are checked, and one bad entry costs itself alone.
+ * Listing and lookup in UnixFS directories, plain or sharded. Input is untrusted: names and shard positions
+ * are checked, and a bad entry is skipped without affecting the others.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

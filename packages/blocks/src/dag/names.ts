@@ -1,4 +1,4 @@
-/** Which names a directory may hold, both when it is written and when a stranger's directory is read. */
+/** Validation of directory entry names, for both writing and reading. */
 import { CairnError } from '@cairn/core'
 
 /**

@@ -1,7 +1,6 @@
 /**
- * Blocks become a file again: a byte range of it as a stream. What is read comes from strangers: every size
- * that a node claims for a part is compared with the part, depth is bounded, and nothing outside the range is
- * asked for.
+ * Streaming range reads of UnixFS files. Input is untrusted: declared sizes are checked, depth is bounded,
+ * and no block outside the range is fetched.
  */
 import type { CID } from 'multiformats/cid'
 import { bytesAt, CODECS, type GetBlock, isInlined } from './cid.ts'

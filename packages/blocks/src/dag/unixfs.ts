@@ -1,8 +1,6 @@
 /**
- * UnixFS: which block is a piece of a file, a directory, a part of a large directory, or a symlink. What a
- * stranger's block claims is checked here once, so that those who walk a DAG need not: a file's size is
- * the sum of its parts, a shard has a fanout that we can read.
- *
+ * UnixFS codec for files, directories, shards and symlinks. It validates untrusted blocks (sizes, fanout)
+ * once, so that traversals need not.
  * Spec: https://specs.ipfs.tech/unixfs/
  */
 import { BLOCK_BYTES_MAX } from '@cairn/core'

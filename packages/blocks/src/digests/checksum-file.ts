@@ -1,6 +1,6 @@
 /**
- * Reads the files of checksums that people have: from coreutils, the BSDs, OpenSSL and `md5 -r`, signed ones,
- * a digest and nothing else, and from Windows: `certutil`, and `Get-FileHash` as a table, a list or CSV.
+ * Parser for checksum files: coreutils, BSD, OpenSSL, `md5 -r`, PGP-signed lists, bare digests, `certutil`,
+ * and `Get-FileHash` as a table, list or CSV.
  */
 import { CairnError } from '@cairn/core'
 import { parseSum, type Sum } from './checksum-line.ts'

@@ -1,6 +1,6 @@
 /**
- * Lines of checksums as coreutils and the BSDs write them: `HEX  NAME` and `SHA256 (NAME) = HEX`. Written so
- * that `sha256sum -c`, `md5sum -c` and `cksum -c` accept them. Whole files, in all forms: sum-files.ts.
+ * Checksum lines in coreutils (`HEX  NAME`) and BSD (`SHA256 (NAME) = HEX`) format, as `sha256sum -c`,
+ * `md5sum -c` and `cksum -c` accept them.
  */
 import { CairnError } from '@cairn/core'
 import { DIGESTS, type DigestName, digestNamed, digestOfLength, type NamedDigest } from './digests.ts'

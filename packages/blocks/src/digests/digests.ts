@@ -1,6 +1,6 @@
 /**
- * The digests that people check files by: MD5, SHA-1, SHA-256, SHA-512. They are kept beside the data and
- * never name a block: the first two can be forged, so they tell damage from none, and nothing about intent.
+ * Whole-file digests: MD5, SHA-1, SHA-256 and SHA-512. They are stored beside the data and never identify a
+ * block; the first two detect only accidental corruption.
  */
 import { CairnError, pieceBytes } from '@cairn/core'
 import { openDigester } from '#digests'

@@ -1,7 +1,4 @@
-/**
- * Digests where there is no Node: plain JavaScript on the calling thread, at a tenth of native speed or less.
- * So they are computed there only when asked for. Node's half is digests.node.ts.
- */
+/** File digests in browsers, in plain JavaScript on the calling thread. They are slow, so off by default. */
 import { toHex } from '@cairn/core'
 import type { Digester, DigestName } from './digests.ts'
 

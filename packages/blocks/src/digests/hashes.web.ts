@@ -1,4 +1,4 @@
-/** Hashes of whole files where there is no Node. */
+/** File digest functions, loaded lazily in browsers. */
 import { md5, sha1 } from '@noble/hashes/legacy.js'
 import { sha256, sha512 } from '@noble/hashes/sha2.js'
 

@@ -1,6 +1,5 @@
 /**
- * The digests of files on Node, by OpenSSL. Plain JavaScript replaces those that OpenSSL refuses, as builds
- * for FIPS refuse MD5. Here digests only tell damage from none, and protect nothing.
+ * File digest functions on Node: OpenSSL, with a JavaScript fallback for those it refuses (MD5 under FIPS).
  */
 import { createHash, hash } from 'node:crypto'
 import { toHex } from '@cairn/core'

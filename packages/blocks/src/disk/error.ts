@@ -1,4 +1,4 @@
-/** Turns an error of the filesystem into one of ours, which names the file and says what to do next. */
+/** Translation of file system errors into CairnErrors that name the file and the remedy. */
 import { constants } from 'node:os'
 import { CairnError, type ErrorCode, isError } from '@cairn/core'
 

@@ -1,4 +1,4 @@
-/** Sets who may read a file, also on file systems that keep no modes (FAT, exFAT). */
+/** `chmod` that tolerates file systems without modes (FAT, exFAT). */
 import { chmod, stat } from 'node:fs/promises'
 import { isError } from '@cairn/core'
 import { systemCode } from './error.ts'

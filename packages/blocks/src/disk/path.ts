@@ -1,4 +1,4 @@
-/** Paths as the filesystem takes them. Names that are not UTF-8 are given as their own bytes. */
+/** Conversion of paths for the file system, restoring the raw bytes of names that are not UTF-8. */
 import { bytesOfName, RAW } from '../text/raw-names.ts'
 
 /** Whether names may be any bytes. macOS takes only text, and Windows has 16-bit units. */

@@ -1,7 +1,6 @@
 /**
- * Reads the content of a file on disk as it was when it was opened, without what is added meanwhile. If the
- * file was written to lately, a checksum is kept while it is read. When the file has then changed, its
- * beginning is read again: if it is still the same, as with a log that grows, the content is good.
+ * Consistent reads of files that may be changing: yields the content as of open. A recently modified file is
+ * checksummed while it is read; if it changes, its prefix is reread, and a pure append is accepted.
  */
 import { type BigIntStats, closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'

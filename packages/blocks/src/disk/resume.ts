@@ -1,4 +1,6 @@
-/** What a file on disk has already of what it is to be: that is not asked for again. */
+/**
+ * Download resumption: finds the blocks that a file on disk already contains, so they are not fetched again.
+ */
 import { constants, type Stats } from 'node:fs'
 import { type FileHandle, lstat, open, rename, unlink } from 'node:fs/promises'
 import { BLOCK_BYTES_MAX, CairnError, isError } from '@cairn/core'

@@ -1,7 +1,6 @@
 /**
- * A file or directory on disk becomes a tree for `treeBlocks`: depth first, each directory in the order of
- * its names' bytes, so that the same files give the same blocks in the same order. Files are opened one at
- * a time, when their content is asked for; names of one directory a level are held.
+ * Deterministic directory walk for `treeBlocks`: depth first, in byte order of names, so equal trees give
+ * equal blocks. Files are opened one at a time, on demand.
  */
 import { type BigIntStats, constants, type Dirent, lstatSync, statSync } from 'node:fs'
 import { lstat, readdir, readlink, stat } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-/** Writes one file on disk: bytes at their offsets, holes in place of zeros, and its attributes. */
+/** Low-level file output: positional reads and writes, detection of sparse regions, and attributes. */
 import { type FileHandle, lstat, lutimes } from 'node:fs/promises'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import type { Attributes } from '../dag/attributes.ts'

@@ -1,7 +1,6 @@
 /**
- * Writes a small file synchronously: asynchronously each call is handed to a thread and back, which takes
- * longer than the call. As for a large one, its name never holds half of it: it is written beside its place,
- * and renamed.
+ * Synchronous write of a small file, which is cheaper than thread pool calls. It writes a temporary file and
+ * renames it, so the final name never holds partial content.
  */
 import { closeSync, constants, lstatSync, openSync, renameSync, writeSync } from 'node:fs'
 import { isError } from '@cairn/core'

@@ -1,14 +1,11 @@
 /**
- * A tree of blocks becomes files on disk, all of them inside the target, whatever its author intended.
- *
- * Never outside: names are checked, each directory is made or seen to be a real one (not a symlink) before
- * anything goes into it, files are opened without following symlinks, and symlinks are made last.
- *
- * Resuming: a file is written as `.cairn-….part` beside its place and renamed when whole, so that a final
- * name never holds half a file, also after a crash of this process (not of the machine: nothing is synced).
- * The part's name follows from the content and the name, so that a second run finds it and asks only for
- * the blocks that are not in it yet. A file that is already there is kept if it has the right bytes, else
- * it is in the way: FILE_EXISTS, unless `overwrite`.
+ * Safe, resumable extraction of a tree to disk.
+ * Containment: names are validated, each directory is checked not to be a symlink before use, files are
+ * opened without following symlinks, and symlinks are created last.
+ * Resumption: a file is written as `.cairn-….part` and renamed when complete, so a process crash never leaves
+ * a partial file under its final name (a power failure can: nothing is synced). The part's name derives from
+ * the CID and file name, so a rerun fetches only the missing blocks. An existing file is kept if it is
+ * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set.
  */
 import { hash } from 'node:crypto'
 import { type FileHandle, mkdir, readdir, readlink, symlink, unlink } from 'node:fs/promises'

@@ -1,7 +1,7 @@
 /**
- * The encrypted blocks of a tree as a plain directory, which says nothing but how many there are and how
- * long: ordered by their names, and cut by the names' own digits, so that a tree that changed a little has a
- * directory that changed a little. Whoever keeps, counts and repairs plain directories does so with it.
+ * The block set of an encrypted tree: a plain directory that lists its ciphertext blocks by hash, so that
+ * nodes replicate them like any DAG. It reveals only their number and sizes. It is sharded by hash digits, so
+ * a small change alters few directories.
  */
 import { CairnError, toHex } from '@cairn/core'
 import { type Block, CODECS, cidOf, cidOfDigest } from '../dag/cid.ts'

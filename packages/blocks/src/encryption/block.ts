@@ -1,7 +1,6 @@
 /**
- * One block, encrypted with a key of its own that follows from the owner's secret and from all that is in it:
- * the same gives the same bytes, which are kept once, and no key ever encrypts two different texts. The bytes
- * are docs/encrypted-format.md's.
+ * Keyed convergent encryption of one block. Its key derives from the owner's secret and the plaintext, so
+ * equal blocks deduplicate and no key encrypts two different texts. Specified in docs/encrypted-format.md.
  */
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { decryptKnown, encrypt } from '#cipher'

@@ -1,4 +1,4 @@
-/** A change of an encrypted bucket: its new nodes encrypted, each before those that link to it. */
+/** Encryption of a bucket change: its new tree nodes, children before parents. */
 import { CairnError, concat } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type Changed, emptyBucket } from '../bucket/change.ts'

@@ -1,7 +1,4 @@
-/**
- * AES-256-GCM on Node: OpenSSL's, called at once on the main thread. The browser's half is cipher.web.ts;
- * package.json's `#cipher` chooses.
- */
+/** AES-256-GCM on Node, with synchronous OpenSSL calls. `cipher.web.ts` is the browser variant. */
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher } from 'node:crypto'
 
 const CIPHER = 'aes-256-gcm'

@@ -1,7 +1,4 @@
-/**
- * AES-256-GCM where there is no Node: the browser's own, which only pages over https and of this machine
- * have; elsewhere that of @noble/ciphers.
- */
+/** AES-256-GCM in browsers: WebCrypto in secure contexts, otherwise @noble/ciphers. */
 import type { Box } from './cipher.node.ts'
 
 const TAG_BYTES = 16

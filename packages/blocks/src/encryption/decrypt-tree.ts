@@ -1,6 +1,6 @@
 /**
- * Encrypted trees read as if they were plain: who asks for the root of one is given that of what is in it,
- * and who follows its links is given plain blocks.
+ * Transparent decryption of trees: fetching an encrypted root yields the plain root, and following its links
+ * yields plain blocks.
  */
 import { CairnError } from '@cairn/core'
 import { CID } from 'multiformats/cid'

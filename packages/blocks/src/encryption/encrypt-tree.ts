@@ -1,6 +1,6 @@
 /**
- * A tree's blocks encrypted as they come, each before those that link to it; then the plain directory that
- * holds them. Beside the blocks that are needed there are some that hold nothing: they hide a length.
+ * Streaming encryption of a tree, children before parents, followed by the block set and root. Empty padding
+ * blocks hide file lengths.
  */
 import { concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,7 @@
-/** A file for an encrypted bucket: its blocks encrypted as they come. The nodes say what the file keeps. */
+/**
+ * Streaming encryption of a file for an encrypted bucket. Its nodes link to its ciphertext blocks in the
+ * clear.
+ */
 import type { CID } from 'multiformats/cid'
 import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, encodeNode } from '../dag/dag-pb.ts'

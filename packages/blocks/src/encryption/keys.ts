@@ -1,4 +1,4 @@
-/** What follows from an owner's secret: a key for each use, and small texts encrypted with one. */
+/** Key derivation (HKDF) from the owner's secret, and deterministic encryption of short texts. */
 import { concat } from '@cairn/core'
 import { hkdf } from '@noble/hashes/hkdf.js'
 import { hmac } from '@noble/hashes/hmac.js'

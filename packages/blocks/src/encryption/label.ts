@@ -1,4 +1,4 @@
-/** What encrypted content is called, in lists and under a name: nodes keep it and can't read it. */
+/** Encrypted pin labels and ref names, which nodes store but cannot read. */
 import { concat } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'

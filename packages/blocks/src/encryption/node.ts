@@ -1,6 +1,6 @@
 /**
- * A node of an encrypted bucket, or of a large file in one: to members a plain directory without names, so
- * that they keep, count and repair what is below it as ever; the node itself is encrypted beside the links.
+ * Encrypted tree node of a bucket or of a large file in one. Nodes see a plain directory of hash-named links,
+ * which they replicate as usual; the real node is encrypted beside the links.
  */
 import { concat, toHex } from '@cairn/core'
 import { CID } from 'multiformats/cid'

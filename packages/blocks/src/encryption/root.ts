@@ -1,6 +1,6 @@
 /**
- * The root of an encrypted tree: a plain directory of two entries, the set of its blocks and a head. The head
- * says to who has the secret where reading begins.
+ * Root of an encrypted tree: a plain directory with the block set and an encrypted head, which points to the
+ * plain root.
  */
 import { CairnError, concat } from '@cairn/core'
 import { CID } from 'multiformats/cid'

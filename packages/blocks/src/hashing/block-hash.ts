@@ -1,8 +1,7 @@
 /**
- * Hashes long blocks off the event loop, in threads that all stores of a process share. The threads read a
- * block where it lies if they can see that memory (`buffers.ts`), else a copy. (`subtle.digest` does the same
- * with more copying: 3.3 ms of processor time for a MiB, where this took 2.8 with one copy, on a core without
- * SHA instructions.)
+ * Block hashing in worker threads shared by the whole process. Blocks in shared memory (`buffers.ts`) are
+ * hashed in place, others from a copy. `subtle.digest` copies more: 3.3 ms of CPU per MiB against 2.8,
+ * without SHA instructions.
  */
 
 import { hash } from 'node:crypto'

@@ -1,7 +1,6 @@
 /**
- * The memory that blocks pass through in this process: what peers and clients send, and what is read to be
- * sent. It begins at a page, and hashing threads can see it. So a block is received into it, hashed, written
- * past the page cache and sent from there without a copy.
+ * The process-wide pool of block buffers. They are page-aligned shared memory, so a block is received, hashed
+ * in a worker, written with O_DIRECT and sent without a copy.
  */
 import { noteGarbage } from '#young'
 import { createBuffers } from '../memory/buffer-pool.ts'

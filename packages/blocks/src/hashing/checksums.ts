@@ -1,8 +1,6 @@
 /**
- * The sums of files that pass through this process: the MD5 that S3 calls their ETag, and what clients send
- * to compare. The bytes of a file have to be summed one after the other, which on the event loop would take
- * longer than all else that it does for a put. So threads do it for all files: one for MD5, which takes as
- * long as the others together, and one for these.
+ * Streaming checksums of uploads: the MD5 for S3 ETags, and client-supplied checksums. They would dominate
+ * the event loop, so they run in two threads: one for MD5, the slowest, and one for the rest.
  */
 import { createHash } from 'node:crypto'
 import { Worker } from 'node:worker_threads'

@@ -1,7 +1,6 @@
 /**
- * Cyclic checksums of up to 64 bits, eight bytes a step (Kounavis and Berry, 2005), and of a whole from those
- * of its parts. The steps are WebAssembly, which has numbers of 64 bits: JavaScript takes five times as long
- * with two halves of 32.
+ * CRCs of up to 64 bits by slicing-by-8 (Kounavis and Berry, 2005), and CRC combination. Implemented in
+ * WebAssembly, whose 64-bit integers are five times as fast as JavaScript's 32-bit halves.
  */
 import { type Code, constant, list, program, unsigned } from './wasm.ts'
 

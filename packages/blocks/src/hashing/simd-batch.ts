@@ -1,7 +1,7 @@
 /**
- * Blocks that wait to be hashed side by side. A batch takes as long whether it is whole or not, so the first
- * blocks of one wait a little for the next. Where that was in vain they stop waiting: whoever hands over one
- * block at a time, and waits for its digest, is not held up each time.
+ * Batching queue for multi-buffer hashing. A partial batch costs as much as a full one, so blocks wait
+ * briefly for more. After a fruitless wait it stops waiting, so that sequential callers are not delayed each
+ * time.
  */
 
 /** How long the next block is waited for, ms. A cable of a gigabit brings one in nine. */

@@ -1,11 +1,9 @@
 /**
- * SHA-256 of several blocks side by side, as WebAssembly: each vector has one word of four blocks, so that
- * one instruction works on all four. It is assembled here, because neither Node nor a library has it for long
- * blocks. FIPS 180-4 has the names: a … h, W, K, the sigmas, Ch and Maj.
- *
- * For eight blocks everything is done twice, with vectors that lie next to each other in memory. V8 can make
- * one instruction of AVX2 of each such pair. It finds them by the two stores that they lead to, within one
- * turn of a loop: so nothing stays in a local from one turn to the next.
+ * WebAssembly generator for multi-buffer SIMD SHA-256: each vector holds one word of four blocks. Names
+ * follow FIPS 180-4: a … h, W, K, the sigmas, Ch and Maj.
+ * For eight blocks, every operation is emitted twice on adjacent vectors, and V8 can fuse each pair into one
+ * AVX2 instruction. It finds pairs by their stores within one loop iteration, so no value stays in a local
+ * across iterations.
  */
 import { type Code, constant, list, program, unsigned } from './wasm.ts'
 

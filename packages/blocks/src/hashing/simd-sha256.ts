@@ -1,6 +1,6 @@
 /**
- * SHA-256 for processors without SHA instructions: four or eight blocks side by side (`simd-program.ts`),
- * whichever is quicker on this one. What is not quicker than Node, or gives other digests, is not used.
+ * Multi-buffer SHA-256 for CPUs without SHA instructions: four or eight lanes (`simd-program.ts`), chosen by
+ * measurement. A variant that is slower than OpenSSL or gives other digests is not used.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'

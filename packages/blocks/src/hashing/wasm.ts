@@ -1,4 +1,4 @@
-/** As much of WebAssembly's binary format as a program with one function and a memory needs. */
+/** Minimal WebAssembly assembler, for modules with one function and one memory. */
 
 export type Code = readonly number[]
 

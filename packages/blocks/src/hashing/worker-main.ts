@@ -1,7 +1,7 @@
 /**
- * What a hashing thread does: it hashes pieces of shared memory in the order in which it is asked. The thread
- * is started from the text of this function, so everything that it uses is passed in. A thread that loads a
- * TypeScript file loads the compiler, too, and takes 12 MB more.
+ * Main function of a hashing worker: hashes ranges of shared memory in request order. The worker runs this
+ * function's source text, so all dependencies are parameters; loading a TypeScript file would cost 12 MB
+ * more.
  */
 export interface Asked {
   name: 'sha256' | 'sha512'

@@ -1,7 +1,6 @@
 /**
- * Memory that blocks pass through, used again once nobody needs it. Fresh memory for each block causes page
- * faults, which cost as much as hashing on virtual machines, and stays until the garbage collector runs.
- * Callers that keep a buffer need not know of this: what is not given back is left to the collector.
+ * Reference-counted buffer pool. Fresh memory causes page faults, which cost as much as hashing on virtual
+ * machines. Returning a buffer is optional: otherwise it is garbage-collected.
  */
 
 /** A kept buffer that was not needed for so long is dropped. A guess. */

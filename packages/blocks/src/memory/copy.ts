@@ -1,7 +1,6 @@
 /**
- * Copies into memory that threads share, or out of it. There V8 goes byte by byte, unless both sides begin
- * alike within a word, as pieces of a socket or a CAR seldom do: a gigabyte takes as long as its hash. Node's
- * `fill` does not.
+ * Fast copy to or from shared memory. V8 copies it byte by byte unless both sides are equally aligned, which
+ * is as slow as hashing; `Buffer.fill` does not.
  */
 
 /** For fewer bytes the call costs more than it saves. */

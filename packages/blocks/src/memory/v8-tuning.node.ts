@@ -1,8 +1,7 @@
 /**
- * Collects young garbage by the bytes that sockets brought, on Node. What a socket is read into is memory
- * outside of V8's heap, garbage as soon as it was copied; V8 counts it towards a full collection and seldom
- * looks for it before: 20 full ones for 256 MiB uploaded, of 100 ms of processor each, and 50 MB more in
- * memory. A young one takes half a millisecond. The browser's half is young.web.ts.
+ * Opt-in V8 heap tuning (`v8-opt-in.ts`). Socket buffers are off-heap garbage that V8 reclaims mostly in full
+ * collections: 20 per 256 MiB uploaded, at 100 ms of CPU each and 50 MB more memory. Forcing a minor
+ * collection every few megabytes takes half a millisecond.
  */
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
@@ -19,7 +18,9 @@ let bytes = 0
 /** Of the young generation's halves, bytes; 0 while V8 decides. */
 let wanted = 0
 
-/** Notes that so many bytes came in memory of their own, which is garbage now or soon. */
+/**
+ * Accounts for short-lived off-heap bytes, and forces a minor collection as they add up. Only after opt-in.
+ */
 export function noteGarbage(length: number): void {
   if (!isV8TuningEnabled()) return
   bytes += length

@@ -1,4 +1,4 @@
-/** A browser collects when it wants to: nothing to do. Node's half is young.node.ts. */
+/** Browser stub of `v8-tuning.node.ts`. */
 export function noteGarbage(_length: number): void {}
 export function setYoung(_semiSpaceBytes: number): void {}
 export function keepYoung(): void {}

@@ -1,8 +1,7 @@
 /**
- * Names of files that are not UTF-8, as in old archives, although UnixFS takes only text. Each byte that is
- * no text becomes a character from U+EF80 to U+EFFF, which nobody uses, and becomes the byte again when the
- * name goes to disk. Names that hold such characters themselves are written byte by byte too, so that two
- * names never become one.
+ * Lossless mapping of non-UTF-8 file names to text, which UnixFS requires. Each invalid byte becomes a
+ * private-use character (U+EF80 to U+EFFF). Names that contain such characters are escaped too, so the
+ * mapping is injective.
  */
 import { concat, fromUtf8, toUtf8 } from '@cairn/core'
 

@@ -1,7 +1,6 @@
 /**
- * Reads text files as people save them: UTF-8, or UTF-16 as PowerShell and Notepad write it, with or without
- * a byte-order mark. In files that list names, bytes that are neither stand for themselves, as in names on
- * disk.
+ * Decoding of text files in UTF-8 or UTF-16, with or without a byte-order mark. In lists of file names,
+ * invalid bytes are preserved.
  */
 import { CairnError } from '@cairn/core'
 import { textOfName } from './raw-names.ts'

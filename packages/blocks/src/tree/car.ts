@@ -1,8 +1,6 @@
 /**
- * CAR: blocks one after the other in a stream. Written as version 1; read as 1, or as 2 by way of the
- * version 1 inside it, whose index is never believed. Every block is verified while it is read, and what is
- * held is one section and the piece of the source that it ended in.
- *
+ * Streaming CAR codec. Writes version 1; reads versions 1 and 2, ignoring the untrusted index of version 2.
+ * Every block is verified as it is read, and memory is bounded by one section.
  * Spec: https://ipld.io/specs/transport/car/
  */
 

@@ -1,4 +1,4 @@
-/** Tells whether blocks that come in any order are a whole DAG. Takes some 100 bytes of memory a link. */
+/** DAG completeness check for blocks that arrive in any order. Uses about 100 bytes per link. */
 import { CID } from 'multiformats/cid'
 import type { Block } from '../dag/cid.ts'
 import { linksOf } from '../dag/links.ts'

@@ -1,6 +1,5 @@
 /**
- * The bytes of all files of a tree, summed up from blocks that somebody reads for another reason. A file that
- * is in it twice counts twice, though its blocks are read once.
+ * Total file size of a tree, computed from blocks read for another purpose. A duplicated file counts twice.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

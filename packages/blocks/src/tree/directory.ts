@@ -1,9 +1,6 @@
 /**
- * Directories and symlinks become blocks. A directory whose block would be larger than 256 KiB (by its
- * real bytes, as IPIP-0499 counts, not by names and CIDs) is written as a HAMT of many small ones.
- *
- * Memory is about 300 bytes an entry of the directories that are open: a walk holds those from the root
- * down to where it is.
+ * UnixFS import of directories and symlinks. A directory whose encoded block would exceed 256 KiB is sharded
+ * as a HAMT (IPIP-0499). Memory is about 300 bytes per entry of the directories on the current path.
  */
 import { CairnError, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'

@@ -1,8 +1,6 @@
 /**
- * A file becomes blocks as the profile `unixfs-v1-2025` (IPIP-0499) says, so that it has the CID that Kubo
- * and Helia give it: fixed chunks as raw leaves under a balanced tree; a file of one chunk is that leaf.
- *
- * Memory is one chunk and the links of one node a level, whatever the file's size.
+ * UnixFS import of files by the `unixfs-v1-2025` profile (IPIP-0499), so CIDs match Kubo's and Helia's:
+ * fixed-size raw leaves under a balanced tree. Memory is one chunk plus one node per level.
  */
 
 import { BLOCK_BYTES_MAX, pieceBytes } from '@cairn/core'

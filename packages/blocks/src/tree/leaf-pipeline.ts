@@ -1,6 +1,6 @@
 /**
- * The leaves of a file, of which some are hashed at once: on other threads, while the next chunks come. The
- * chunks are gathered in the buffers that blocks pass through.
+ * Pipelined chunking: several leaves are hashed in worker threads while the next chunks are read into pooled
+ * buffers.
  */
 import { type Block, CODECS, cidOfDigest } from '../dag/cid.ts'
 import { batchBlocks } from '../hashing/block-hash.ts'

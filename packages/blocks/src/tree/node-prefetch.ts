@@ -1,7 +1,6 @@
 /**
- * The nodes of a tree, asked for before a walk comes to them. A walk learns what is in a directory only when
- * its turn has come, so each one with others in it would cost a round trip of its own. Here a directory is
- * looked into as soon as its block is there. What the walk will come to first is asked for first.
+ * Prefetching of directory nodes for a tree walk, in the walk's order. Without it, each nested directory
+ * would cost a round trip.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

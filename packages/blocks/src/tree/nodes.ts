@@ -1,6 +1,6 @@
 /**
- * The blocks of a DAG node by node, for whoever needs no more of a leaf than its CID. A directory of small
- * files is mostly leaves, and to be given each by itself costs several promises.
+ * Node-level DAG traversal that reports leaves by CID only. Yielding each leaf separately would cost several
+ * promises.
  */
 import type { CID } from 'multiformats/cid'
 import { CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'

@@ -1,4 +1,4 @@
-/** What a CID leads to: what it is, the entries of a directory or of a folder of a bucket, a path's end. */
+/** Read operations on trees and bucket folders: stat, directory listing and path resolution. */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { entriesIn, type Folder, findIn, folderOf } from '../bucket/folder.ts'

@@ -1,7 +1,6 @@
 /**
- * Walks over whole DAGs: every file, directory and symlink of a tree with its path, or every block below a
- * CID. A few blocks can make a tree of any size (a directory that holds one directory a thousand times, and
- * so on), so a tree has a limit of entries, and blocks are given once.
+ * Whole-DAG walks: every entry of a tree with its path, or every block below a CID. A few blocks can describe
+ * a huge tree (a DAG bomb), so entries are limited and blocks are deduplicated.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,6 +1,4 @@
-/**
- * Blocks from a server of files by URL, as links have it: no token, no API, and every block verified here.
- */
+/** Block fetching from a node's file gateway, as share links use it: no token, and every block verified. */
 import { loadHashOf, verifyBlock } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Fetch } from '../nodes/nodes.ts'

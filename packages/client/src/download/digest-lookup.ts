@@ -1,6 +1,6 @@
 /**
- * Digests that were kept with the data, found again: the records that the pins name, of all nodes that
- * this client knows. A record is what the one who put it said; what a CID says itself goes before it.
+ * Lookup of stored file digests, through the digest records that pins reference. A record is only the
+ * uploader's assertion; a digest contained in the CID takes precedence.
  */
 import {
   CODECS,
@@ -27,12 +27,12 @@ export interface Records {
   readonly signal: AbortSignal | undefined
 }
 
-/** A file that a record names, and the pin that the record is of. */
+/** A file listed in a digest record, and the pin that the record belongs to. */
 export interface Found extends Digested {
   readonly pin: Pin
 }
 
-/** A file of a tree with the digests that are known of it: none when nobody kept any. */
+/** A file of a tree with its stored digests, if any. */
 export interface WithDigests {
   readonly path: readonly string[]
   readonly cid: Root['cid']

@@ -1,7 +1,7 @@
 /**
- * Who holds a block and can be asked for it straight: members as a node tells them, placed as they place
- * themselves. What a member says of where its API is, is a hint: it is asked who it is before any block, and
- * no token of ours goes to it. Of its blocks nothing is believed anyway.
+ * Direct reads: computes a block's holders from the member list, with the same placement as the nodes. A
+ * holder's advertised API address is only a hint: it must confirm its identity first, is never sent a token,
+ * and its blocks are verified.
  */
 import { keyOf } from '@cairn/blocks'
 import {

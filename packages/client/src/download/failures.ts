@@ -1,4 +1,4 @@
-/** What a failed request says of the node, and of each block that it left: who is asked for those next. */
+/** Classification of failed block requests, and the choice of where to retry each missing block. */
 import { CairnError } from '@cairn/core'
 import { AVOID_MS, type NodeAt } from '../nodes/nodes.ts'
 import { reasonOf, waitAfter } from '../nodes/responses.ts'

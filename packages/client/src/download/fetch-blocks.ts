@@ -1,7 +1,7 @@
 /**
- * Verified blocks from any of several nodes. Those asked for at about the same time travel together; each
- * is compared with the CID that was asked for; what is wrong, missing, cut off or late is asked of the next
- * node. Nothing is believed: not the order, not the length, not the end.
+ * Batched block fetching with failover. Blocks requested in the same tick share a request, and each is
+ * verified against its CID. A corrupt, missing, truncated or late block is retried on the next node; a
+ * response's order and length are never trusted.
  */
 import type { Block } from '@cairn/blocks'
 import { askedOnce, CairnError } from '@cairn/core'

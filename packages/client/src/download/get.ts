@@ -1,4 +1,4 @@
-/** What a CID stands for, read: a file's bytes as a stream, and trees of files. Every block is verified. */
+/** Downloads: a file as a stream of verified bytes, and trees of files. */
 import {
   bytesAt,
   CODECS,
@@ -24,19 +24,19 @@ const TOGETHER_ENTRIES = 256
 
 export interface GetOptions {
   range?: Range
-  /** Blocks are always verified; here so that code may say so. */
+  /** Blocks are always verified. This option only lets code state that. */
   verify?: true
-  /** A piece may be overwritten once the next is asked for: faster, for who is done with it by then. */
+  /** Reuse buffers: faster, but a chunk may be overwritten once the next is requested. */
   reuse?: boolean
   signal?: AbortSignal | undefined
 }
 
-/** A file, or a part of one. Its bytes can be read once, in one of these ways. */
+/** A file or a range of it. Its bytes can be read once, in one of these ways. */
 export interface Got extends AsyncIterable<Uint8Array> {
   readonly cid: CID
-  /** Bytes of the whole file, whatever the range. */
+  /** Size of the whole file in bytes. */
   readonly size: number
-  /** Bytes that will come: of the range. */
+  /** Size of the requested range in bytes. */
   readonly length: number
   readonly body: ReadableStream<Uint8Array>
   bytes(): Promise<Uint8Array>
@@ -44,11 +44,11 @@ export interface Got extends AsyncIterable<Uint8Array> {
   blob(options?: { type?: string }): Promise<Blob>
   text(): Promise<string>
   json<T = unknown>(): Promise<T>
-  /** Another part of the same file, which is not looked up again. As many as are wanted, also at once. */
+  /** Another range of the same file, without a new lookup. May be called repeatedly and concurrently. */
   range(range: Range): Got
 }
 
-/** The first and the last byte, both included; to the end without `end`. */
+/** An inclusive byte range. Without `end`, it extends to the end of the file. */
 export interface Range {
   start: number
   end?: number

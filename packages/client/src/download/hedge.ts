@@ -1,7 +1,6 @@
 /**
- * When a holder that is asked straight is late with what is left of an answer, it is asked of one more: after
- * what 19 of 20 take lately, and for one block in twenty at most, as nodes do it among themselves (core's
- * `hedge.ts`). Whichever comes first is taken.
+ * Hedged direct reads: when a holder exceeds the recent 95th percentile latency, a second holder is asked,
+ * for at most one block in twenty. The first response wins.
  */
 import { askedTwice, type Hedge, hedgeAfter } from '@cairn/core'
 

@@ -1,4 +1,4 @@
-/** The blocks that a client waits for, and what is known of those that may give them. */
+/** Pending block requests, with the failures and candidate holders of each. */
 import type { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'

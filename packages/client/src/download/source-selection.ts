@@ -1,6 +1,6 @@
 /**
- * Which blocks are asked of whom next: of holders straight where that can be, the one first that will likely
- * give them first, and else of a node that was given.
+ * Source selection for block requests: the holder expected to answer first if direct reads are possible,
+ * otherwise a configured node.
  */
 import { allFailed, type NodeAt } from '../nodes/nodes.ts'
 import type { Source } from './direct.ts'

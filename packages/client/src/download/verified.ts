@@ -1,4 +1,4 @@
-/** The blocks of an answer, each handed on once it is verified. Some are hashed while the next ones come. */
+/** Pipelined verification of a block response. Blocks are delivered in order, and only once verified. */
 import { type Block, readCar } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { verifySoon } from '#aside'

@@ -1,2 +1,2 @@
-/** Walks over whole trees, loaded by the first call that makes one: most pages only put and get files. */
+/** Tree walks, loaded lazily because most pages only put and get files. */
 export { dagBlocks, walk } from '@cairn/blocks'

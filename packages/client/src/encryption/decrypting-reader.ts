@@ -1,4 +1,4 @@
-/** Reading that does not mind whether something is encrypted, as long as a secret opens it. */
+/** Transparent decryption: reads plain and encrypted content alike, given a matching key. */
 import {
   accessTo,
   CODECS,

@@ -1,4 +1,4 @@
-/** What is put, encrypted on its way: nodes are given blocks that they can't read. */
+/** Client-side encryption of uploads. Nodes receive only ciphertext. */
 import { type Block, CODECS, createSealer, type Sealer, sealLabel } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'

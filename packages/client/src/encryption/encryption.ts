@@ -1,4 +1,4 @@
-/** Whether a put encrypts, and with what. */
+/** Encryption policy: decides whether a put encrypts, and with which key. */
 import { CairnError } from '@cairn/core'
 
 /** How a client encrypts, and what it can read. */

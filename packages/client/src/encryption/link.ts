@@ -1,12 +1,12 @@
 /**
- * Links to what is encrypted: `http://NODE:7490/open/CID#KEY/NAME`. What follows the # no browser sends to
- * anybody; of a folder, a path in it may follow the name.
+ * Share links to encrypted content: `http://NODE:7490/open/CID#KEY/NAME`. Browsers never send the fragment.
+ * For a folder, a path may follow the name.
  */
 import { SECRET_BYTES } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 
-/** How long a link works unless told. */
+/** Default lifetime of a share link, ms. */
 export const SHARED_MS = 7 * 86_400_000
 
 export interface Link {
@@ -23,7 +23,7 @@ export function linkText({ server, cid, secret, path }: Link): string {
   return `${server}/open/${cid}#${base64url.baseEncode(secret)}${names}`
 }
 
-/** Undefined for a text that is no URL. @throws CairnError BAD_REQUEST for a URL that is no whole link */
+/** Undefined if the text is not a URL. @throws CairnError BAD_REQUEST for an incomplete link */
 export function parseLink(text: string): Link | undefined {
   const url = /^\s*https?:\/\//i.test(text) ? URL.parse(text.trim()) : null
   if (url === null) return undefined

@@ -1,6 +1,6 @@
 /**
- * An owner's secret as 24 words that a person can write down (BIP 39), and back from what was written: in any
- * case, numbered, on several lines, or by the first four letters of each.
+ * Recovery phrases: an encryption key as 24 words (BIP 39). Parsing accepts any case, numbering, line breaks,
+ * and four-letter prefixes.
  */
 import { keyFor } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -11,12 +11,12 @@ const WORDS = 24
 /** How many letters tell the words of the list apart. */
 const TELLING_LETTERS = 4
 
-/** The seed of the key of that name (`refKey`): the same on each machine that has the secret. */
+/** Derives the seed of a named signing key (`refKey`), identically on every machine with the secret. */
 export const seedOf = (secret: Uint8Array, name: string): Uint8Array => keyFor(secret, `name ${name}`)
 
 export const phraseOf = (secret: Uint8Array): string => entropyToMnemonic(secret, wordlist)
 
-/** @throws CairnError BAD_REQUEST that says which word is wrong */
+/** Decodes a recovery phrase. @throws CairnError BAD_REQUEST, naming the wrong word */
 export function secretOf(phrase: string): Uint8Array {
   const given =
     phrase

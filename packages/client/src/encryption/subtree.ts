@@ -1,4 +1,4 @@
-/** What is kept encrypted already, for another tree: its leaves are neither read nor encrypted again. */
+/** Reuse of an encrypted subtree in another tree, without reading or re-encrypting its leaves. */
 import { accessTo, CODECS, cidOfLink, readNode, type Sealer } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock } from '../nodes/upload-blocks.ts'

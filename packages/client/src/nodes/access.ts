@@ -1,23 +1,20 @@
-/**
- * Tokens that may less than the node's own, and pages that may call. The client's first node keeps them, and
- * they are good there alone.
- */
+/** Restricted API tokens and allowed web origins. Both are stored on, and apply only to, the first node. */
 import { type List, listOfAll } from './list.ts'
 import type { NodeAt, Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface Token {
-  /** Names the token when it is removed. It does not open anything. */
+  /** Identifies the token for removal. It is not a credential. */
   id: string
-  /** `read`, `put`, or `name:NAME` for what is under that name. */
+  /** Permissions: `read`, `put`, or `name:NAME` for everything under that name. */
   may: string[]
   createdMs: number
-  /** When it expires, ms since 1970. Absent if it is good until it is removed. */
+  /** Expiry, ms since 1970. Absent if the token does not expire. */
   expiresMs?: number
 }
 
 export interface Tokens {
-  /** Makes a token. Its text is told only this once. @throws BAD_REQUEST */
+  /** Creates a token. Its text is returned only this once. @throws BAD_REQUEST */
   add(asked: { may: readonly string[]; lifetimeMs?: number } & Signalled): Promise<Token & { token: string }>
   /** Oldest first. */
   list(options?: Signalled): List<Token>
@@ -25,9 +22,9 @@ export interface Tokens {
   rm(id: string, options?: Signalled): Promise<void>
 }
 
-/** Pages that may call the node, such as `https://app.example`. */
+/** Web origins that may call the node, such as `https://app.example`. */
 export interface Origins {
-  /** Adds a page, and returns its origin as browsers write it. @throws BAD_REQUEST */
+  /** Allows an origin, and returns it in normalized form. @throws BAD_REQUEST */
   add(origin: string, options?: Signalled): Promise<string>
   list(options?: Signalled): List<string>
   /** @throws NOT_FOUND */

@@ -1,15 +1,15 @@
-/** What the owner of a node asks it, and nobody else: what it gives, how others see it, what it refuses. */
+/** Administrative calls for a node's operator: resource usage, reachability and the deny list. */
 import { type LendingStatus, type Outlook, parseCid } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { NodeAt, Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface AdminCalls {
-  /** What the first node gives to other members, and how much its owner lets it. */
+  /** The disk space and upload bandwidth that the first node provides to others, and their limits. */
   lending(options?: Signalled): Promise<LendingStatus>
-  /** How other members see the first node. */
+  /** The first node's reachability, as seen by other nodes. */
   outlook(options?: Signalled): Promise<Outlook>
-  /** What the first node serves to nobody. */
+  /** The first node's deny list: content that it does not serve. */
   refused: {
     list(options?: Signalled): Promise<CID[]>
     add(cids: readonly (CID | string)[], options?: Signalled): Promise<void>

@@ -1,8 +1,7 @@
 /**
- * Hashes blocks on threads beside the event loop, which reads, writes and sends meanwhile. That pays where
- * the processor has no SHA instructions: with them, handing over a block takes half as long as hashing it.
- * Starting threads takes as long as hashing some MiB, so the first ones are hashed at once. The browser's
- * half is aside.web.ts; package.json's `#aside` chooses.
+ * Block hashing in worker threads, on Node. It pays off on CPUs without SHA instructions; with them, the
+ * hand-off costs half as much as the hash. The first megabytes are hashed inline, since starting threads
+ * costs more.
  */
 import { hash } from 'node:crypto'
 import { type Block, type ByteSource, HASHES, verifyBlock } from '@cairn/blocks'

@@ -1,4 +1,4 @@
-/** In browsers blocks are hashed as they come. Node's half is aside.node.ts. */
+/** Browser variant of `hashing.node.ts`: blocks are hashed inline. */
 import { verifyBlock } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 

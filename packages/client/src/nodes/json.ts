@@ -1,4 +1,6 @@
-/** A node's JSON as the client's types. A node is believed about itself; what it says only has to parse. */
+/**
+ * Decoders from the API's JSON to the client's types. They check shape only: a node is trusted about itself.
+ */
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromHex, fromRefName } from '@cairn/core'
 import type {

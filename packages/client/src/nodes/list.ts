@@ -1,9 +1,6 @@
-/** What is listed, for who wants it all and for who takes it one by one. */
+/** `List`: a result that can be awaited as an array or iterated as a stream. */
 
-/**
- * `await` gives an array; `for await` gives each as it comes, in bounded memory. Nothing is asked for before.
- * Can be read once.
- */
+/** `await` yields an array; `for await` streams the items in bounded memory. Lazy, and readable once. */
 export interface List<T> extends Promise<T[]>, AsyncGenerator<T, void, undefined> {}
 
 export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List<T> {

@@ -1,4 +1,4 @@
-/** Answers that are lines of JSON for as long as something goes on. */
+/** Long-running calls that stream NDJSON: events, leave, scrub and prove. */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toEvent, toProof } from './json.ts'

@@ -1,6 +1,6 @@
 /**
- * The nodes that a client knows, and one call to one of them: which to prefer, what an answer means, and
- * when a silent node is given up. Every failure is a CairnError that names the node.
+ * HTTP transport to the configured nodes: ranking, failover, and liveness probes of silent nodes. Every
+ * failure is a CairnError that names the node.
  */
 import { CairnError, type ErrorCode } from '@cairn/core'
 import { errorOf, JSON_ACCEPTED, jsonOf, type Posted, piecesOf, reasonOf } from './responses.ts'

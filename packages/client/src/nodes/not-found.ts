@@ -1,4 +1,4 @@
-/** A call whose answer may be that there is nothing. */
+/** Conversion of NOT_FOUND errors to `undefined`. */
 import { CairnError } from '@cairn/core'
 
 /** Undefined if the call fails with NOT_FOUND. */

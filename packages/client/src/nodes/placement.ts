@@ -1,4 +1,4 @@
-/** Members as a node tells them, as placement takes them: who holds what follows from these alone. */
+/** Conversion of a node's peer list into placement input, from which holders and voters are computed. */
 import { isLiving, type PlacedMember, weightOf } from '@cairn/core'
 import type { PeerInfo } from './types.ts'
 

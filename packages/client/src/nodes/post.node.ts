@@ -1,9 +1,7 @@
 /**
- * A question over sockets of our own, on Node (HTTP/1.1, RFC 9112). An answer that says how long it is is
- * read into memory of that length, where its blocks stay; any other into one buffer a socket, again and
- * again.
- * `fetch` makes memory of its own for each 64 KiB and passes it through three streams, which costs a client
- * as much as hashing it. The browser's half is post.web.ts; package.json's `#post` chooses.
+ * Minimal HTTP/1.1 client over raw sockets (RFC 9112), on Node. A response of known length is read into one
+ * buffer, where its blocks stay; other responses reuse a per-socket buffer. `fetch` allocates every 64 KiB
+ * and passes it through three streams, which costs as much as hashing.
  */
 import { connect, type Socket } from 'node:net'
 import type { Post } from './nodes.ts'

@@ -1,4 +1,4 @@
-/** A browser has no sockets: there blocks come by `fetch` (post.node.ts is Node's half). */
+/** Browser stub of `post.node.ts`: without sockets, `fetch` is used. */
 import type { Post } from './nodes.ts'
 
 export const post: Post | undefined = undefined

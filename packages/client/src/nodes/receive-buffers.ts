@@ -1,7 +1,6 @@
 /**
- * Memory that long answers are read into. Their blocks stay there, as parts of it. Once all of them were
- * given back, as when a file was written to disk, the next answer is read into it. Otherwise it becomes
- * garbage.
+ * Receive-buffer pool for large responses. Blocks are views into a buffer, which is reused once all are
+ * returned, and garbage-collected otherwise.
  */
 import { type Buffers, createBuffers } from '@cairn/blocks'
 

@@ -1,7 +1,4 @@
-/**
- * What nodes answer, read: JSON, errors, and lines of JSON for as long as something goes on. An answer that
- * takes a node long comes as lines, too, where the node knows them: how far it is, then what was asked for.
- */
+/** Bounded parsing of API responses: JSON, errors, and NDJSON streams of progress followed by a result. */
 import { CairnError, errorsOf, isError } from '@cairn/core'
 import type { WorkProgress } from './types.ts'
 

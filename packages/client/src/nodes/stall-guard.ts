@@ -1,4 +1,4 @@
-/** Whether an answer makes progress: a node that stands still, or drips, is given up. */
+/** Stall detection: aborts a response that stops or only trickles. */
 import { CairnError, NOT_WANTED } from '@cairn/core'
 import type { NodeAt } from './nodes.ts'
 

@@ -1,14 +1,14 @@
-/** What the client tells: what nodes say, with CIDs parsed, and what it makes of several answers. */
+/** Result types of the client: API responses with parsed CIDs, and aggregates of several responses. */
 import type { DagStatus, Digests, Safety, Usage } from '@cairn/blocks'
 import type { PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-/** What can be ended by a signal. */
+/** Options of a call that can be aborted. */
 export interface Signalled {
   signal?: AbortSignal | undefined
 }
 
-/** What a CID stands for, how it is checked, and how safe it is. */
+/** The type, digests and replication status of a CID. */
 export interface ContentStat {
   cid: CID
   type: 'file' | 'directory' | 'symlink'
@@ -19,18 +19,21 @@ export interface ContentStat {
   status: DagStatus
 }
 
-/** What would be if the copies of some members were lost. */
+/** The simulated effect of losing some nodes. */
 export interface WhatIf {
-  /** For all that is kept. */
+  /** Totals over all stored data. */
   network: Safety
-  /** The pins and refs that would have fewer copies than they should, those that would be lost first. */
+  /** The pins and refs that would be under-replicated, lost ones first. */
   affected: Affected[]
   /** How many pins and refs were looked at. */
   roots: number
 }
 
 export interface Affected extends DagStatus {
-  /** Why it is kept: `pin NAME`, `ref NAME`, `earlier root of ref NAME`, `digests of pin NAME`. */
+  /**
+   * The reasons why it is retained: `pin NAME`, `ref NAME`, `earlier root of ref NAME`, `digests of pin
+   * NAME`.
+   */
   names: string[]
 }
 
@@ -50,7 +53,7 @@ export interface NodeInfo {
     open: boolean
     replicas: number
     owner?: PeerId
-    /** The rules of a network for strangers. Absent in any other. */
+    /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules
   }
   addresses: string[]
@@ -58,7 +61,7 @@ export interface NodeInfo {
   usage: Usage
 }
 
-/** What a node that leaves has still to hand over. */
+/** The data that a leaving node has yet to hand over. */
 export interface LeaveProgress {
   blocks: number
   bytes: number

@@ -1,4 +1,4 @@
-/** Blocks on their way into an upload: what the makers of blocks yield, and what they return in the end. */
+/** Types of the block stream that importers yield to an upload. */
 import type { Block, Root } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 

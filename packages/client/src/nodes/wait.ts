@@ -1,4 +1,4 @@
-/** So long, unless the signal says otherwise. @throws its reason */
+/** Abortable sleep. @throws the signal's reason */
 export function wait(ms: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason)

@@ -1,6 +1,6 @@
 /**
- * One batch of an upload: blocks written as they come into one buffer that is the CAR to send. The buffers
- * are few and used again: touching fresh memory costs more than the copy.
+ * Upload batch: blocks are appended to a pooled buffer that forms the CAR request body. Reuse matters,
+ * because touching fresh memory costs more than the copy.
  */
 import { type Block, carOf, copyInto } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX } from '@cairn/core'

@@ -1,4 +1,4 @@
-/** What a CAR brings, as blocks of an upload: all that its root needs, of which the network may have some. */
+/** CAR import: yields a CAR's blocks for upload. Blocks that it lacks must already exist in the network. */
 import {
   type Block,
   type ByteSource,

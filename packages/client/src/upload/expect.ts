@@ -1,4 +1,4 @@
-/** What is expected of a put's files, by digests known beforehand; what differs is refused, and named. */
+/** Verification of a put's files against expected digests. Any mismatch fails the put and names the files. */
 import {
   type Digested,
   type DigestName,
@@ -11,9 +11,9 @@ import {
 import { CairnError } from '@cairn/core'
 
 /**
- * Of one file `sha256:HEX`, or of md5, sha1, sha512; of any number a text of checksums as coreutils or the
- * BSDs write it. `except`: the path of a file that is not listed and may be there, say the checksums' own.
- * `name`: what a file that is put by itself is called there, if not as its pin.
+ * Expected digests: `sha256:HEX` (or md5, sha1, sha512) for one file, or the text of a checksum file in
+ * coreutils or BSD format. `except`: a file that may be unlisted, such as the checksum file itself. `name`:
+ * the name under which a single file is listed, if it differs from the pin's.
  */
 export type Expect = string | { sums: string; except?: string; name?: string }
 

@@ -1,4 +1,7 @@
-/** Which node an upload works with: the next one once it fails, and how long all are tried again. */
+/**
+ * Upload failover: switches to the next node on failure, and retries all nodes with backoff for a limited
+ * time.
+ */
 import { CairnError } from '@cairn/core'
 import { allFailed, elsewhere, type NodeAt } from '../nodes/nodes.ts'
 import { waitAfter } from '../nodes/responses.ts'

@@ -1,6 +1,6 @@
 /**
- * The blocks of a tree with the digests of its files computed beside, in the same pass; then those of their
- * record. The record goes out as it grows, so that memory stays bounded whatever the number of files.
+ * Single-pass import with file digests: yields a tree's blocks and those of its digest record. The record is
+ * streamed, so memory is bounded for any number of files.
  */
 
 import {

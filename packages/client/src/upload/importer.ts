@@ -1,7 +1,4 @@
-/**
- * What is put, as blocks: a file and a tree are cut up and hashed here, with the digests that are kept beside
- * them; a CAR brings its own. Each ends with the root that the put is to keep.
- */
+/** Importers for files, trees and CARs. Each yields blocks to upload and returns the root to retain. */
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { Unread } from '../encryption/encrypt-upload.ts'
@@ -17,20 +14,20 @@ import type { UploadDependencies, UploadOptions } from './upload.ts'
 export type PutDependencies = UploadDependencies & { encryption: Encryption; reading: Reading }
 
 export interface PutOptions extends UploadOptions {
-  /** The hash that names the blocks. Any other than sha2-256 gives other CIDs than IPFS does. */
+  /** The hash function for CIDs. Only sha2-256 gives the same CIDs as IPFS. */
   hash?: HashName
   /**
-   * The digests that are computed of every file in the same pass, and kept beside it without changing its
-   * CID. All four by default. In browsers none, because there they cost seconds for every 20 MB.
+   * Digests to compute for each file and store beside it, without changing its CID. Default: all four on
+   * Node; none in browsers, where they cost seconds per 20 MB.
    */
   digests?: readonly DigestName[]
-  /** What the files must be. If some differ nothing is pinned, and DIGEST_MISMATCH names them. */
+  /** Expected digests. On a mismatch nothing is pinned, and DIGEST_MISMATCH names the files. */
   expect?: Expect
-  /** What the ref that is to keep this keeps already. It is neither sent nor claimed again. */
+  /** Content that the target ref already retains. It is neither sent nor claimed again. */
   kept?: Kept
-  /** Called with each file once its last block was used. */
+  /** Called for each file after its last block. */
   onFile?: DigestedOptions['onFile']
-  /** Whether it is encrypted here, with the first of the client's secrets, so that no node can read it. */
+  /** Encrypt on the client with its first key, so that no node can read the data. */
   encrypt?: boolean
 }
 

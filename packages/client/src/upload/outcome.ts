@@ -1,4 +1,4 @@
-/** What receipts say of several batches together. */
+/** Aggregation of the replication outcomes of an upload's batches. */
 import { CairnError, counted } from '@cairn/core'
 import type { Holding, Outcome } from '../nodes/types.ts'
 

@@ -1,4 +1,4 @@
-/** A put under way: awaited for its result, and iterated for its progress. */
+/** `Put`: the handle of a running upload, with its result and progress. */
 import type { CID } from 'multiformats/cid'
 import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
@@ -7,13 +7,13 @@ import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { type KeepRoot, type UploadDependencies, type UploadOptions, upload } from './upload.ts'
 
 export interface Progress {
-  /** `hashing` while there is still something to read; sending goes on beside it. */
+  /** `hashing` until all input has been read. Sending runs concurrently. */
   phase: 'hashing' | 'sending'
-  /** Of the files: hashed so far, or confirmed so far. */
+  /** File bytes hashed so far, or confirmed so far, depending on the phase. */
   bytes: number
-  /** Of all files, once that is known. */
+  /** Total file bytes, once known. */
   total?: number
-  /** Confirmed copies, as a mean over all bytes: from 0 up to N. */
+  /** Mean number of confirmed replicas per byte, from 0 to the replication factor. */
   replicas: number
 }
 
@@ -21,26 +21,26 @@ export interface PutResult extends Pick<Outcome, 'blocks' | 'replicas' | 'wanted
   cid: CID
   /** Bytes of the file, or of all files of the directory. */
   size: number
-  /** Undefined when a ref was to keep it. */
+  /** The new pin. Undefined if a ref retains the content instead. */
   pin: Pin | undefined
-  /** The ref that was to point to it, and does. */
+  /** The ref that now points to the content. */
   ref: RefWithReceipts | undefined
-  /** What the ref pointed to before, if most of it is not in this. */
+  /** The ref's previous version, if most of its content is not in the new one. */
   replaced?: Replaced | undefined
   /** The record of its files' digests. */
   digests: CID | undefined
   /**
-   * Each block has as many copies as were wanted. Else `short` names blocks that have not: the nodes make
-   * the other copies as soon as they can. `ack: 'strict'` makes an error of that.
+   * Whether every block has all requested replicas. If not, `short` lists such blocks, and the nodes repair
+   * them as soon as they can. With `ack: 'strict'` this is an error instead.
    */
   complete: boolean
 }
 
-/** A promise like any other, whose work has begun. */
+/** A promise for the result of an upload that has already started. */
 export interface Put extends Promise<PutResult> {
   /**
-   * The latest state whenever it has changed; steps that nobody waited for are left out. When the put fails
-   * this just ends: the error goes to whoever awaits the put.
+   * Yields the latest progress, skipping states that a slow consumer missed. On failure it simply ends; the
+   * error rejects the put itself.
    */
   progress(): AsyncIterable<Progress>
 }

@@ -1,4 +1,4 @@
-/** What was sent by way of a node that was lost since: the node that ends the upload must keep it, too. */
+/** Upload recovery after failover: the finishing node reclaims the blocks sent through a lost node. */
 import { CairnError } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { NodeAt } from '../nodes/nodes.ts'

@@ -1,4 +1,4 @@
-/** What an upload asks of one node: to keep what it has, and to take what it has not. */
+/** The two requests of an upload: claim blocks that a node already has, and send those it lacks. */
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
 import type { NodeAt } from '../nodes/nodes.ts'

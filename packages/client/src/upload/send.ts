@@ -1,4 +1,4 @@
-/** Blocks to a node, in batches, several at once. What is held already is claimed and not sent. */
+/** Concurrent batch sender. Blocks that are already stored are claimed instead of sent. */
 import { CODECS } from '@cairn/blocks'
 import { concat } from '@cairn/core'
 import type { NodeAt } from '../nodes/nodes.ts'

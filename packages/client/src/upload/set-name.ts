@@ -1,4 +1,4 @@
-/** A name is pointed to what was put, with what lists say of it and which digests were kept. */
+/** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { wantsNothingSpared } from '@cairn/core'
 import { factsOf } from '../names/put-metadata.ts'
 import { nameNow } from '../names/read-before-update.ts'

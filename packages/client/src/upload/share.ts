@@ -1,6 +1,6 @@
 /**
- * Links: a file or folder of an encrypted tree under a root of its own, which a secret of its own opens. Its
- * blocks stay those that are kept already. A pin keeps them until the link ends.
+ * Share link creation: gives an encrypted file or folder a new root that a separate key opens. The existing
+ * blocks are reused, and pinned until the link expires.
  */
 import {
   CODECS,
@@ -22,17 +22,17 @@ import type { PutDependencies } from './importer.ts'
 import { startPut } from './put.ts'
 
 export interface ShareOptions {
-  /** How long the link works, ms. Seven days by default. */
+  /** Lifetime of the link, ms. Default: seven days. */
   lifetimeMs?: number
-  /** What lists call the link's pin. Only its owner can read that. */
+  /** Label of the link's pin. Only its owner can read it. */
   name?: string
   signal?: AbortSignal | undefined
 }
 
 export interface Shared {
-  /** What the link leads to. It is pinned until the link ends. To take the link back, remove the pin. */
+  /** The link's root, pinned until the link expires. Remove the pin to revoke the link. */
   cid: CID
-  /** Opens it. This is the part of the link that no node is told. */
+  /** The link's key. It is never sent to a node. */
   secret: Uint8Array
   endsMs: number
 }

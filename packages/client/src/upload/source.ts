@@ -1,4 +1,6 @@
-/** Whatever an application has its bytes in, as pieces; and trees of such things. */
+/**
+ * Input adapters: normalize text, buffers, Blobs, streams and iterables to byte chunks, and entries to trees.
+ */
 import type { ByteSource, TreeEntry } from '@cairn/blocks'
 import { bytesIn, CairnError, kindOf } from '@cairn/core'
 import { piecesOfStream } from '../nodes/responses.ts'

@@ -1,4 +1,4 @@
-/** An upload under way: what all that works at it looks at and changes. */
+/** Shared mutable state of one upload. */
 
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'

@@ -1,6 +1,6 @@
 /**
- * Blocks to a node, in batches, several at once, under one upload's id; and to another node when that one
- * fails. What is held already is claimed and not sent, so that a repeated put only does what is missing.
+ * The upload pipeline: sends batches under one upload id, with failover, then pins or names the root. Stored
+ * blocks are only claimed, so repeating a put sends only what is missing.
  */
 
 import type { Replaced } from '../names/ref-types.ts'
@@ -23,19 +23,19 @@ const BRING_BYTES_MAX = 64 * 1024
 const UPLOAD_ID_BYTES = 16
 
 export interface UploadOptions {
-  /** What the pin is called. */
+  /** The pin's label. */
   name?: string
-  /** The ref that is to keep it in place of a pin. It points to it when the put is over. */
+  /** A ref that retains the content instead of a pin. It is updated when the put completes. */
   ref?: RefToPoint
-  /** How many copies it wants. By default as many as the network says. */
+  /** Replication factor. Default: the network's. */
   replicas?: number
   /**
-   * Which receipts to wait for. `all` by default, and fewer if fewer members live. With `strict` that is an
-   * error: TOO_FEW_REPLICAS, and nothing is pinned.
+   * The receipts to wait for. Default `all`, or fewer if fewer nodes are online. With `strict`, fewer is an
+   * error (TOO_FEW_REPLICAS) and nothing is pinned.
    */
   ack?: Ack | 'strict'
   signal?: AbortSignal | undefined
-  /** Called with each receipt as it comes. Whoever keeps them can show later what was held then. */
+  /** Called with each signed receipt, which can later prove that a node held the blocks. */
   onReceipt?: (receipt: HeldReceipt) => void
 }
 

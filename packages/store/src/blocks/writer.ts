@@ -1,8 +1,8 @@
 /**
- * The only writer. It takes what callers submit, plans it against the index, writes it in groups and syncs
- * them. Then the groups go into the index (`index-updater.ts`), and the callers are answered. While one sync
- * runs, the next group is written (pipelined group commit), so callers at the same time share syncs. A failed
- * sync is final: the store writes nothing after it, and refuses whatever was not answered by then.
+ * The store's single writer, with pipelined group commit. It plans operations against the index, writes them
+ * in groups and syncs; only then is the index updated (`index-updater.ts`) and the caller answered. The next
+ * group is written during a sync, so concurrent callers share syncs. A failed sync is final: nothing more is
+ * written, and all unanswered calls are rejected.
  */
 import { type BlockKey, CairnError } from '@cairn/core'
 import { newSegment, type SegmentRow } from '../catalog/catalog.ts'

@@ -1,6 +1,7 @@
 /**
- * Which pairs of slot and N have changed since they were last asked for, and a summary of their blocks. There
- * is a bit for each pair. What is not known of a slot (`slot-cache.ts`) is read to sum it up.
+ * Dirty tracking for anti-entropy: one bit per pair of slot and replication factor (N), set when its blocks
+ * change and cleared when its summary is returned. Slots missing from `slot-cache.ts` are read from the
+ * index.
  */
 import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'

@@ -41,7 +41,7 @@ export class Unclaimed {
     this.#write(slot, VERSION, ++this.#version)
   }
 
-  /** One of them was deleted. Whoever listed the slot knows that, so its version stays. */
+  /** Records a deletion. The version stays, since the collector already knows. */
   collected(slot: number, size: number): void {
     this.#count(slot, -1, -size)
   }

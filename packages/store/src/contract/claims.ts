@@ -119,8 +119,8 @@ export interface Aged {
 }
 
 /**
- * Limits the number of claims. Those that ended first are dropped. That may be too early, but loses nothing
- * (core's `gc/tombstones.ts`). If all have ended, every holder must be left with the same ones.
+ * Enforces the claim limit by dropping the oldest tombstones. That may expire them early, but loses no data.
+ * If all claims are tombstones, local ages are ignored, so that every holder keeps the same ones.
  */
 export function withinLimit<C extends Register & Aged>(claims: C[]): C[] {
   const surplus = claims.length - CLAIMS_PER_BLOCK_MAX

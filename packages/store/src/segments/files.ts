@@ -211,7 +211,7 @@ export class Files {
     )
   }
 
-  /** Closes all segments that are not in use, because somebody needs file descriptors. */
+  /** Closes all idle segments, to free file descriptors. */
   async rest(): Promise<void> {
     for (const [segment, { users }] of [...this.#open]) if (users === 0) await this.#close(segment)
   }

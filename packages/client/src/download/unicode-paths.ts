@@ -1,7 +1,4 @@
-/**
- * Paths as a tree has them. Some systems write é as one character, others as an e and an accent: nobody sees
- * the difference, and each keyboard makes its own.
- */
+/** Path lookup across Unicode normalization forms: é may be stored as one code point (NFC) or two (NFD). */
 import { type GetBlock, resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

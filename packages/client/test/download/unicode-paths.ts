@@ -1,7 +1,7 @@
 import { keyOf, treeBlocks } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { asWritten } from '../../src/download/write-order.ts'
+import { asWritten } from '../../src/download/unicode-paths.ts'
 
 const paths = suite('paths as a tree has them')
 const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // the same to whoever reads it
