@@ -5,8 +5,8 @@
  */
 import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
-import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
 import { SlotCache } from './slot-cache.ts'
+import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
 import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed-counts.ts'
 
 export type { Fingerprinted } from './slot-digest.ts'

@@ -1,9 +1,9 @@
 import { type BlockKey, isEnded, pick, SLOTS, seeded, slotOf, toHex } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { SlotCache } from '../../src/catalog/slot-cache.ts'
 import { type Fingerprinted, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
 import { Sum } from '../../src/catalog/slot-digest.ts'
-import { SlotCache } from '../../src/catalog/slot-cache.ts'
 import { sampleClaim } from '../../src/contract/contract.ts'
 
 const contents = suite('SlotCache')

@@ -93,8 +93,8 @@ rooms('a ballast that can not be made leaves the store full, not broken', () =>
 )
 
 rooms('a capacity too small is refused', () => {
-  assert.throws(() => new Room('/', CAPACITY_MIN - 1), /too little/)
-  assert.throws(() => new Room('/', Number.NaN), /too little/)
+  assert.throws(() => new Room('/', CAPACITY_MIN - 1), /too small/)
+  assert.throws(() => new Room('/', Number.NaN), /too small/)
 })
 
 rooms('the ballast holds room where a file system compresses, also one that was written as zeros', () =>
