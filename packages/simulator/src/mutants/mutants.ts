@@ -94,7 +94,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a suspicion never ends',
     seed: 4,
     file: 'core/src/membership/swim.ts',
-    find: 'if (dueMs <= nowMs) bury(state, { id, incarnation }, nowMs)\n    else',
+    find: 'if (dueMs <= nowMs) declareDead(state, { id, incarnation }, nowMs)\n    else',
     put: 'if (dueMs > nowMs)'
   },
   {
@@ -140,7 +140,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a changed view is not looked at',
     file: 'core/src/anti-entropy/reconciler.ts',
-    find: 'for (const [place, value] of state.mine) look(state, holders, place, value)',
+    find: 'for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)',
     put: ''
   },
   {
@@ -235,8 +235,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a death is believed of strangers',
     file: 'core/src/membership/gossip.ts',
-    find: 'else bury(state, rumour, nowMs)',
-    put: 'bury(state, rumour, nowMs)',
+    find: 'else declareDead(state, rumour, nowMs)',
+    put: 'declareDead(state, rumour, nowMs)',
     experiment: 'slander'
   },
   {
@@ -249,7 +249,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'every accusation is answered',
     file: 'core/src/membership/gossip.ts',
-    find: 'if (state.isPublic && !mustAnswer(state, said, nowMs)) return',
+    find: 'if (state.isPublic && !mustRefute(state, said, nowMs)) return',
     put: '',
     experiment: 'slander'
   },
@@ -270,7 +270,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a lease ends by the clock of one holder',
     file: 'core/src/seats/lease-expiry.ts',
-    find: 'others.every((by) => hasSaid(leases, by, owner))',
+    find: 'others.every((by) => hasReportedExpiry(leases, by, owner))',
     put: 'others.length >= 0',
     experiment: 'leases'
   },

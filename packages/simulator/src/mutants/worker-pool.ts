@@ -25,7 +25,7 @@ export interface ScenarioWorker {
 
 /** Starts one thread. It plays what it is given in order. */
 export function startWorker(mutant: Mutant | undefined): ScenarioWorker {
-  const worker = new Worker(new URL(import.meta.url.replace(/crew(\.\w+)$/, 'worker$1')), {
+  const worker = new Worker(new URL(import.meta.url.replace(/worker-pool(\.\w+)$/, 'worker$1')), {
     workerData: { mutant },
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MIB }
   })
