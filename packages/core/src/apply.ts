@@ -1,4 +1,7 @@
-/** What each event changes, and what follows from it at once. Everything else waits for the next look. */
+/**
+ * Event dispatch: routes each event to the module that owns it and returns the immediate effects. Timers and
+ * follow-up work run afterwards, in `coreStep`.
+ */
 
 import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
 import { invalidateCoverage, onSummaries, onTaken, reconcileRestart } from './anti-entropy/reconciler.ts'

@@ -1,7 +1,8 @@
 /**
- * A node's decisions as one deterministic function from events to actions. It is fed by libp2p with a disk,
- * or by the simulator. Nothing here waits, reads a clock, draws random numbers of its own or does I/O. I/O
- * that has finished comes back as an event, and `deadline` says when a tick is wanted.
+ * The node's state machine: one deterministic function from events to actions, driven either by libp2p and a
+ * disk or by the simulator. It never blocks, reads a clock, draws its own random numbers or does I/O.
+ * The caller must: (1) pass every event to `coreStep` with a monotonic time; (2) perform the returned actions
+ * in order; (3) report finished I/O as events; (4) send a `tick` at `coreDeadline`.
  */
 
 import type { CompareAction } from './anti-entropy/messages.ts'

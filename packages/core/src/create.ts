@@ -1,4 +1,4 @@
-/** A new core: the state of all rooms, put together. */
+/** Construction of a core from the state of its modules. */
 
 import { createReconciler } from './anti-entropy/reconciler.ts'
 import { createAuditing } from './audits/audits.ts'

@@ -1,4 +1,6 @@
-/** The decisions of a node, pure: nothing here waits, reads a clock or does I/O. `core.ts` is the door. */
+/**
+ * Cairn's distributed algorithms as a pure state machine, without clock or I/O. Start reading at `core.ts`.
+ */
 
 export type { KnownClaims, TakeOutcome } from './anti-entropy/claim-sync.ts'
 export type { Listed } from './anti-entropy/messages.ts'

@@ -1,6 +1,6 @@
 /**
- * What a member's message does, and from which members it is taken. Messages about data only count if they
- * come from living members, and each member may ask a limited number of questions.
+ * Dispatch and admission control for peer messages. Data messages are accepted only from live members, and
+ * each member's requests are rate-limited.
  */
 
 import { onCompareMessage } from './anti-entropy/reconciler.ts'

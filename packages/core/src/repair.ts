@@ -1,13 +1,11 @@
 /**
- * The one rule:
- *
+ * Level-triggered repair, which maintains the replication invariant:
  * > A member holds a claimed block exactly when it is a holder of the block's slot, or mirrors it. It
- * > fetches what it lacks from anyone who has it, and lets a copy go only after N holders have promised
- * > to keep theirs.
- *
- * Putting, repairing after a loss, filling a new node and emptying a leaving one are all this rule, applied
- * to the state as it is. Comparing finds what is missing, and it is wanted again and again until it is here.
- * Nothing remembers "one event, one repair".
+ * > fetches missing blocks from any member that has them, and deletes a surplus replica only after N holders
+ * > have promised to keep theirs.
+ * Writes, recovery from a loss, filling a new node and draining a leaving one all apply this rule to the
+ * current state. Anti-entropy reports a missing block again and again until it is stored, so a lost event
+ * cannot lose a repair.
  */
 
 import type { Listed } from './anti-entropy/messages.ts'

@@ -1,4 +1,4 @@
-/** The events that a node decides on, the actions that follow, and the state of `core.ts`. */
+/** Events, actions and state of the state machine in `core.ts`. */
 
 import type { CompareAction, Listed } from './anti-entropy/messages.ts'
 import type { Reconciler } from './anti-entropy/state.ts'

@@ -1,4 +1,4 @@
-/** What each part of the core can see of the others. The parts do not know each other. */
+/** Read-only views that each core module gets of the others, so that modules need not import each other. */
 import type { PeerId } from './base/block.ts'
 import { isLiving } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'

@@ -1,6 +1,6 @@
 /**
- * All messages that members exchange, as one closed union. `decodeMessage` checks a peer's bytes once, when
- * they arrive, and nothing after it checks their form again.
+ * Wire format: all peer messages as one closed union. `decodeMessage` validates a peer's bytes once, on
+ * arrival; no later code checks their shape again.
  */
 
 import { CLAIM_SYNC_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'

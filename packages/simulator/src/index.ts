@@ -1,4 +1,4 @@
-/** Thousands of nodes in virtual time, and faults that follow from a seed. */
+/** Deterministic simulation of thousands of nodes in virtual time, with seeded fault injection. */
 
 export * from './cluster/bulk.ts'
 export * from './cluster/cluster.ts'

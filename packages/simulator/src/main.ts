@@ -1,7 +1,7 @@
 /**
- * `npm run simulate`: plays seeds, a recorded churn, one kept scenario, or the planted bugs. It writes the
- * outcome to stdout and its progress to stderr. It exits with 1 when a run broke, when a planted bug was not
- * found, or when a recorded churn or a kept scenario lost data.
+ * The simulator's CLI (`npm run simulate`): runs seeds, a churn trace, a saved scenario or the mutation
+ * tests. Results go to stdout and progress to stderr. It exits with 1 if an invariant is violated, a mutant
+ * survives, or a trace or saved scenario loses data.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -17,17 +17,22 @@ import { readTrace, traceScenario } from './scenario/trace.ts'
 
 const HELP = `npm run simulate -- [options]
 
-  --seeds K          so many seeds (100)            --first-seed S  from this one on (1)
-  --nodes M          nodes of each (12)             --minutes T     of virtual time (3)
-  --days D           the same, in days              --replicas N    of a trace (3); it is played to its end,
-                                                                    or as far as --days or --minutes say
-  --whole            long quiet between faults is played, too; else 40 s of it
-  --trace FILE       seconds,node,event lines with an event of up, down, lost, join or leave
-  --scenario FILE    one scenario that was kept     --keep FILE     keep what fails, made short, there
-  --teeth            the planted bugs: each must be found within --seeds
-  --strangers        attacks on a public network of --nodes (300) for --days (90), with and without each rule
-  --ci               500 seeds of an hour, each of the planted bugs, and one seed twice
-  --threads T        side by side (one a core)      --json          one line of JSON each
+  --seeds K        number of seeds to run (default 100)
+  --first-seed S   first seed (default 1)
+  --nodes M        nodes per run (default 12)
+  --minutes T      virtual time per run (default 3)
+  --days D         virtual time per run, in days
+  --whole          simulate quiet periods between faults in full instead of 40 s of each
+  --trace FILE     replay seconds,node,event lines (events: up, down, lost, join, leave)
+                   to their end, or for --days or --minutes
+  --replicas N     replication factor for --trace (default 3)
+  --scenario FILE  replay a saved scenario
+  --keep FILE      shrink the first failing scenario and save it to FILE
+  --teeth          mutation testing: each deliberate bug must be found within --seeds
+  --strangers      attack a public network of --nodes (300) for --days (90), with and without each defence
+  --ci             run 500 seeds of one hour, the mutation tests and a determinism check
+  --threads T      worker threads (default: one per CPU core)
+  --json           print one line of JSON per result
 `
 
 const OPTIONS = {
@@ -61,7 +66,9 @@ interface Settings {
 function numberOf(text: string | undefined, otherwise: number, what: string): number {
   const value = text === undefined ? otherwise : Number(text)
   if (Number.isFinite(value) && value > 0) return value
-  throw new CairnError('BAD_REQUEST', `--${what} ${text} is no number above 0`, { hint: 'see --help' })
+  throw new CairnError('BAD_REQUEST', `--${what} must be a number above 0, not ${text}`, {
+    hint: 'see --help'
+  })
 }
 
 type Values = ReturnType<typeof read>
@@ -157,13 +164,13 @@ async function playMutants(values: Values, settings: Settings): Promise<number> 
   const unsound = new Set<number>()
   const seeds = values.ci ? Math.max(settings.seeds, MUTANT_SEEDS) : settings.seeds
   await testMutants(MUTANTS, { ...settings, seeds, minutes: Math.min(settings.minutes, 3) }, (found) => {
-    progress(`${++done} of ${MUTANTS.length} planted bugs`)
+    progress(`${++done} of ${MUTANTS.length} mutants`)
     if (found.seed === undefined) missed++
     for (const seed of found.unsound) unsound.add(seed)
     const how = found.seed === undefined ? 'NOT FOUND' : `found by seed ${found.seed}: ${found.broken}`
     print(values, found, `${found.name.padEnd(60)} ${how}`)
   })
-  const alone = unsound.size > 0 ? `; seeds that break without them: ${[...unsound].join()}` : ''
+  const alone = unsound.size > 0 ? `; seeds that also fail without a mutant: ${[...unsound].join()}` : ''
   const told = `${MUTANTS.length - missed} of ${MUTANTS.length} found${alone}, after ${seconds()} s`
   print(values, { planted: MUTANTS.length, missed, unsound: [...unsound] }, told)
   return missed + unsound.size
@@ -182,7 +189,7 @@ function playAttacks(values: Values, { first }: Settings): number {
       progress(planned.name)
       const { name, broken, ...told } = tryAttack(planned, size, { quiet, isWhole })
       if ((broken === undefined) !== isWhole) missed++
-      const how = isWhole ? name : '  without the rule against it'
+      const how = isWhole ? name : '  with its defence disabled'
       print(
         values,
         { name, isWhole, broken, ...told },
@@ -197,7 +204,11 @@ function sameTwice(values: Values, { first, nodes, minutes, whole }: Settings): 
   const scenario = drawScenario({ seed: first, nodes, minutes, whole })
   const [one, two] = [play(scenario), play(scenario)]
   if (one.hash === two.hash) return 0
-  print(values, { seed: first, hashes: [one.hash, two.hash] }, `seed ${first} ran otherwise the second time`)
+  print(
+    values,
+    { seed: first, hashes: [one.hash, two.hash] },
+    `seed ${first} is not deterministic: two runs differ`
+  )
   return 1
 }
 

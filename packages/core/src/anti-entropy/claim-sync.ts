@@ -1,7 +1,7 @@
 /**
- * Exchanging claims without their blocks. A member that lists a block under other claims than ours is asked
- * for them. One that has fewer than we have is told so, and asks us. Each member takes what it lacks, so in
- * the end both have all claims.
+ * Claim synchronisation without block transfer. When a peer lists a block under different claims, this member
+ * fetches them; when the peer has fewer, it is notified and fetches ours. Both sides merge, so they converge
+ * on the union, tombstones included.
  */
 
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'

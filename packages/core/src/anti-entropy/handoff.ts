@@ -1,6 +1,6 @@
 /**
- * Offering spare copies. A member that has spare copies offers them to the slot's holders until each has said
- * that it holds all of them. Only then does `strays.ts` let them go.
+ * Handoff of surplus replicas. A member offers them to the slot's holders until each confirms that it has all
+ * of them. Only then may `../gc/surplus.ts` delete them.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'

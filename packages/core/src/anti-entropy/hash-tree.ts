@@ -1,8 +1,7 @@
 /**
- * The places that we share with one member, and their hashes. They are kept from one comparison to the next,
- * and only worked out again where something changed. So comparing costs almost nothing while nothing changes.
- *
- * A slot is shared if both members act as its holders.
+ * Per-peer hash tree over shared slots: root, 256 groups, 16 parts per group. Group hashes are cached between
+ * rounds and recomputed only after a change, so an idle round costs almost nothing. A slot is shared if both
+ * members are acting holders of it.
  */
 
 import { type PeerId, SLOTS } from '../base/block.ts'

@@ -1,7 +1,7 @@
 /**
- * Listing the keys of slots that differ. They arrive in bounded pages, with many slots in one message. The
- * store looks the keys up, and repair hears of those that are missing. Each slot has one page under way at a
- * time. A page that was not asked for, or whose keys are out of order, is ignored.
+ * Key listing, the last phase of anti-entropy. The keys of differing slots arrive in bounded pages, many
+ * slots per message; the store looks them up, and missing blocks go to repair. Each slot has at most one page
+ * in flight. Unsolicited or unsorted pages are ignored.
  */
 
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'

@@ -1,4 +1,4 @@
-/** The messages by which two members find what differs between them. Tags 20 … 29. */
+/** Anti-entropy messages and actions. Wire tags 20 to 29, and 52. */
 
 import { type BlockKey, blockKeyCodec, type PeerId, SLOTS } from '../base/block.ts'
 import {

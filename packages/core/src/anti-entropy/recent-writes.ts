@@ -1,7 +1,7 @@
 /**
- * What a put sends to all holders comes to each at another moment, and is not known to be everywhere until it
- * was compared. Where nothing differed before, it is fresh, and no shortage: until a holder is seen to lack
- * it that has had time to tell of it, or until comparing should long have come to it.
+ * Grace period for recent writes. A write reaches each holder at a different moment, and only anti-entropy
+ * confirms that all have it. A new write to an in-sync slot is therefore not reported as under-replicated
+ * until a holder that has had time to report it is found without it, or the grace period ends.
  */
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { type Place, placeOf } from '../placement/place.ts'

@@ -1,8 +1,8 @@
 /**
- * How two members find what differs between them, at a cost that depends on the difference alone (Demers et
- * al. 1987: anti-entropy). They exchange one hash of all slots that they share. If it differs, they narrow it
- * down to the slots that differ (`round.ts`), and list the keys of those in bounded pages. Each member only
- * finds out what it lacks itself, and never what to send.
+ * Pull-based Merkle anti-entropy (Demers et al. 1987), at a cost proportional to the difference. Two members
+ * exchange one root hash over the slots they share. If the roots differ, they descend to the differing slots
+ * (`round.ts`) and list their keys in bounded pages (`listing.ts`). Each member learns only what it lacks
+ * itself; nothing is pushed.
  */
 
 import type { BlockKey, PeerId } from '../base/block.ts'

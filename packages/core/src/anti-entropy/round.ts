@@ -1,8 +1,8 @@
 /**
- * One round of comparing. It leads from two roots that differ to the 256 groups of slots, to the 16 parts of
- * each group that differs, to marks of the slots in these parts, and to the fingerprints of the slots that
- * differ. So each difference costs some 300 bytes, however many blocks there are, and both members learn of
- * it. While nothing changes, the next round is two short messages.
+ * One anti-entropy round: the descent from two differing roots through 256 groups, 16 parts per group and
+ * 32-bit slot marks to the fingerprints of the differing slots. Each difference costs about 300 bytes
+ * regardless of the number of blocks, and both members learn of it. While nothing changes, the next round is
+ * two short messages.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'

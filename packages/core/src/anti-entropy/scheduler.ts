@@ -1,6 +1,6 @@
 /**
- * Which member to compare with next. There is one comparison at a time, a few a second, so with hundreds of
- * members each waits for its turn. A slot with a single copy must not wait.
+ * Anti-entropy scheduler. Only a few rounds start per second, so in a large network peers wait their turn. A
+ * peer that must receive a block's last replica goes first.
  */
 import type { DataConfig } from '../base/config.ts'
 import type { Peer, Reconciler } from './state.ts'

@@ -1,4 +1,4 @@
-/** What a node remembers while it compares its blocks with those of other members. */
+/** Anti-entropy state: local slot summaries and per-peer progress. */
 
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

@@ -1,13 +1,12 @@
 /**
- * Audits: each member challenges those that it shares slots with, one after the other, over random ranges of
- * random blocks. First the audited member signs which of the blocks it holds, and other holders of the blocks
- * are told of that. Then the auditor reads and verifies its own copies, and only then sends the challenge,
- * with a nonce. So a member that has dropped a block must answer wrongly, or ask for it a member that knows
- * of its statement.
- *
- * A member that dropped a tenth of its blocks passes 16 of them with p = 0.19, and the 48 of three cycles,
- * with a single auditor, with p = 0.006. A round costs at most some 8 kB on all links together: at one in
- * five minutes that is 27 bytes a second, or 0.1 % of 220 kbit/s.
+ * Auditor side of storage audits: challenge-response proofs of possession over random ranges of random
+ * blocks, one co-holder at a time. The audited member first signs which of the blocks it holds, and the other
+ * holders receive that statement. The auditor then verifies its own replicas and sends the challenge with a
+ * nonce. So a member that dropped a block must either sign a wrong proof or request the block from a member
+ * that has its statement.
+ * A member that dropped a tenth of its blocks passes a round of 16 with p = 0.19, and three cycles (48
+ * blocks) of a single auditor with p = 0.006. A round costs at most about 8 kB over all links: at one round
+ * per five minutes, 27 bytes a second, or 0.1 % of 220 kbit/s.
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'

@@ -1,6 +1,6 @@
 /**
- * The door of this room. What this member says that it holds is in `prover.ts`, its rounds with other
- * members in `auditor.ts`, and what it found of them in `faults.ts`.
+ * Entry point of storage audits: dispatch to the prover (`prover.ts`), the auditor (`auditor.ts`) and fault
+ * detection (`faults.ts`).
  */
 
 import type { Held } from '../anti-entropy/state.ts'

@@ -1,11 +1,9 @@
 /**
- * What members did that no honest member does. A member that signed "I hold it" is watched. If it then asks
- * for that very block, and has not taken its statement back when this is judged, it lied. A wrong answer is
- * signed, so it is shown to others, and each checks it against the block itself.
- *
- * Nothing is concluded from silence: a member that can't be heard is not judged. The consequence is mild, so
- * that a false accuser gains little: the copies of the accused are not counted, and other members hold them
- * too.
+ * Detection of members that lie about the blocks they hold. A member that attests a block, then requests it
+ * and has not retracted by the time of judgement, has lied. A wrong proof is signed, so it is broadcast and
+ * each member verifies it against the block.
+ * Silence is never evidence: an unreachable member is not judged. The penalty is mild, so that a false
+ * accuser gains little: the accused's replicas stop counting, and other members add replicas.
  */
 
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'

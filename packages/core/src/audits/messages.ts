@@ -1,7 +1,4 @@
-/**
- * The messages by which members show each other that they hold what they say, as written, and what audits
- * ask of the shell. Tags 70 … 79.
- */
+/** Audit messages and actions. Wire tags 70 to 79. */
 import { type BlockKey, blockKeyCodec, type PeerId } from '../base/block.ts'
 import { bytes, fixed, list, type Tagged, tagged, u32, varint } from '../base/codec.ts'
 import {

@@ -1,8 +1,8 @@
 /**
- * What this member says that it holds, and how it takes that back. It signs "I hold it" only for blocks that
- * it did not lately ask for, lose or let go of. When it asks another member for a block that it signed for,
- * it tells that member so, and repeats it until it is acknowledged. After a start it also tells that it
- * started. So an honest member never asks for a block that it is known to hold.
+ * Prover side of storage audits: signs possession statements and retracts them. A member attests only blocks
+ * that it has not recently requested, lost or deleted. Before it requests an attested block from a peer, it
+ * sends that peer a retraction and repeats it until acknowledged; after a restart it announces the new run in
+ * the same way. So an honest member never requests a block that it is on record as holding.
  */
 
 import type { BlockKey, PeerId } from '../base/block.ts'

@@ -1,9 +1,8 @@
 /**
- * Signed statements about holding blocks: "I hold these", "these are the ranges that you asked for", and
- * accusations. A proof is a hash over a nonce and a random range of a block, so that only a member that has
- * the block can make it, and any other that has it can check it.
- *
- * The encodings are fixed: version 1 stays readable, and another version gets another first byte.
+ * Signed audit statements: possession, proofs and accusations. A proof is a hash of a nonce and a random
+ * range of a block, so only a member with the block can compute it, and any other member with the block can
+ * verify it.
+ * The encodings are frozen: version 1 stays readable, and a new version gets a new first byte.
  */
 import { type BlockKey, blockKeyCodec, type PeerId } from '../base/block.ts'
 import { concat, toUtf8 } from '../base/bytes.ts'
@@ -108,7 +107,7 @@ function statement<T extends { version: number; network: string }>(
       const value = decode(codec, said)
       const isOurs = value.version === VERSION && value.network === network
       if (isOurs && verify(signerOf(value), signed(said), signature)) return value
-      throw new CairnError('BAD_MESSAGE', 'refused statement: not signed by whom it names')
+      throw new CairnError('BAD_MESSAGE', 'refused audit statement: invalid signature, version or network')
     }
   }
 }

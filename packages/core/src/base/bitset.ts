@@ -1,4 +1,4 @@
-/** Answers to many questions of yes or no, a bit for each. The first has the lowest bit of the first byte. */
+/** Bitsets for batched yes/no replies. Item 0 is the lowest bit of the first byte. */
 
 export function bitsOf<T>(items: readonly T[], isSet: (item: T) => boolean | undefined): Uint8Array {
   const bits = new Uint8Array(Math.ceil(items.length / 8))

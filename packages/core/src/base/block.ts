@@ -1,7 +1,7 @@
 /**
- * What a block is called and where it belongs. A block's key is its multihash (the CID without the
- * codec), so equal bytes are kept once whatever they are said to mean; its slot is the first 16 bits
- * of the digest, the unit of placement and comparison.
+ * Block keys and slots. A block's key is its multihash (the CID without the codec), so identical bytes are
+ * stored once whatever their codec. Its slot is the first 16 bits of the digest: the partition used for
+ * placement and anti-entropy.
  */
 
 import { digitAt, fromHex, toHex } from './bytes.ts'
@@ -37,7 +37,7 @@ export type BlockHash = keyof typeof BLOCK_HASHES
 export function blockKey(multihash: Uint8Array): BlockKey {
   const length = BLOCK_HASHES[multihash[0] as BlockHash] as number | undefined
   if (length === undefined || multihash[1] !== length || multihash.length !== length + 2) {
-    throw new CairnError('BAD_CID', 'not the hash of a block: sha2-256, sha2-512 and blake3 name blocks')
+    throw new CairnError('BAD_CID', 'unsupported block hash: use sha2-256, sha2-512 or blake3')
   }
   return toHex(multihash) as BlockKey
 }
@@ -61,7 +61,7 @@ export const blockKeyCodec: Codec<BlockKey> = {
   read(from) {
     const [hash, length] = [from.bytes[from.offset], from.bytes[from.offset + 1]]
     if (length === undefined || BLOCK_HASHES[hash as BlockHash] !== length) {
-      throw new CairnError('BAD_MESSAGE', 'malformed message: a key that names no block')
+      throw new CairnError('BAD_MESSAGE', 'malformed message: invalid block key')
     }
     return takeHex(from, length + 2) as BlockKey
   }

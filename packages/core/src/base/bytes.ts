@@ -1,4 +1,4 @@
-/** Byte arrays as the wire and the disk need them: compared, joined, written as hex and as UTF-8. */
+/** Byte array operations: comparison, concatenation, hex and UTF-8. */
 
 /**
  * The bytes of a typed array, a DataView or a buffer, whatever realm made it; undefined for anything else.

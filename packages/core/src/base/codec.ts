@@ -1,9 +1,8 @@
 /**
- * How messages, claims and receipts become bytes: a codec is one value that both writes and reads, so
- * the two can't drift apart, and every length has a limit that is checked before anything is allocated.
- *
- * Integers are big-endian or LEB128 varints; lengths and counts are varints. `decode` accepts exactly
- * what `encode` writes: no trailing bytes, no longer form of a number.
+ * Binary codec combinators for messages, claims and receipts. One value defines both encoding and decoding,
+ * so the two cannot diverge, and every length is checked against a limit before allocation.
+ * Integers are big-endian or LEB128 varints; lengths and counts are varints. The encoding is canonical:
+ * `decode` rejects trailing bytes and overlong numbers.
  */
 import { fromUtf8, hexOf, putHex, toUtf8 } from './bytes.ts'
 import { CairnError } from './errors.ts'
@@ -33,7 +32,7 @@ function bad(what: string): never {
 
 function take(from: Reader, length: number): Uint8Array {
   const end = from.offset + length
-  if (end > from.bytes.length) bad('cut short')
+  if (end > from.bytes.length) bad('truncated')
   const slice = from.bytes.slice(from.offset, end)
   from.offset = end
   return slice
@@ -42,7 +41,7 @@ function take(from: Reader, length: number): Uint8Array {
 /** Reads one byte. Most fields are one byte long, so this makes no array for it. */
 function octet(from: Reader): number {
   const byte = from.bytes[from.offset]
-  if (byte === undefined) return bad('cut short')
+  if (byte === undefined) return bad('truncated')
   from.offset++
   return byte
 }
@@ -82,7 +81,7 @@ export const varint: Codec<number> = {
       const byte = octet(from)
       value += (byte & 127) * scale
       if (byte < 128) {
-        if (byte === 0 && i > 0) bad('a number in a longer form than needed')
+        if (byte === 0 && i > 0) bad('overlong varint')
         return Number.isSafeInteger(value) ? value : bad('a number above 2^53')
       }
       scale *= 128
@@ -95,7 +94,7 @@ export const bool: Codec<boolean> = {
   write: (out, value) => void put(out, value ? 1 : 0),
   read(from) {
     const byte = octet(from)
-    return byte > 1 ? bad('neither true nor false') : byte === 1
+    return byte > 1 ? bad('invalid boolean') : byte === 1
   }
 }
 
@@ -103,7 +102,7 @@ export const bool: Codec<boolean> = {
 export function fixed(length: number): Codec<Uint8Array> {
   return {
     write(out, value) {
-      if (value.length !== length) throw new RangeError(`${value.length} bytes where ${length} belong`)
+      if (value.length !== length) throw new RangeError(`expected ${length} bytes, got ${value.length}`)
       append(out, value)
     },
     read: (from) => take(from, length)
@@ -115,7 +114,7 @@ export function hex(length: number): Codec<string> {
   return {
     write(out, value) {
       if (value.length !== 2 * length)
-        throw new RangeError(`${value.length} digits where ${2 * length} belong`)
+        throw new RangeError(`expected ${2 * length} digits, got ${value.length}`)
       appendHex(out, value)
     },
     read: (from) => takeHex(from, length)
@@ -125,7 +124,7 @@ export function hex(length: number): Codec<string> {
 /** Reads so many bytes as hexadecimal. */
 export function takeHex(from: Reader, length: number): string {
   const end = from.offset + length
-  if (end > from.bytes.length) bad('cut short')
+  if (end > from.bytes.length) bad('truncated')
   const value = hexOf(from.bytes, from.offset, end)
   from.offset = end
   return value
@@ -135,13 +134,13 @@ export function takeHex(from: Reader, length: number): string {
 export function bytes(max: number): Codec<Uint8Array> {
   return {
     write(out, value) {
-      if (value.length > max) throw new RangeError(`${value.length} bytes where ${max} are the limit`)
+      if (value.length > max) throw new RangeError(`${value.length} bytes exceed the limit of ${max}`)
       varint.write(out, value.length)
       append(out, value)
     },
     read(from) {
       const length = varint.read(from)
-      return length > max ? bad(`${length} bytes where ${max} are the limit`) : take(from, length)
+      return length > max ? bad(`${length} bytes exceed the limit of ${max}`) : take(from, length)
     }
   }
 }
@@ -182,7 +181,7 @@ function appendAscii(out: Writer, value: string): boolean {
 export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
   return {
     write(out, values) {
-      if (values.length > max) throw new RangeError(`${values.length} items where ${max} are the limit`)
+      if (values.length > max) throw new RangeError(`${values.length} items exceed the limit of ${max}`)
       varint.write(out, values.length)
       for (const value of values) item.write(out, value)
     },
@@ -223,7 +222,7 @@ export function optional<T>(item: Codec<T>): Codec<T | undefined> {
 export function oneOf<const W extends readonly string[]>(words: W): Codec<W[number]> {
   return {
     write: (out, value) => void put(out, words.indexOf(value)),
-    read: (from) => words[octet(from)] ?? bad('an unknown word')
+    read: (from) => words[octet(from)] ?? bad('unknown enum value')
   }
 }
 
@@ -348,5 +347,5 @@ export function encode<T>(codec: Codec<T>, value: T, start = NOTHING): Uint8Arra
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
   const from = { bytes, offset: 0 }
   const value = codec.read(from)
-  return from.offset === bytes.length ? value : bad('bytes after its end')
+  return from.offset === bytes.length ? value : bad('trailing bytes')
 }

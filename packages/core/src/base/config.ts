@@ -1,6 +1,6 @@
 /**
- * Every knob of the core with its default, unit and provenance, and every limit on what peers may send
- * or make us remember. `configure` rejects combinations that cannot work.
+ * Core settings, each with its default, unit and rationale. `configure` rejects combinations that cannot
+ * work. Fixed limits are in `limits.ts`.
  */
 
 export const DATA_DEFAULTS = {

@@ -1,6 +1,6 @@
 /**
- * The cryptography that decisions need, passed in by the shell like time and chance: synchronous, so
- * that a step stays a step, and replaceable by a cheap one where the simulator runs a million of them.
+ * Cryptography interface, injected like time and randomness. It is synchronous so that a step stays atomic,
+ * and the simulator replaces it with a cheap implementation.
  */
 import type { PeerId } from './block.ts'
 

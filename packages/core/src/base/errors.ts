@@ -1,61 +1,97 @@
 /**
- * What can go wrong outside Cairn's own code, as one class with a code. A bug in the caller is a
- * TypeError or RangeError instead; absence is `undefined`, never an error.
+ * Error codes and `CairnError`, for failures that originate outside Cairn's own code. A caller's bug is a
+ * TypeError or RangeError instead, and absence is `undefined`.
  */
 import { hintAsCall } from './hints.ts'
 
+/** The manual's error reference is generated from this table: each code needs a one-line doc comment. */
 const KINDS = {
-  // the bytes
+  // Content
+  /** The bytes of an uploaded block do not match its CID. */
   BAD_BLOCK: { status: 400, exit: 7, retryable: false },
+  /** A stored or received block failed verification. */
   BLOCK_CORRUPT: { status: 502, exit: 7, retryable: true },
-  /** A file does not have the digest that was expected of it. */
+  /** A file does not have the expected digest. */
   DIGEST_MISMATCH: { status: 422, exit: 7, retryable: false },
+  /** A block exceeds the limit of 2 MiB. */
   BLOCK_TOO_LARGE: { status: 413, exit: 2, retryable: false },
+  /** A CID is malformed or uses an unsupported hash function. */
   BAD_CID: { status: 400, exit: 2, retryable: false },
+  /** A CAR archive is malformed or truncated. */
   BAD_CAR: { status: 400, exit: 7, retryable: false },
+  /** A block is not a valid part of the file, directory or bucket that links to it. */
   BAD_DAG: { status: 422, exit: 7, retryable: false },
+  /** A name or key is not valid. */
   BAD_NAME: { status: 400, exit: 1, retryable: false },
+  /** A file changed while it was being read. */
   FILE_CHANGED: { status: 409, exit: 1, retryable: true },
+  /** The destination already exists. */
   FILE_EXISTS: { status: 409, exit: 1, retryable: false },
+  /** A path in the content is unsafe to write, for example because it leaves the destination. */
   UNSAFE_PATH: { status: 422, exit: 7, retryable: false },
+  /** The requested content, name or file does not exist. */
   NOT_FOUND: { status: 404, exit: 4, retryable: false },
+  /** No reachable node delivered a block; it may be on a node that is offline. */
   NO_PROVIDER: { status: 504, exit: 5, retryable: true },
-  // the network
+  // Network
+  /** A message, claim or receipt is malformed or has an invalid signature. */
   BAD_MESSAGE: { status: 400, exit: 1, retryable: false },
+  /** An invite is malformed or cannot be used. */
   BAD_INVITE: { status: 400, exit: 2, retryable: false },
+  /** A peer or a signed record belongs to another network. */
   WRONG_NETWORK: { status: 403, exit: 8, retryable: false },
+  /** The network secret does not match. */
   WRONG_SECRET: { status: 403, exit: 8, retryable: false },
+  /** A peer uses an incompatible protocol version. */
   WRONG_VERSION: { status: 409, exit: 1, retryable: false },
+  /** A node, or a quorum of nodes, could not be reached. */
   UNREACHABLE: { status: 503, exit: 3, retryable: true },
+  /** An operation did not finish in time; a write may still take effect. */
   TIMEOUT: { status: 504, exit: 5, retryable: true },
+  /** The node is overloaded or the resource is in use; retry later. */
   BUSY: { status: 503, exit: 1, retryable: true },
+  /** Fewer nodes than required acknowledged a write. */
   TOO_FEW_REPLICAS: { status: 503, exit: 6, retryable: true },
-  /** The change would leave no copy of some blocks. */
+  /** The operation would remove the last replica of some blocks. */
   LAST_COPY: { status: 409, exit: 7, retryable: false },
-  // names
-  /** Several updates of a ref were begun, and none has a majority of the votes. */
+  // Names and buckets
+  /** Several updates of a name conflict, and none has a quorum. */
   REF_CONFLICT: { status: 409, exit: 1, retryable: false },
-  /** The ref has changed, and the update was to be made only if it had not. */
+  /** A compare-and-swap failed because the name has changed. */
   REF_STALE: { status: 409, exit: 1, retryable: false },
-  /** The object is not in the state that the caller made a condition. */
+  /** An object does not meet the condition of the request. */
   PRECONDITION_FAILED: { status: 412, exit: 1, retryable: false },
-  /** A bucket that has objects is not removed. */
+  /** A bucket cannot be removed because it contains objects. */
   NOT_EMPTY: { status: 409, exit: 1, retryable: false },
-  // the disk
+  // Storage
+  /** There is not enough free space or quota. */
   FULL: { status: 507, exit: 9, retryable: true },
+  /** The store is read-only. */
   READ_ONLY: { status: 503, exit: 1, retryable: false },
+  /** The process has reached its limit of open files. */
   TOO_MANY_FILES: { status: 503, exit: 1, retryable: true },
+  /** A disk operation failed. */
   DISK_FAILED: { status: 500, exit: 1, retryable: false },
+  /** Files in the data directory are damaged. */
   STORE_DAMAGED: { status: 500, exit: 7, retryable: false },
+  /** The data was written by a newer version of Cairn. */
   NEWER_VERSION: { status: 500, exit: 1, retryable: false },
+  /** Another process is using the data directory. */
   LOCKED: { status: 409, exit: 1, retryable: true },
-  // the surface
+  // API and configuration
+  /** A setting, or a combination of settings, is invalid. */
   BAD_CONFIG: { status: 400, exit: 2, retryable: false },
+  /** A request or command has invalid arguments. */
   BAD_REQUEST: { status: 400, exit: 2, retryable: false },
+  /** A request exceeds a size limit. */
   TOO_LARGE: { status: 413, exit: 2, retryable: false },
+  /** The credentials are missing, invalid or expired. */
   UNAUTHORIZED: { status: 401, exit: 8, retryable: false },
+  /** The credentials do not permit this operation. */
   FORBIDDEN: { status: 403, exit: 8, retryable: false },
+  /** Another process is listening on the port. */
   PORT_IN_USE: { status: 500, exit: 1, retryable: true },
+  /** An unexpected failure, or an error code that this version does not know. */
   INTERNAL: { status: 500, exit: 1, retryable: false }
 } as const
 

@@ -1,4 +1,4 @@
-/** Numbers in sentences that people read. Programs get exact ones. */
+/** Human-readable formatting of counts and sizes. Machine-readable output uses exact numbers. */
 
 /** `12,944`. */
 export function grouped(n: number): string {

@@ -1,6 +1,6 @@
 /**
- * Hints say what to do next as a command. A program that catches the error is told the call that does the
- * same: of a client, of an embedded node, or of the functions beside them.
+ * Translation of error hints from CLI commands to library calls. Hints are written as commands; a program
+ * that catches the error gets the equivalent call of the client or the embedded node.
  */
 
 /** One argument of a command, as hints have it: a CID, a name, or a word for one. Spaces are in quotes. */

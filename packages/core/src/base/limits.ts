@@ -1,4 +1,6 @@
-/** Limits of the data: how many blocks, bytes, keys and questions may be under way or remembered. */
+/**
+ * Fixed limits on messages, queues and in-flight work, which bound a node's memory whatever its peers send.
+ */
 
 /** The longest lifetime of a pin, a name, a token or a link, ms: a hundred years. More means no end. */
 export const LIFETIME_MAX_MS = 36_500 * 86_400_000

@@ -1,7 +1,7 @@
 /**
- * One signature for many things: a Merkle tree as in RFC 6962 section 2.1, where leaves and nodes are
- * hashed under different prefixes, so that neither can be passed off as the other. One claim over ten
- * thousand blocks, or one group commit's receipt, costs one Ed25519 operation and a short path each.
+ * Merkle trees as in RFC 6962 section 2.1, for signing many items at once. Leaves and inner nodes are hashed
+ * with different prefixes, so neither can pose as the other. A claim on ten thousand blocks, or a receipt for
+ * a group commit, costs one Ed25519 operation plus a short inclusion proof per item.
  */
 import { concat, equalBytes } from './bytes.ts'
 import { SHA256_BYTES } from './crypto.ts'

@@ -1,4 +1,7 @@
-/** The same with absent keys where values are undefined: to whoever checks keys, those are not the same. */
+/**
+ * An object type without its undefined values: code that enumerates keys treats absent and undefined
+ * differently.
+ */
 export type Given<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>
 }

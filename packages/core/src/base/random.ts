@@ -1,6 +1,6 @@
 /**
- * Random numbers from a seed. They are passed in wherever a decision needs chance, so that the same seed
- * replays the same run. Not for secrets: the shell makes keys and nonces.
+ * Seeded pseudo-random numbers, injected into every randomised decision so that a seed replays a run exactly.
+ * Not for secrets: the node generates keys and nonces itself.
  */
 
 /** The next number in [0, 1). */

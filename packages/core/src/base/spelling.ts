@@ -1,4 +1,4 @@
-/** Edits that turn one word into the other (Levenshtein 1966), to suggest what was meant. */
+/** Levenshtein distance (1966), for "did you mean" suggestions. */
 function distance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Questions that a part of the core asks the store, with what is to be done with each answer. All parts draw
- * their numbers from one counter, so the number alone tells which question an answer belongs to.
+ * Pending store requests and their continuations. All modules draw tokens from one counter, so the token
+ * alone identifies the request that a reply belongs to.
  */
 export interface Tokens {
   next: number

@@ -1,4 +1,4 @@
-/** A queue by time: a binary heap. Entries of the same time come in the order in which they were added. */
+/** Timer queue: a binary min-heap ordered by time. Entries with equal times leave in insertion order. */
 
 interface Item<T> {
   atMs: number

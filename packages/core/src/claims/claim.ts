@@ -1,10 +1,9 @@
 /**
- * Claims: why a block is kept. A claim is a signed register for each pair of block and claimant. The highest
- * sequence wins, whether it says live or ended. An owner signs one Merkle root over a whole change of claims,
- * and each slot's part of it travels with the slot's blocks. So nobody walks a graph to learn whether a block
- * is needed.
- *
- * The encoding is fixed: version 1 stays readable for ever, and another version gets another first byte.
+ * Claims: signed references that protect blocks from garbage collection. Each pair of block and claimant is a
+ * last-writer-wins register: the highest sequence wins, whether it is live or ended (a tombstone). An owner
+ * signs one Merkle root over a whole change, and each slot's part of it is replicated with the slot's blocks.
+ * So no node has to walk a DAG to learn whether a block is needed.
+ * The encoding is frozen: version 1 stays readable for ever, and a new version gets a new first byte.
  */
 import { type BlockKey, blockKeyCodec, type PeerId, slotOf } from '../base/block.ts'
 import { concat, toHex, toUtf8 } from '../base/bytes.ts'
@@ -181,10 +180,10 @@ export function readClaim(
   if (head.network !== expect.network) refuseNetwork(head.network, expect.network)
   const { index, path, leaf: said, mine } = readPart(proof.subarray(bytes.length))
   if (!mine.keys.includes(expect.key) || mine.keys.some((key) => slotOf(key) !== mine.slot)) {
-    refuse('a claim on another block')
+    refuse('it is for another block')
   }
   const part = { leaf: said, index, count: head.parts, path, root: head.root }
-  if (!verifyPacked(part, crypto.sha256, nodes)) refuse('a path that does not lead to the signed root')
+  if (!verifyPacked(part, crypto.sha256, nodes)) refuse('its Merkle path does not lead to the signed root')
   return proved(signed.register, proof)
 }
 
@@ -220,15 +219,15 @@ function readSigned(
   const head = header.read(from)
   const length = from.offset
   const signed = signature.read(from)
-  if (head.version !== VERSION) refuse(`claim of version ${head.version}`)
+  if (head.version !== VERSION) refuse(`unsupported version ${head.version}`)
   if (head.network !== network) refuseNetwork(head.network, network)
-  if (head.kind === 'mirror') refuse("another member's mirror's")
+  if (head.kind === 'mirror') refuse('mirror claims are not replicated')
   if (head.replicas < 1 || head.replicas > REPLICAS_MAX) refuse(`N = ${head.replicas}`)
   const bytes = proof.slice(0, from.offset)
   const seen = trusted && toHex(crypto.sha256(bytes))
   if (seen === undefined || !trusted?.has(seen)) {
     const said = concat([DOMAIN, bytes.subarray(0, length)])
-    if (!crypto.verify(head.owner, said, signed)) refuse("a signature that is not its owner's")
+    if (!crypto.verify(head.owner, said, signed)) refuse('invalid owner signature')
     if (seen !== undefined) trusted?.add(seen)
   }
   const good = { bytes, head, register: registerOf(head, crypto.sha256), nodes: new Map() }

@@ -1,7 +1,7 @@
 /**
- * One value for all that a member holds of a slot: two members agree on it exactly when they hold the
- * same blocks under the same claims. A hash of the sorted list, not a sum of hashes: a client chooses
- * the digests it uploads, and could choose them so that sums collide.
+ * Slot fingerprints, the leaves of Merkle anti-entropy. Two members have the same fingerprint exactly when
+ * they hold the same blocks under the same claims. It is a hash of the sorted list rather than a sum of
+ * hashes, because a client chooses the digests it uploads and could make sums collide.
  */
 import { type BlockKey, multihashOf } from '../base/block.ts'
 import { concat, toHex, toUtf8 } from '../base/bytes.ts'

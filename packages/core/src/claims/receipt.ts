@@ -1,9 +1,8 @@
 /**
- * Receipts: what a member signs once blocks are durable on its disk. One signature over a Merkle root covers
- * a whole group commit. Whoever asked knows which blocks it sent, and can cut out of it a receipt for any
- * single block, which anybody can check offline.
- *
- * The encoding is fixed: version 1 stays readable for ever, and another version gets another first byte.
+ * Receipts: a member's signed acknowledgement that blocks are durable on its disk. One signature over a
+ * Merkle root covers a whole group commit. The sender can extract a receipt for any single block, which
+ * anyone can verify offline.
+ * The encoding is frozen: version 1 stays readable for ever, and a new version gets a new first byte.
  */
 import { type BlockKey, blockKeyCodec, type PeerId } from '../base/block.ts'
 import { concat, toUtf8 } from '../base/bytes.ts'
@@ -128,7 +127,7 @@ export function openReceipt(
 ): { receipt: Receipt; items: ReceiptItem[] } {
   const { network, holder } = decode(receipt, signed).statement
   const listed = decode(itemList, items)
-  if (listed.length === 0) throw new CairnError('BAD_MESSAGE', 'refused receipt: over nothing')
+  if (listed.length === 0) throw new CairnError('BAD_MESSAGE', 'refused receipt: it lists no blocks')
   return { receipt: readReceipt(signed, { network, holder, items: listed }, crypto), items: listed }
 }
 
@@ -154,7 +153,7 @@ export function readBlockReceipt(bytes: Uint8Array, crypto: Pick<Crypto, 'sha256
   const proved = { leaf: encode(item, value.item), index, count: said.blocks, path, root: said.root }
   const good = said.version === VERSION && merkleVerify(proved, crypto.sha256)
   if (!good || !crypto.verify(said.holder, signedBytes(said), value.signature)) {
-    throw new CairnError('BAD_MESSAGE', 'refused receipt: it proves nothing')
+    throw new CairnError('BAD_MESSAGE', 'refused receipt: invalid signature or Merkle path')
   }
   return value
 }

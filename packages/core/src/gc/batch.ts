@@ -1,7 +1,7 @@
 /**
- * One question about a thousand unclaimed blocks. What was removed together had the same claims, so these are
- * said once for all of its blocks, and the answer is one bit for each. Older members don't understand that:
- * whoever has not shown yet that it does is sent an empty question beside those in the old form.
+ * Batched garbage collection queries, about a thousand blocks each. Blocks that were removed together share
+ * their claims, so these are sent once, and the reply is one bit per block. Older nodes cannot read this
+ * message: a peer not yet known to support it gets the old form plus an empty batch as a probe.
  */
 import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'

@@ -1,12 +1,11 @@
 /**
- * Collecting: deleting unclaimed blocks. A block goes once its last known claim has ended, the grace time has
- * passed, and a majority of the slot's holders (of N, or of all members where there are fewer) has the same
- * claims on it. Only known claims count: a holder without any claim on the block does not agree, and one that
- * knows of a live claim says so.
- *
- * What was acknowledged is safe even without this. A member that signed a receipt has a live claim on its own
- * disk, and no member deletes a block on which it has a live claim. Asking others keeps a member that missed
- * a claim from deleting its copy.
+ * Garbage collection of unclaimed blocks. A block is deleted once all its known claims are tombstones, the
+ * grace period has passed, and a quorum of the slot's holders (a majority of N, or of all members if there
+ * are fewer) has the same claims. A holder with no claim on the block does not agree, and one with a live
+ * claim reports it.
+ * Acknowledged data is safe even without the quorum: a member that signed a receipt has a live claim on its
+ * own disk, and never deletes a block under a live claim. The quorum stops a member that missed a claim from
+ * deleting its replica.
  */
 
 import type { ClaimSync } from '../anti-entropy/claim-sync.ts'

@@ -1,7 +1,7 @@
 /**
- * Everything that frees room, as one part of the core. Spare copies are let go of (`surplus.ts`,
- * `release.ts`). Claims that differ are exchanged, so that every member hears of an end
- * (`anti-entropy/claim-sync.ts`). Unclaimed blocks are collected (`collect.ts`).
+ * Entry point of garbage collection. It drives the trimming of surplus replicas (`surplus.ts`, `release.ts`),
+ * the propagation of claims and tombstones (`../anti-entropy/claim-sync.ts`), and the deletion of unclaimed
+ * blocks (`collect.ts`).
  */
 
 import {

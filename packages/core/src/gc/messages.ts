@@ -1,4 +1,4 @@
-/** What members say to each other about unclaimed blocks before they delete them. */
+/** Garbage collection messages, by which holders agree on tombstones before deleting. Wire tags 53 to 56. */
 import { blockKeyCodec } from '../base/block.ts'
 import { bytes, hex, list, struct, type Tagged, tagged, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'

@@ -1,13 +1,12 @@
 /**
- * How a spare copy is let go of. The member opens a numbered attempt, and asks the slot's holders to keep
- * their copies. Until it deletes its copy or cancels, it gives no promise and no receipt for the block. A
- * holder promises if it is not letting go of the block itself, if its copy was verified within the scrub
- * period, and if it has every claim of the request on disk. The member deletes once N other members have
+ * Release protocol for deleting a surplus replica. The member opens a numbered attempt and asks the slot's
+ * holders to keep their replicas. Until it deletes or cancels, it gives no promise and no receipt for the
+ * block. A holder promises if it is not releasing the block itself, its replica was verified within the scrub
+ * period, and every claim in the request is on its disk. The member deletes after N other members have
  * promised for this attempt.
- *
- * This needs no lease, no clock and no memory. A promise is made during the asker's attempt, by a member that
- * has no attempt open. So of all members that delete, the last to begin leaves N copies behind. Numbers never
- * repeat, so a late promise counts for nothing.
+ * Safety needs no lease, clock or persistent state. A promise is made during the requester's attempt by a
+ * member with no open attempt, so of all members that delete, the last to start leaves N replicas. Attempt
+ * numbers never repeat, so a late promise is ignored.
  */
 
 import type { KnownClaims } from '../anti-entropy/claim-sync.ts'

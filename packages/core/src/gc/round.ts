@@ -1,7 +1,7 @@
 /**
- * Which unclaimed blocks a round of collecting is about. All holders of a block have it to collect at about
- * the same time. The first of them asks the others, who learn from the question that its claims are the same.
- * So they need not ask, and each block is asked about once.
+ * Selection of blocks for a garbage collection round. All holders find a block unclaimed at about the same
+ * time. The first holder queries the others, and its query doubles as its own agreement, so each block is
+ * normally queried once.
  */
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

@@ -1,7 +1,7 @@
 /**
- * Which spare copies are let go of, and when. While there is room they are kept for long, else only until
- * their holders have proved to stay. N of the holders must have said that they have all of the slot, and
- * nothing may be under way with the block here. A few copies go a second.
+ * Trimming policy for surplus replicas. They are retained for a long time while there is free space,
+ * otherwise only until their holders have proved stable. Before a release, N holders must have confirmed that
+ * they have the whole slot, and no local read or write may involve the block. Deletion is rate-limited.
  */
 
 import {

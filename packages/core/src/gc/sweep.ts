@@ -1,7 +1,6 @@
 /**
- * Which blocks on this disk are unclaimed, and since when. The disk is asked in sweeps, page by page, and
- * each sweep only looks into slots that changed since the last one began. So blocks that wait for their grace
- * time to pass cost nothing.
+ * Incremental sweep for unclaimed blocks. The store is listed page by page, and each sweep visits only slots
+ * that changed since the previous one began, so blocks waiting out their grace period cost nothing.
  */
 import { type BlockKey, type PeerId, SLOTS, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

@@ -1,7 +1,7 @@
 /**
- * Collected blocks are told to the slot's holders, in turn, and again whenever the holders change. A holder
- * that missed the end of a claim would otherwise bring the block back. Claims that no member can have missed
- * are dropped.
+ * Tombstone broadcast. The tombstones of collected blocks are sent to the slot's holders with exponential
+ * backoff, and again whenever the holders change; a holder that missed one would otherwise resurrect the
+ * block. The same pass finds expired tombstones.
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

@@ -1,11 +1,8 @@
 /**
- * When ended claims are dropped: once no member can bring back what they ended. That is the case after the
- * time for which an absent member is remembered, counted from when this member knew of the end, if no holder
- * of the slot has a live claim there that we have not.
- *
- * Nothing is lost if they are dropped too early or too late, since an ended claim stops nobody from claiming
- * the block again. A member that was away for longer may bring back garbage, which is then collected like
- * anything new.
+ * Tombstone expiry. An ended claim is dropped after `keepEndedMs`, counted from when this member learned of
+ * it, provided that anti-entropy shows the slot in sync with all its holders.
+ * Dropping a tombstone early loses no data, but a member that was offline for longer still has the live
+ * claim, and brings the deleted block back.
  */
 
 import type { Reconciler } from '../anti-entropy/state.ts'

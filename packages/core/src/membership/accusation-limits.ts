@@ -1,4 +1,4 @@
-/** How much a node of a public network does because of what strangers say. */
+/** Rate limits on the probes and refutations that untrusted accusations can cause in a public network. */
 
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'

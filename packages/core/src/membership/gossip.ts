@@ -1,11 +1,10 @@
 /**
- * What one member knows of all others, and how news changes it: facts, accusations, deaths and departures. It
- * also refutes what is said about itself (SWIM §4.2). An accusation of an incarnation that is not known yet
- * is ignored: its facts must come first, by another rumour or by comparing tables.
- *
- * In a public network any member may lie about any other. There, who is unknown must introduce itself, unless
- * its witnesses vouch for it (`seats`), and an accusation by others only makes us probe the accused. Only
- * neighbours do that at once, the others when it is said to be dead: most accusations are wrong, and refuted.
+ * SWIM state transitions: applies gossip about metadata, suspicions, deaths and departures, and refutes
+ * gossip about this member (SWIM §4.2). An accusation against an unknown incarnation is ignored until that
+ * incarnation's metadata arrives by rumour or table sync.
+ * In a public network any member may lie. An unknown member must introduce itself unless its witnesses vouch
+ * for it (`../seats`), and an accusation only triggers a probe of our own: from neighbours at once, from
+ * other members only when a death is reported, because most accusations are refuted.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -204,7 +203,10 @@ export function refute(state: Membership, said: Standing | LivingMember, nowMs: 
   if (state.isPublic && !mustRefute(state, said, nowMs)) return
   // Half of the way leaves room for what this member will have to say of itself.
   if (said.incarnation >= MEMBER_LIMITS.incarnation / 2) {
-    state.out.push({ type: 'log', text: 'somebody gave this member the highest incarnation: cannot refute' })
+    state.out.push({
+      type: 'log',
+      text: 'cannot refute gossip about this node: its incarnation is at the limit'
+    })
     return
   }
   // they do not hear us in time, so we may be the slow one (Lifeguard §4.1)

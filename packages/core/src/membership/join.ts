@@ -1,8 +1,7 @@
 /**
- * Whom to dial when addresses are known but there is no connection: addresses that a person gave, members of
- * the last run, and peers on the local network. Each is tried again, less and less often. A member that
- * misses others for long asks for them on the local network, because a new router or lease may have changed
- * every address.
+ * Joining and rejoining: dials configured addresses, members of the previous run and peers on the local
+ * network, with exponential backoff. A member that misses others for long starts local discovery, because a
+ * new router or DHCP lease may have changed every address.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,4 +1,4 @@
-/** What a member says of itself: its facts, that it leaves, and its last words. */
+/** Announcements about the local member: metadata changes, draining, and the signed final departure. */
 import { announce, updateMember } from './gossip.ts'
 import { checkFacts, departed, type Facts, leftStatement, type Member, sameFacts } from './member.ts'
 import type { Rumour } from './rumour.ts'

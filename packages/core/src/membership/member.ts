@@ -1,6 +1,6 @@
 /**
- * A member: what a node says about itself, and what the others think of it. `supersedes` decides whose word
- * wins, in the same way on every node (SWIM: Das, Gupta, Motivala 2002, §4.2).
+ * Member records: a node's metadata (`Facts`), incarnation and state. `supersedes` orders two reports about a
+ * member identically on every node (SWIM: Das, Gupta, Motivala 2002, §4.2).
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -160,7 +160,7 @@ export function checkFacts(facts: Facts): Facts {
     const checked = decode(factsCodec, encode(factsCodec, facts))
     return { ...checked, addresses: checked.addresses.slice(0, LIMITS.addresses - 1) }
   } catch (cause) {
-    throw new CairnError('BAD_CONFIG', `no member may say this of itself: ${(cause as Error).message}`, {
+    throw new CairnError('BAD_CONFIG', `invalid node metadata: ${(cause as Error).message}`, {
       cause,
       hint:
         `At most ${LIMITS.addresses} addresses of ${LIMITS.addressChars} characters, a zone of ` +

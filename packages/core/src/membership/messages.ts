@@ -1,4 +1,4 @@
-/** The messages that members exchange about each other. Tags 1 … 19. */
+/** Membership messages. Wire tags 1 to 19. */
 
 import type { PeerId } from '../base/block.ts'
 import { bool, type Codec, encode, list, optional, struct, u8, u32, union, varint } from '../base/codec.ts'

@@ -1,8 +1,8 @@
 /**
- * Whom a member probes and tells its news. In a small network that is everybody. In a larger one it is a
- * fixed part of the members, so that each needs no more connections as the network grows. Two members are
- * neighbours if a hash of both is small enough: each finds the same as the other, with no word about it. A
- * member is probed as often as if all probed all, and news takes as many steps as in a random graph.
+ * Gossip overlay: the members that a node probes and gossips with. In a small network that is everyone; in a
+ * larger one it is a fixed-size subset, so the number of connections stays constant. Two members are
+ * neighbours if a hash of both ids is below a threshold, which both compute without coordination. Each member
+ * is probed as often as in a full mesh, and rumours spread as in a random graph.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,4 +1,4 @@
-/** What a member writes down of the others for its next start, and when it forgets those that are gone. */
+/** Persistence of the member list for the next start, and expiry of departed members. */
 import type { Config } from '../base/config.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { forget } from './gossip.ts'

@@ -1,9 +1,8 @@
 /**
- * Which member is probed, and when: SWIM's randomised round robin with indirect probes (§4.3), and
- * Lifeguard's local health, which slows down a member that may itself be the slow one (§4.1).
- *
- * Only the answer to a probe shows that a member hears us. What it sends on its own does not count. So a
- * member that can speak but not hear is found dead.
+ * SWIM failure detector: randomised round-robin probes with indirect probes (§4.3), and Lifeguard's local
+ * health multiplier, which slows a member that may itself be the slow one (§4.1).
+ * Only an ack proves that a member can receive; its other messages do not count. So a member that can send
+ * but not receive is declared dead.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,8 +1,7 @@
 /**
- * Members that nobody can dial, as behind a router at home. Such a member finds out by having others dial it
- * anew, and tells it as its zone: then at most one of N copies lies on such members, by the rule that every
- * version knows. Whoever can't dial a member asks others that may be connected to it to pass that on, and the
- * member dials out itself.
+ * NAT detection and connection reversal. A member asks peers to dial it back, and if they cannot, advertises
+ * a special zone. Zone-aware placement, which every version implements, then puts at most one of N replicas
+ * on such members. To reach one, a node asks a common neighbour to relay a request, and the member dials out.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,7 +1,6 @@
 /**
- * News about members, and how often each was told. Rumours ride on messages that are sent anyway, those told
- * least often first. Each rides on a number of messages that grows with the logarithm of the network (SWIM
- * §4.1).
+ * Rumour queue for SWIM's infection-style dissemination (§4.1). Rumours are piggybacked on other messages,
+ * least-sent first, and each is retransmitted O(log n) times.
  */
 
 import type { PeerId } from '../base/block.ts'

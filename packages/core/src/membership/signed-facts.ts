@@ -1,7 +1,7 @@
 /**
- * Whether what is told of a member are its own words. Each member signs its facts. Nodes up to commit
- * 3422303 don't, and are believed unsigned, as they believe each other. But who is known to sign can't be
- * rewritten by unsigned hearsay: such a report only makes us compare tables with the member itself.
+ * Authentication of member metadata. Each member signs its own; the earliest 0.1.0 nodes do not, and a
+ * private network accepts theirs unsigned. Unsigned gossip cannot overwrite a member that is known to sign:
+ * it only triggers a table sync with that member.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,4 +1,4 @@
-/** What a node remembers of the other members, with a field for each part of the membership. */
+/** Membership state and actions. */
 
 import type { PeerId } from '../base/block.ts'
 import type { Config } from '../base/config.ts'

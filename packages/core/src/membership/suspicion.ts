@@ -1,7 +1,6 @@
 /**
- * How long a suspect has to refute: Lifeguard's shrinking timeout (Dadgar et al. 2017, §4.2). If only one
- * member accuses, the wait is long, because the accuser may itself be the slow one. Every other accuser
- * shortens it.
+ * Lifeguard's dynamic suspicion timeout (Dadgar et al. 2017, §4.2). With a single accuser the timeout is
+ * long, because the accuser may be the slow one. Each independent confirmation shortens it.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,7 +1,7 @@
 /**
- * Who is in the network and who is alive: SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar et al.
- * 2017), and tables that are compared instead of copied. `step` takes an event and the time, and returns what
- * the caller must do, in order. `deadline` says when it wants the next `tick`.
+ * Entry point of membership and failure detection: SWIM (Das, Gupta, Motivala 2002) with Lifeguard (Dadgar et
+ * al. 2017) and digest-based table sync. `step` applies an event and returns the actions to perform, in
+ * order. `deadline` gives the time of the next `tick`.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -345,7 +345,7 @@ function pushRumours(state: Membership, nowMs: number): void {
  * declares no member dead.
  */
 function recoverFromStall(state: Membership, lateMs: number, nowMs: number): void {
-  state.out.push({ type: 'log', text: `stalled for ${Math.round(lateMs)} ms: waiting probes are void` })
+  state.out.push({ type: 'log', text: `stalled for ${Math.round(lateMs)} ms: pending probes were discarded` })
   lowerLocalHealth(state)
   discardProbes(state, nowMs)
   state.suspicionsDueMs = Number.POSITIVE_INFINITY

@@ -1,7 +1,7 @@
 /**
- * Two members whose tables differ find out where, and tell each other only that: first digests of parts of
- * the table, then what is in the parts that differ, then the entries that differ, in pages. This is
- * anti-entropy (Demers et al. 1987) at the cost of the difference, for news that the rumours missed.
+ * Anti-entropy for the member table (Demers et al. 1987), which repairs what gossip missed at a cost
+ * proportional to the difference. Two members exchange digests of parts of the table, then summaries of the
+ * differing parts, then the differing entries in pages.
  */
 
 import type { PeerId } from '../base/block.ts'

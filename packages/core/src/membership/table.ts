@@ -1,11 +1,8 @@
 /**
- * All known members, with digests by which two members find where their tables differ. A digest is a sum of
- * 64-bit hashes of id, incarnation and state over one of 256 parts of the id space. It is kept up to date as
- * members change, so asking for it costs nothing.
- *
- * Suspicions are left out, because they pass too fast. So are members that have been gone for half of the
- * time after which they are forgotten. Otherwise a member that has forgotten them would be told of them
- * again, for ever.
+ * Member table with incremental digests for table sync. A digest is the sum of 64-bit hashes of id,
+ * incarnation and state over one of 256 parts of the id space, and is updated with each change.
+ * Digests ignore suspicions, which are too short-lived, and members gone for more than half of `forgetMs`.
+ * Otherwise a node that had forgotten such a member would relearn it for ever.
  */
 
 import type { PeerId } from '../base/block.ts'

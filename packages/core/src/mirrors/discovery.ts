@@ -1,8 +1,7 @@
 /**
- * What members tell each other about refs: who mirrors each, and how often each is read. A mirror and a
- * reader tell the members that carry the ref, and those tell any member that asks them for the ref. Each
- * statement expires. A false one does little harm: a member asks another in vain, or uses disk space that it
- * offered for mirrors.
+ * Mirror discovery and read statistics. Mirrors and readers report to the members that store the ref, which
+ * pass the reports on to anyone who reads it. All entries expire. A false report costs at most a wasted
+ * request, or disk space that a member offered for mirrors.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Codec, hex, list, struct, type Tagged, tagged, text, varint } from '../base/codec.ts'

@@ -1,9 +1,8 @@
 /**
- * The mirrors on one member: which root of its ref each fetches next, when that root is whole, and when the
- * one before may go. The last whole root stays until the next one is whole and noted on disk. Then the blocks
- * that neither needs are freed. If a ref changes faster than a mirror can follow, the mirror finishes the
- * root that it has begun, and goes on with the newest one. This is asynchronous replication: a mirror is
- * behind, and says how far.
+ * Mirror state machine: asynchronous replication of a ref's whole tree, with reported lag. The last complete
+ * root is kept until the next is complete and recorded on disk; only then are unneeded blocks freed. If the
+ * ref changes faster than the mirror can follow, the mirror finishes its current root and skips to the
+ * newest.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'

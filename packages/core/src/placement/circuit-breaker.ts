@@ -1,7 +1,7 @@
 /**
- * The mass-loss brake. If much of the network disappears at once, it is most likely cut off, and will be
- * back. Copying all that it holds would cost hours of traffic for nothing, and more when it returns. So the
- * dead keep their places meanwhile, and only what has a single living copy is repaired (`holders.ts`).
+ * Circuit breaker for recovery after a mass failure. When much of the network disappears at once, a partition
+ * is the likely cause, and re-replicating its data would waste hours of traffic. While the breaker is open,
+ * dead members keep their places and only blocks with a single live replica are repaired (`holders.ts`).
  */
 import type { PeerId } from '../base/block.ts'
 

@@ -1,7 +1,7 @@
 /**
- * Which members must hold a slot now: placement, combined with what is known of each member. A member that
- * died less than `repairDelayMs` ago keeps its place, so that a restart causes no copying, unless the slot
- * has a single copy left. A full member keeps what it has, and the next in the order acts beside it.
+ * Acting holders of a slot: the preference list combined with member state. A dead member keeps its place for
+ * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A full member
+ * keeps its blocks, and the next member in the list acts as an additional holder.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'

@@ -1,7 +1,7 @@
 /**
- * A binary logarithm that uses integers only, because ECMA-262 lets each engine round `Math.log2` in its own
- * way, and all nodes must agree to the last bit. A table is made by squaring, one bit at a time (Knuth, TAOCP
- * 1, §1.2.2), and straight lines connect its entries.
+ * Fixed-point binary logarithm. ECMA-262 lets each engine round `Math.log2` differently, and all nodes must
+ * agree to the last bit. The table is computed by repeated squaring (Knuth, TAOCP 1, §1.2.2) and interpolated
+ * linearly.
  */
 
 /**

@@ -1,4 +1,4 @@
-/** A place: a slot together with N, the copies that its blocks want. Blocks are compared by place. */
+/** The pair (slot, replication factor), called a place: the unit that anti-entropy compares. */
 
 import { SLOTS } from '../base/block.ts'
 import { type Codec, u8 } from '../base/codec.ts'

@@ -1,10 +1,9 @@
 /**
- * Which members hold a slot: a pure function of the members that take part. `order` is the specification, and
- * is written to be read. `createPlacement` gives the same answers from state that a join or a leave changes
- * in O(slots) instead of O(slots x members).
- *
- * It keeps the beginning of each slot's order, and fills it in on first use. After a change, that beginning
- * is either updated exactly or cut to the part that is still certain.
+ * Preference lists by weighted, zone-aware rendezvous hashing: a pure function of the member set. `order` is
+ * the readable specification. `createPlacement` gives the same results incrementally, so that a join or leave
+ * costs O(slots) instead of O(slots x members).
+ * It caches a prefix of each slot's list, filled on first use. After a change the prefix is either updated
+ * exactly or truncated to the part that is still certain.
  */
 
 import { type PeerId, SLOTS } from '../base/block.ts'

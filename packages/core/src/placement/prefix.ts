@@ -1,10 +1,8 @@
 /**
- * The beginning of one slot's order, and how a join or a leave changes it without a look at the other
- * members.
- *
- * With zones this is exact for the following reason. The order is by rank in the zone, score and id. So a
- * prefix has the best members of each zone that it has any of, and ranks within it are the true ranks. A
- * member that is not in it comes after its last entry, the bound, whatever its score.
+ * Incremental maintenance of a prefix of one slot's preference list, without rescoring the other members.
+ * This is exact with zones too. The list is sorted by rank within the zone, score and id, so a prefix
+ * contains the best members of every zone it contains at all, and its ranks are the true ranks. A member
+ * outside the prefix comes after its last entry, the bound, whatever its score.
  */
 
 import { ahead, before, NONE, type Roster, scoreAll, scoreOne } from './roster.ts'

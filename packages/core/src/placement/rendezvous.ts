@@ -1,10 +1,9 @@
 /**
- * Which members a slot prefers: weighted rendezvous hashing (Thaler & Ravishankar 1998; the weighing by
- * logarithm is from Schindelhauer & Schomaker, SPAA 2005). A member's cost for a slot is -log2(u) / weight,
- * where u is a hash of both. The cheapest member comes first, so each is first with probability weight /
- * total. Costs are never divided: fractions are compared by cross multiplication.
- *
- * This can never change: other costs would move every block of every network.
+ * Weighted rendezvous hashing (Thaler & Ravishankar 1998; logarithmic weighting from Schindelhauer &
+ * Schomaker, SPAA 2005). A member's cost for a slot is -log2(u) / weight, where u is a hash of both. The
+ * cheapest member comes first, so each is first with probability weight / total. Costs are compared by cross
+ * multiplication and never divided.
+ * This function is frozen: different costs would move every block of every network.
  */
 
 import { type PeerId, SLOTS } from '../base/block.ts'

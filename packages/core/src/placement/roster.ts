@@ -1,6 +1,6 @@
 /**
- * The members that placement knows, as parallel arrays by a small index, so that scoring all of them only
- * reads integers. The index of a member that leaves is used again.
+ * Placement's member set as a struct of arrays, so that scoring all members reads only integers. The index of
+ * a departed member is reused.
  */
 
 import type { PeerId } from '../base/block.ts'

@@ -1,6 +1,6 @@
 /**
- * What counts of the members of a public network, as the rules of its seats say (`../seats`). In other
- * networks there is none, and every living member counts for what it offers.
+ * Placement in a public network: the seated members, their weights and the elders, as decided by `../seats`.
+ * A private network has no seating, and every live member counts with its declared capacity.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Placement } from './placement.ts'

@@ -1,6 +1,6 @@
 /**
- * Address ranges: what costs a stranger something. Of an address that a member was dialled at, the first 24
- * bits of an IPv4 or the first 48 of an IPv6 address count, which is about what one customer gets.
+ * Address ranges, the scarce resource behind Sybil resistance: the IPv4 /24 or IPv6 /48 at which a member was
+ * dialled, which is about what one customer can obtain.
  */
 
 /**

@@ -1,6 +1,6 @@
 /**
- * How a member that starts learns who has a seat: it asks a few others, and takes what most of them say.
- * Those that had a seat when it last ran are asked first, so that a swarm can't tell it a network of its own.
+ * Bootstrap of the seat list: a starting member asks a few others and adopts the majority answer. It asks
+ * members that had a seat in its previous run, so that a Sybil swarm cannot eclipse it.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Random } from '../base/random.ts'
@@ -59,8 +59,8 @@ export function bootstrapTick(
     const agreed = agreeOn(lists, ({ knownMs }) => knownMs, needed)
     const named = new Set(lists.flatMap((list) => list.map(({ id }) => id))).size
     if (2 * agreed.length < named) {
-      const text = `members tell of different networks: ${agreed.length} of ${named} seats are known to most`
-      emit({ type: 'log', text: `${text}. Compare with somebody you know` })
+      const text = `nodes disagree about the network: most know only ${agreed.length} of ${named} seats`
+      emit({ type: 'log', text: `${text}. Compare the node list with an operator you trust` })
     }
     if (agreed.length > 0) {
       takeSeats(seats, agreed, nowMs)

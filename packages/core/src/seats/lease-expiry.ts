@@ -1,8 +1,8 @@
 /**
- * Letting go of blocks whose owners' leases are over. A copy goes once that holds for everybody who claims
- * the block, and each member that must hold it has said so. So a member that counted wrongly, or was cut off,
- * deletes nothing, and the holders let go at about the same time. Whichever is later still shows the block to
- * the others: for a while they do not fetch it again.
+ * Deletion of blocks whose owners' leases have expired. A replica is deleted only when the leases of all its
+ * owners have expired and every acting holder has reported the same. So a member with a wrong clock or in a
+ * partition deletes nothing, and holders delete at about the same time. Deleted keys are remembered for a
+ * while, so that anti-entropy does not fetch them back from a slower holder.
  */
 import { type BlockKey, type PeerId, SLOTS, slotOf } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'

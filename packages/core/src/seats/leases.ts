@@ -1,10 +1,9 @@
 /**
- * For how long a public network keeps what somebody put whose node is away. An owner's lease is as long as
- * it took part, within the bounds of the rules, and begins when it was last there. Nobody renews anything:
- * whoever is there has a whole lease.
- *
- * Each member counts for itself, by its own clock, which only runs while it sees the others. One that starts
- * takes over what most of a few others have counted.
+ * Storage leases in a public network: the retention of an offline owner's data. A lease lasts as long as the
+ * owner took part, within the bounds of the rules, and starts when the owner was last online. There is no
+ * renewal: an online owner always has a full lease.
+ * Each member counts on its own clock, which runs only while it can reach most others. A starting member
+ * adopts the majority count of a few peers.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Absence, LAPSED_MAX } from './messages.ts'

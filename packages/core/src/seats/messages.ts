@@ -1,4 +1,4 @@
-/** What members tell each other about seats. */
+/** Messages, actions and events of seat admission and leases. Wire tags 140 to 145. */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import {
   bool,

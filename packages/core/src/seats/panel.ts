@@ -1,8 +1,7 @@
 /**
- * Who reports on a member: seated members, one of each address range, drawn by the name of the member and
- * that of the range. Nobody chooses who vouches for him. Who tries keys until the draw suits him finds no
- * panel of his friends, since they would have to be two thirds of it; the simulator says how many ranges that
- * takes.
+ * Witness panel selection: one seated member per address range, drawn by hashing the member's id with the
+ * range. A member cannot choose its witnesses. Grinding keys does not help unless its accomplices can fill
+ * two thirds of a panel; the simulator measures how many ranges that takes.
  */
 import type { PeerId } from '../base/block.ts'
 import { draw, hashId } from '../placement/rendezvous.ts'

@@ -1,7 +1,7 @@
 /**
- * How much of one owner's data a holder keeps in a public network. Who gives may take a part of that. There
- * is no ledger of all: placement is even, so each holder sees a fair sample of every owner's blocks, and
- * enforces its own part of the quota alone.
+ * Per-owner storage quota in a public network, proportional to the capacity that the owner contributes. There
+ * is no global ledger: placement is uniform, so each holder sees a fair sample of an owner's blocks and
+ * enforces its own share.
  */
 import type { PeerId } from '../base/block.ts'
 import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
@@ -67,11 +67,11 @@ export function overQuota(scene: QuotaScene, owner: PeerId, charge: number): str
   const { seating, self, charged, rules, capacity } = scene
   if (owner === self) return undefined
   if ((charged.get(owner) ?? 0) + charge > quotaHere(scene, owner)) {
-    return `its owner keeps as much in this network as it may, ${Math.floor(quotaOf(scene, owner) / 1e6)} MB`
+    return `the owner has reached its quota of ${Math.floor(quotaOf(scene, owner) / 1e6)} MB in this network`
   }
   if (seating.members.has(owner)) return undefined
   let strangers = charge
   for (const [id, bytes] of charged) if (id !== self && !seating.members.has(id)) strangers += bytes
   const most = (capacity * rules.newcomersPercent) / 100
-  return strangers > most ? 'members without a seat keep as much here as they may' : undefined
+  return strangers > most ? 'the space that this node reserves for owners without a seat is full' : undefined
 }

@@ -1,4 +1,4 @@
-/** What members tell each other about seats, and what the last run of this one has kept. */
+/** Handling of seat messages, and saving and restoring seats across restarts. */
 import type { PeerId } from '../base/block.ts'
 import { onAbsences, onSeats } from './bootstrap.ts'
 import { absences, onExpiryReport, takeAbsences } from './leases.ts'

@@ -1,7 +1,7 @@
 /**
- * How vouchers get around in a large network. In a small one each witness tells all others itself. Here that
- * would take a connection between any two members. So a witness signs what it found as a report, and tells a
- * few neighbours, which pass it on to a few of theirs. Each member still judges by what each witness says.
+ * Gossip of vouchers in a large network, where direct delivery would need a full mesh. A witness signs its
+ * vouchers as one report and sends it to a few neighbours, which forward it. Each member still counts each
+ * witness's vote itself.
  */
 import type { PeerId } from '../base/block.ts'
 import { concat, toUtf8 } from '../base/bytes.ts'

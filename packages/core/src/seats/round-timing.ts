@@ -1,4 +1,4 @@
-/** How long a round is, and when it ends. */
+/** Length and end time of a seat round. */
 import { byAge, type Seats } from './seats.ts'
 
 /** A round of a young network is an eighth of its age, but at least so long, ms. */

@@ -1,6 +1,6 @@
 /**
- * The door of this room, and a member's part in it. In each round it dials anew the members on whose panels
- * it is, tells all others what it found, and at the end gives the seats anew by what it heard.
+ * Entry point of seat admission. In each round a member dials the members on whose panels it sits and
+ * publishes the results; at the end it recomputes the seats from the vouchers it received.
  */
 import type { PeerId } from '../base/block.ts'
 import { isLiving, type Member } from '../membership/member.ts'

@@ -1,7 +1,6 @@
 /**
- * By which rules strangers get a seat in a public network. They are part of the network and the same for all
- * of its members, so that all place copies alike. Private networks, and those that are open to whoever is on
- * the spot, have none of them.
+ * Admission, quota and lease parameters of a public network. They belong to the network and are identical on
+ * all members, so that all compute the same placement. Private networks and open local networks have none.
  */
 
 import { CairnError } from '../base/errors.ts'
@@ -127,7 +126,7 @@ function shown(name: keyof SeatRules, value: number): string {
 }
 
 function refused(why: string): CairnError {
-  return new CairnError('BAD_CONFIG', `no public network can have these rules: ${why}`, {
-    hint: 'a rule that is left out is as Cairn ships it; cairn start --public --testnet has shorter times'
+  return new CairnError('BAD_CONFIG', `invalid public network rules: ${why}`, {
+    hint: 'omit a rule to use its default; cairn start --public --testnet has shorter times'
   })
 }

@@ -1,6 +1,7 @@
 /**
- * Who has a seat in a public network. Every member hears the same vouchers and applies the same rules, so all
- * agree, and nobody is asked. Vouchers say how long a member is known, not since when: clocks may differ.
+ * Sybil-resistant admission to a public network. Every member receives the same vouchers and applies the same
+ * rules, so all reach the same seats without a coordinator. Vouchers carry ages rather than timestamps,
+ * because clocks differ.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Voucher } from './messages.ts'

@@ -1,4 +1,4 @@
-/** What a member remembers for its part in the seats, and what it asks of the rest of a node. */
+/** State of seat admission, and its view of the rest of the node. */
 import type { PeerId } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'
 import type { Random } from '../base/random.ts'

@@ -1,7 +1,7 @@
 /**
- * What the seats mean for placement. A member weighs more the longer it is known, and the members of one
- * address range together weigh no more than the rules say. The older half of all weight are the elders:
- * one copy of everything lies on them, so who came later can't hold all copies of anything.
+ * Placement weights from seats. A member's weight grows with its age, and the total weight of an address
+ * range is capped. The older half of all weight are the elders: they hold one replica of every block, so
+ * later arrivals can never hold all replicas of anything.
  */
 import type { PeerId } from '../base/block.ts'
 import { type PlacedMember, weightOf } from '../placement/rendezvous.ts'

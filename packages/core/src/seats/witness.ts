@@ -1,6 +1,6 @@
 /**
- * What a witness does for the members on whose panels it is: it notes where they are reached, and tells the
- * others.
+ * Witness duties: records the address range at which each assigned member was reached, and publishes the
+ * vouchers.
  */
 import type { PeerId } from '../base/block.ts'
 import { isDistrusted } from '../placement/holders.ts'

@@ -1,7 +1,7 @@
 /**
- * When a member that was asked for blocks counts as late, when as silent, and when it is given up. These
- * times depend on how fast members answer now. They are worked out once for each look at all transfers,
- * because a busy reader has hundreds of them.
+ * Adaptive fetch timeouts: the times at which a transfer counts as late, as silent, and as failed. They
+ * follow current response times, and are computed once per pass because a busy reader has hundreds of
+ * transfers.
  */
 import type { DataConfig } from '../base/config.ts'
 import { type Hedge, hedgeAfter } from './hedge.ts'

@@ -1,7 +1,7 @@
 /**
- * When a wanted block is asked for, when another member is asked, too, and when that is given up. Reads and
- * repairs share this. For a read the next member is asked if the first is late (`hedge.ts`) or silent. Of
- * repairs, blocks with the fewest known copies go first, within a budget.
+ * Fetch scheduler for reads and repairs: requests, hedging, retries and timeouts. A read also asks the next
+ * member when the first is slow (`hedge.ts`) or silent. Repairs run within a window, blocks with the fewest
+ * known replicas first.
  */
 import { BLOCK_BYTES_MAX, type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

@@ -1,7 +1,7 @@
 /**
- * When a read asks a second member before the first counts as silent: after the p95 of the time that first
- * answers took lately (Dean and Barroso, "The Tail at Scale", 2013). This is done for at most one block in
- * twenty, so that slow members are not asked for twice as much.
+ * Hedged reads (Dean and Barroso, "The Tail at Scale", 2013): a second member is asked once the first exceeds
+ * the recent p95 latency. At most one block in twenty is hedged, so that slow members do not get twice the
+ * load.
  */
 
 export interface Hedge {

@@ -1,7 +1,6 @@
 /**
- * How near each member is: the smoothed time until it sends the first block of a transfer, and how many
- * blocks it has yet to send. A member that was silent or broke off counts as far away until it answers
- * faster.
+ * Per-peer latency and load for replica selection: the smoothed time to first block, and the number of
+ * outstanding blocks. A timeout or broken transfer raises a peer's latency until it responds faster.
  */
 import type { PeerId } from '../base/block.ts'
 import { createWindow, type Window } from './read-window.ts'

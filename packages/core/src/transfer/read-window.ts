@@ -1,7 +1,7 @@
 /**
- * How many blocks reads may ask of one member at a time: enough to keep its link busy, and few enough that no
- * block waits there while another member could send it. As in TCP Vegas (Brakmo and Peterson 1994), the
- * number grows while blocks take hardly longer than the fastest one did, and falls once they queue.
+ * Delay-based read window per peer, as in TCP Vegas (Brakmo and Peterson 1994). It grows while latency stays
+ * near the minimum and shrinks when blocks queue, which keeps the link busy without holding back blocks that
+ * another member could send.
  */
 
 /** The number to begin with, while nothing is known of the member's speed. A guess. */

@@ -1,8 +1,8 @@
 /**
- * How much time and room repair takes while this node serves people. It takes a share that rises with
- * urgency. If only one copy is left, or nobody is served, it takes everything. Otherwise it fetches in small
- * pieces, and rests after each in proportion to the time that the piece took. So the share is one of what
- * this disk, this link and these members can do now, and nobody has to know how much that is.
+ * Repair throttle. While the node serves clients, repair runs in small batches and pauses after each in
+ * proportion to the time it took. So repair gets a fixed share of whatever disk, link and peers can deliver,
+ * without knowing their speed. It is unthrottled when the node is idle or a block is down to its last
+ * replica.
  */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 

@@ -1,7 +1,7 @@
 /**
- * Which member a block is asked of next: the nearest that has room and was not asked yet. A repair first asks
- * members that said that they have the block, and then its other holders. A read also asks members after the
- * first N, but only once no holder can be expected to answer.
+ * Replica selection: the lowest-latency member that has window space and has not been asked yet. A repair
+ * prefers members that reported the block, then its other holders. A read also tries members beyond the first
+ * N, but only when no holder can be expected to respond.
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

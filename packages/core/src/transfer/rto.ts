@@ -1,9 +1,7 @@
 /**
- * How long a repair or a put waits for one member before it asks another one, too: longer than 95 % of blocks
- * take now. The estimate is that of TCP for sending again (RFC 6298): the mean and four mean deviations. It
- * is at least twice the mean, because blocks come evenly over a slow link, and one that is a little late
- * there is not missing. So if all members are slow the wait is long, and a single slow member is soon passed
- * by.
+ * Timeout estimator after TCP's RTO (RFC 6298): the smoothed mean plus four mean deviations, and at least
+ * twice the mean, because blocks arrive at an even rate on a slow link and a slightly late one is not lost.
+ * If all members are slow the timeout is long, while a single slow member is soon bypassed.
  */
 
 export interface RtoEstimator {

@@ -1,4 +1,4 @@
-/** Measures how many bytes arrive in a second. */
+/** Throughput meter over fixed windows. */
 
 /** How long a rate is measured, ms. Long enough for a batch of large blocks on a slow link. A guess. */
 export const WINDOW_MS = 5_000

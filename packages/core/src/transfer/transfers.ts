@@ -1,7 +1,7 @@
 /**
- * A transfer is a request for blocks to one member. It takes room until each block is answered, or nobody
- * waits for it any more. Each member has room for reads and for repairs. All repairs together share a window,
- * too.
+ * Flow-control accounting for fetches. A transfer is one request for blocks to one member, and occupies
+ * window space until each block is answered or no longer wanted. Each member has a read window and a repair
+ * window; all repairs also share a global window.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { type Loads, loadOf } from './peer-load.ts'

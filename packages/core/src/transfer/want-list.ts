@@ -1,7 +1,7 @@
 /**
- * The blocks that are wanted, sorted so that the next one to ask for is found without a look at all: reads by
- * themselves; repairs that can start, by the number of known copies, fewest first; and repairs that wait for
- * their time, in a heap. With thousands of missing blocks, looking at each was most of a new member's work.
+ * Want list, indexed so that the next request needs no full scan: reads in a set, ready repairs by number of
+ * known replicas (fewest first), and delayed repairs in a timer queue. With thousands of missing blocks, full
+ * scans were most of a new member's work.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { createQueue, dequeue, enqueue, nextMs, type Queue } from '../base/timer-queue.ts'

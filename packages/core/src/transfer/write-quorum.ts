@@ -1,4 +1,6 @@
-/** One block of a put: who was asked for a receipt, who is asked next, and whether there are enough. */
+/**
+ * Write quorum for one block of a put: the members asked, the next targets, and whether the receipts suffice.
+ */
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, isFullEverywhere, writeOrder } from '../placement/holders.ts'
@@ -76,7 +78,7 @@ export function failureOf(peer: PeerId, reason: string): string {
 export function shortfallReason(holders: Holders, block: BlockWrite): string {
   if (block.failures.length > 0) return [...new Set(block.failures)].slice(-3).join('; ')
   if (countOf(block, 'pending') > 0) return 'still waiting for receipts'
-  return isFullEverywhere(holders) ? `${FULL_MARK}no member takes new blocks` : 'waiting for a member'
+  return isFullEverywhere(holders) ? `${FULL_MARK}no node accepts new blocks` : 'waiting for a member'
 }
 
 export function countOf({ asked }: BlockWrite, state: Asked): number {

@@ -1,6 +1,6 @@
 /**
- * Which members are silent while a put waits for them. One is if it does not answer for longer than answers
- * take (`rto.ts`) while others do, or for `standInAfterMs`.
+ * Adaptive write timeouts, which trigger the sloppy quorum. A member counts as silent when it exceeds the
+ * estimated timeout (`rto.ts`) while others respond, or after `standInAfterMs`.
  */
 import type { PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

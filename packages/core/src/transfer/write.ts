@@ -1,7 +1,7 @@
 /**
- * Writing. Each block is sent to all of its holders at once. If one is down, full or silent, the next member
- * in the order stands in for it, so that a bad member delays nobody (`write-timeouts.ts`). Success is counted in
- * receipts, never in bytes sent.
+ * Write coordinator with a sloppy quorum. Each block is sent to all its holders in parallel. If one is down,
+ * full or silent (`write-timeouts.ts`), the next member in the preference list stands in and later hands the
+ * block off. Success is counted in receipts, never in bytes sent.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'

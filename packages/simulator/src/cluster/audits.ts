@@ -1,6 +1,6 @@
 /**
- * How a simulated node answers when it must prove that it holds something. A key stands for the block's
- * bytes. A node that has thrown a block away answers anything, or first asks another holder for it.
+ * Simulated audit I/O. A key stands for the block's bytes. A node that dropped a block either sends a wrong
+ * proof or fetches the block from another holder first.
  */
 import {
   type BlockKey,

@@ -1,6 +1,6 @@
 /**
- * The bulk transfers between simulated nodes, as the shell makes them: bytes take time on shared links, are
- * verified where they arrive, and are answered for once they are synced.
+ * Simulated block transfers, modelled on the real node: bytes take time on shared links, are verified on
+ * arrival, and are acknowledged after the sync.
  */
 import {
   type BlockKey,

@@ -1,6 +1,6 @@
 /**
- * Simulated nodes with the whole core: each has membership, a disk, and bulk transfers to the others. This
- * does in virtual time, action for action, what the shell does with libp2p and a store.
+ * Simulated cluster: each node runs the real core with a simulated disk and block transfers. It performs in
+ * virtual time the actions that the real node performs with libp2p and a store.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Compares claims and collects garbage as the shell does, in virtual time. */
+/** Simulated store operations for claim synchronisation and garbage collection. */
 import {
   type BlockKey,
   type CoreAction,

@@ -1,9 +1,8 @@
 /**
- * A simulated disk: the blocks that a node has, their claims, and the slots that changed since the last look.
- * Blocks have no bytes here: a key stands for them, and a damaged copy is marked as such.
- *
- * What is written can be read, and outlives the process, only once it is synced. A lying disk says that it
- * has synced long before it has: until then a power cut undoes what was written.
+ * Simulated disk: blocks, claims and changed slots. Blocks have no bytes; a key stands for them, and a flag
+ * marks corruption.
+ * A write is readable and survives a crash only after a sync. A lying disk acknowledges a sync early, and a
+ * power cut before the real sync undoes the write.
  */
 import {
   type BlockKey,

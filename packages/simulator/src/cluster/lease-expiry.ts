@@ -1,4 +1,4 @@
-/** Who claims what on a simulated disk, and the end of blocks whose owners are long gone. */
+/** Simulated store operations for lease expiry: listing blocks by owner, and deleting them. */
 import {
   type CoreAction,
   isMirrored,

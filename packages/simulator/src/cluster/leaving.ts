@@ -1,6 +1,6 @@
 /**
- * Leaves the network as a node's shell does: the core says whether the member may go, and the others say
- * whether they stay.
+ * Simulated graceful leave, as in the real node: the core decides whether the member may go, and the others
+ * confirm that they are staying.
  */
 import { mayLeave, type PeerId } from '@cairn/core'
 import { feed } from '../engine/simulation.ts'

@@ -1,7 +1,6 @@
 /**
- * Does for mirrors what the shell does, in virtual time: walks a root, holds its blocks under the mirror's
- * claim, writes what core wants kept, and ends claims. A root's blocks are a list here, and a key stands for
- * a block's bytes.
+ * Simulated mirror I/O: walks a root, stores its blocks under the mirror's claim, persists mirror state and
+ * ends claims. A root's blocks are a flat list of keys here.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Does what the shell does to let copies go, in virtual time: lists them, reads them again, deletes them. */
+/** Simulated store operations for the release protocol: listing, verifying and deleting surplus replicas. */
 import { type CoreAction, isMirrored, isUnchanged, sharedClaims } from '@cairn/core'
 import { feed, nodeOf } from '../engine/simulation.ts'
 import { knownOf } from './collect.ts'

@@ -1,4 +1,4 @@
-/** What a simulated cluster remembers: its nodes, their disks, and what was put and read. */
+/** State of a simulated cluster: nodes, disks, and the history of puts and reads. */
 
 import {
   type Ack,

@@ -1,6 +1,6 @@
 /**
- * Ended claims on a simulated disk: when they ended, and how they are dropped. A node's disk notes the time
- * when it writes an end; here it is noted when the end is first listed.
+ * Tombstone ages and expiry on a simulated disk. A real store records the time when it writes a tombstone;
+ * this one records it at the first listing.
  */
 import {
   type BlockKey,

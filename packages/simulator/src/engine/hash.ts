@@ -1,6 +1,6 @@
 /**
- * What simulated nodes use in place of SHA-256: a hash of the same length that takes a tenth of the time.
- * Nobody looks for collisions here; the hash of real blocks is tested elsewhere, with real bytes.
+ * Fast non-cryptographic substitute for SHA-256, with the same length at a tenth of the cost. No simulated
+ * node searches for collisions; real hashing is tested elsewhere.
  */
 
 const DIGEST_BYTES = 32

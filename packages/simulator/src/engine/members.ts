@@ -1,4 +1,4 @@
-/** Simulated nodes whose core is membership alone, and what the tests and measurements ask of them. */
+/** Membership-only simulation, with the queries that tests and benchmarks need. */
 
 import {
   type Config,

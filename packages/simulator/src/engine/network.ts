@@ -1,6 +1,5 @@
 /**
- * The network between simulated nodes: delays, losses, duplicates, cuts in one direction, partitions, and who
- * is connected to whom. Messages change their order because of the delays.
+ * Network model: latency, loss, duplication, reordering, one-way cuts, partitions, bandwidth and connections.
  */
 
 import { pick, type Random } from '@cairn/core'

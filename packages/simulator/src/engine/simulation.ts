@@ -1,7 +1,7 @@
 /**
- * Runs any number of cores in virtual time, in the place of libp2p and a disk. Everything that happens
- * follows from the seed, and `hash` tells whether two runs were the same. Messages are sent as bytes, so that
- * their encoding is tested too.
+ * Deterministic discrete-event simulation of any number of cores in virtual time. A run is a function of its
+ * seed, and `hash` shows whether two runs were identical. Messages are sent as bytes, which also tests their
+ * encoding.
  */
 
 import {

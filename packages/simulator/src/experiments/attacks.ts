@@ -1,6 +1,6 @@
 /**
- * What strangers may plan against a public network, what must hold all the same, and for each the honest rule
- * that stops it. Without that rule the attack must succeed, or the experiment would show nothing.
+ * Sybil attacks on a public network, each with the properties that must hold and the rule that defeats it.
+ * Each attack must succeed without its rule, or the experiment would prove nothing.
  */
 import { order, type PeerId, type PlacedMember, SEAT_RULES, type SeatRules, votersIn } from '@cairn/core'
 import {

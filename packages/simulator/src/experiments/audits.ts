@@ -1,7 +1,7 @@
 /**
- * Two experiments about audits, each drawn from a seed. In the first, honest members have slow disks, losses,
- * restarts and a lossy network, and none may be accused. In the second, one member throws away a tenth of
- * what it acknowledged: it must be found, and its blocks must get their copies again.
+ * Two seeded audit experiments. Soundness: honest members with slow disks, losses, restarts and a lossy
+ * network are never accused. Detection: a member that drops a tenth of its acknowledged blocks is caught, and
+ * the blocks are re-replicated.
  */
 import { type BlockKey, type Config, pick, type Random, seeded } from '@cairn/core'
 import { copiesOf, freshKeys, put, reopenDisk, simulateCluster } from '../cluster/cluster.ts'

@@ -1,7 +1,7 @@
 /**
- * Members that lie about others, drawn from a seed. They rewrite what others say of themselves, invent
- * members, and accuse everybody. In a private network, where members are trusted not to accuse, they only
- * rewrite. No honest member may believe a word, and a true death must still be found.
+ * Seeded Byzantine gossip experiment. Liars forge other members' metadata, invent members and accuse
+ * everyone; in a private network, which trusts accusations, they only forge. No honest member may accept a
+ * lie, and a real failure must still be detected.
  */
 import {
   type Gossip,

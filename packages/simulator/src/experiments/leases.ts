@@ -1,8 +1,8 @@
 /**
- * What becomes of what somebody put in a public network and whose node then goes away, drawn from a seed. One
- * owner never comes back, one is away again and again but never for a whole lease, and one stays. Meanwhile a
- * holder's clock runs far too fast, another's jumps a day ahead, one restarts, and two are cut off from the
- * rest for longer than a lease. What the first owner put must go everywhere, and nothing of the others.
+ * Seeded lease expiry experiment in a public network. One owner never returns, one goes offline repeatedly
+ * for less than a lease, and one stays. Meanwhile one holder's clock runs fast, another's jumps a day, one
+ * restarts, and two are partitioned for longer than a lease. All of the first owner's blocks must be deleted,
+ * and no others.
  */
 import { pick, SEAT_RULES, seeded } from '@cairn/core'
 import { copiesOf, freshKeys, put, reopenDisk, simulateCluster } from '../cluster/cluster.ts'

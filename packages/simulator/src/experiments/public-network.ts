@@ -1,8 +1,7 @@
 /**
- * A public network of 300 honest members for some months, and strangers who want to harm it. Full cores would
- * take days for that. So the rules of seats and of placement, the same functions that nodes run, are stepped
- * by two hours here, over a sample of the slots. All honest members hear the same, so one view stands for all
- * of them.
+ * Coarse model of a public network of 300 honest members under attack for months. Full cores would take days,
+ * so it runs the real admission and placement functions in two-hour steps over a sample of slots. All honest
+ * members receive the same vouchers, so one view represents them all.
  */
 import {
   actingHolders,

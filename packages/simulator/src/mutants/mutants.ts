@@ -1,6 +1,6 @@
 /**
- * Bugs that are planted on purpose, to see that the checks find them. Each changes one place in the source's
- * text while it is loaded in a thread of its own. No build contains them, and no check knows of them.
+ * Mutants: deliberate bugs that test the invariant checks. Each replaces one piece of source text while a
+ * worker thread loads it. No build contains them, and no check knows of them.
  */
 
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'

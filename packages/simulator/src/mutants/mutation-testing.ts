@@ -1,6 +1,6 @@
 /**
- * Tells whether the checks find each planted bug, and how soon. Seeds are played until one breaks with the
- * bug and holds without it. A seed that also breaks without it has found nothing.
+ * Mutation testing: runs seeds until one fails with the mutant and passes without it. A seed that also fails
+ * without the mutant does not count.
  */
 
 import { play } from '../scenario/play.ts'

@@ -1,4 +1,4 @@
-/** Threads that play scenarios side by side, all with the same planted bug or with none. */
+/** Worker pool that runs scenarios in parallel, all with the same mutant or with none. */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import type { Outcome } from '../scenario/play.ts'

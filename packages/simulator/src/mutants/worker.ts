@@ -1,4 +1,4 @@
-/** A thread that plays scenarios. If it is told to, it plants a bug before it loads the core. */
+/** Worker thread that runs scenarios, optionally applying a mutant before it loads the core. */
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
@@ -19,7 +19,8 @@ parentPort?.on('message', (scenario: Scenario) => {
 function plant({ file, find, put, name }: Mutant): void {
   const path = fileURLToPath(new URL(`../../../${file}`, import.meta.url))
   const text = readFileSync(path, 'utf8')
-  if (text.split(find).length !== 2) throw new RangeError(`${name}: its text is not once in ${file}`)
+  if (text.split(find).length !== 2)
+    throw new RangeError(`mutant "${name}": its pattern must occur exactly once in ${file}`)
   registerHooks({
     load(url, context, next) {
       if (!url.startsWith('file:') || fileURLToPath(url) !== path) return next(url, context)

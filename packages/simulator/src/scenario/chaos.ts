@@ -1,4 +1,4 @@
-/** Random faults for as long as a caller likes. They are drawn and judged like those of a scenario. */
+/** Open-ended random fault injection, with the same generator and checks as a scenario. */
 import type { BlockKey, PeerId } from '@cairn/core'
 import type { Put } from '../cluster/state.ts'
 import { nodeOf, runTo } from '../engine/simulation.ts'

@@ -1,7 +1,7 @@
 /**
- * Machines that come and go as recorded ones did, in less time, and how many copies would be made by those
- * who know the future. Or machines like PlanetLab's, drawn from the published numbers of a year. Source: Chun
- * et al., Efficient Replica Maintenance for Distributed Storage Systems, NSDI 2006, table 1.
+ * Churn experiments: time-compressed replay of recorded or synthetic PlanetLab-like availability, with repair
+ * traffic compared to an oracle's. Source: Chun et al., Efficient Replica Maintenance for Distributed Storage
+ * Systems, NSDI 2006, table 1.
  */
 import { type Config, DEFAULTS, type Random, seeded, slotOf } from '@cairn/core'
 import { nodeOf } from '../engine/simulation.ts'

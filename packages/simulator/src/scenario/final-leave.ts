@@ -1,4 +1,4 @@
-/** After all faults, a member must be able to leave for good, as long as enough others are there. */
+/** Final liveness check: after all faults, a member can leave permanently if enough others remain. */
 import { mayLeave } from '@cairn/core'
 import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
 import { runUntil } from '../engine/simulation.ts'

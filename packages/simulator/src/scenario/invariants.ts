@@ -1,6 +1,6 @@
 /**
- * What must be true of a run, both at all times and once the faults are over. The checks look at the nodes'
- * disks, at what nodes told their clients and at what they say of themselves, never at how they decide.
+ * Invariants of a run: safety at all times, and liveness after the faults end. The checks inspect disks,
+ * client replies and reported state, never the decision logic.
  */
 import { type BlockKey, type Core, comparedClaims, DEFAULTS } from '@cairn/core'
 import { copiesOf, read } from '../cluster/cluster.ts'

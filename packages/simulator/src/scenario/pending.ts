@@ -1,6 +1,6 @@
 /**
- * Counts what a node has begun and not ended, by kind. At rest all counts are 0. One that stays above 0 shows
- * a leak, or a node that goes on working for no reason.
+ * Leak detection: counts a node's unfinished operations by kind. In a quiescent network every count must
+ * reach 0.
  */
 import type { Core } from '@cairn/core'
 

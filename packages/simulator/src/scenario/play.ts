@@ -1,6 +1,6 @@
 /**
- * Plays one scenario to its end, checks it all along, and tells the outcome. The same one gives the same
- * hash.
+ * Scenario runner: executes the steps, checks the invariants throughout, and returns the outcome. The same
+ * scenario always gives the same hash.
  */
 
 import { cut } from '../engine/network.ts'

@@ -1,6 +1,6 @@
 /**
- * A scenario: everything that happens to a network from outside, as data, drawn from a seed. What the nodes
- * do follows from it, so a scenario that fails can be kept, replayed, and shortened step by step.
+ * Scenario generator. A scenario is all external input to a network, as data generated from a seed, so a
+ * failing one can be saved, replayed and shrunk.
  */
 import { type Ack, type Config, DEFAULTS, pick, type Random, seeded, shuffle } from '@cairn/core'
 import { LAN, type Link, LOSSY } from '../engine/network.ts'

@@ -1,6 +1,6 @@
 /**
- * Shortens a scenario that fails. It leaves out halves of the steps, then quarters and so on, as long as the
- * rest still fails (Zeller and Hildebrandt 2002: delta debugging). The failure itself may change on the way.
+ * Scenario shrinking by delta debugging (Zeller and Hildebrandt 2002): removes halves of the steps, then
+ * quarters and so on, while the rest still fails. The failure itself may change on the way.
  */
 import type { Scenario } from './scenario.ts'
 

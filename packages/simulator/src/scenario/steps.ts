@@ -1,4 +1,4 @@
-/** What each step of a scenario does to the network, and to the account of it. */
+/** Scenario steps: the effect of each fault and client operation on the cluster and on the fault history. */
 import { type BlockKey, shuffle } from '@cairn/core'
 import { endPut, freshKeys, put, read } from '../cluster/cluster.ts'
 import { copyOf, rot, SYNC_MS } from '../cluster/disk.ts'

@@ -1,9 +1,8 @@
 /**
- * A swarm in a public network, drawn from a seed. Ten strangers come at once, each from a range of its own,
- * and take part while others put blocks. Meanwhile the clocks of all honest members but one jump a day ahead,
- * as after a suspend. Then all of them vanish in one moment, and an honest member dies with
- * them. Each block must have its N copies again within twice the time computed, as if there had been no
- * swarm.
+ * Seeded Sybil swarm in a public network. Ten nodes from distinct address ranges join while blocks are
+ * written, and the clocks of all honest members but one jump a day, as after a suspend. Then the swarm and
+ * one honest member vanish together. Every block must regain N replicas within twice the computed bound, as
+ * if there had been no swarm.
  */
 import { pick, SEAT_RULES, seeded } from '@cairn/core'
 import { copiesOf, freshKeys, put, simulateCluster } from '../cluster/cluster.ts'

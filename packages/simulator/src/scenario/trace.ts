@@ -1,6 +1,6 @@
 /**
- * Turns a recorded churn into a scenario. The record is a file of `seconds,node,event` lines that tell who
- * was up and down when. With it, N can be chosen for real machines.
+ * Conversion of a churn trace (`seconds,node,event` lines) into a scenario, for choosing a replication factor
+ * from real availability data.
  */
 import { CairnError } from '@cairn/core'
 import { LAN } from '../engine/network.ts'
@@ -32,17 +32,18 @@ function bad(line: number, why: string): CairnError {
 function stepOf(text: string, line: number): Step {
   const [seconds, node, event = ''] = text.split(',').map((part) => part.trim())
   const [atS, id] = [Number(seconds), Number(node)]
-  if (!(atS >= 0) || seconds === '') throw bad(line, `${seconds} is no time`)
-  if (!Number.isInteger(id) || id < 0 || id >= NODES_MAX || node === '') throw bad(line, `${node} is no node`)
+  if (!(atS >= 0) || seconds === '') throw bad(line, `invalid time: ${seconds}`)
+  if (!Number.isInteger(id) || id < 0 || id >= NODES_MAX || node === '')
+    throw bad(line, `invalid node number: ${node}`)
   const type = Object.hasOwn(EVENTS, event) ? EVENTS[event] : undefined
-  if (type === undefined) throw bad(line, `${event} is no event`)
+  if (type === undefined) throw bad(line, `unknown event: ${event}`)
   return { type, node: id, atMs: START_MS + atS * 1_000 } as Step
 }
 
 /** @throws CairnError BAD_REQUEST naming the line that is wrong */
 export function readTrace(text: string): Step[] {
   const lines = text.split('\n')
-  if (lines.length > LINES_MAX) throw bad(LINES_MAX, 'there are too many')
+  if (lines.length > LINES_MAX) throw bad(LINES_MAX, 'too many lines')
   const steps: Step[] = []
   lines.forEach((line, i) => {
     if (line.trim() !== '' && !line.startsWith('#') && !(i === 0 && line.startsWith('seconds')))

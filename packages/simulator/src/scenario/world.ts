@@ -1,6 +1,6 @@
 /**
- * A simulated network as a scenario treats it, with an account of what was done to each node. The checks
- * judge a run by it: only what a fault took from a node, as noted here, may be missing.
+ * A simulated cluster with its fault history. The invariants use it as their oracle: a replica may be missing
+ * only if a recorded fault destroyed it.
  */
 import {
   type BlockKey,
