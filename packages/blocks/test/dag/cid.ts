@@ -116,7 +116,7 @@ cid('a digest cut short may not name a block', async () => {
   for (const [hash, code] of Object.entries(HASHES)) {
     for (const length of [0, 1, 20, 31, 33, 63, 65]) {
       const name = CID.createV1(0x55, Digest.create(code, new Uint8Array(length)))
-      await rejects(() => keyOf(name), 'BAD_CID', /not the hash/)
+      await rejects(() => keyOf(name), 'BAD_CID', /unsupported block hash/)
       assert.ok(hash)
     }
   }

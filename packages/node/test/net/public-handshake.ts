@@ -310,7 +310,7 @@ strangers(
           () => undefined,
           (error: Error) => error.message
         )
-      assert.match(refusal ?? '', /members without a seat keep as much here as they may/)
+      assert.match(refusal ?? '', /reserves for owners without a seat is full/)
       assert.ok(founder.stored().blocks > 10 && founder.stored().blocks < 20)
     } finally {
       await joiner.stop()

@@ -29,7 +29,7 @@ tells("a message that can't be encoded is left out, with one line a minute, and 
     tell(ONE, { ...BAD })
   }
   assert.is(lines.length, 2)
-  assert.match(lines[0] as string, /left out: 1, the last a "ask-scrub" \(9 digits where 16 belong\)/)
+  assert.match(lines[0] as string, /left out: 1, the last a "ask-scrub" \(expected 16 digits, got 9\)/)
   assert.match(lines[1] as string, /left out: 3,/)
   assert.is(sent.length, 2)
 })

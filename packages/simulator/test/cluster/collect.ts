@@ -31,7 +31,10 @@ import {
 
 const FORGET_MS = 30_000
 const YEAR_MS = 20 * FORGET_MS
-/** For how long ends are known: of most schedules here for ever, to see what they are good for. */
+/**
+ * Tombstone lifetimes. The product expires tombstones (`KEEP_MS`, scaled), so a member that was offline for
+ * longer resurrects deleted blocks. With `FOR_EVER_MS`, a test shows only what a live tombstone prevents.
+ */
 const FOR_EVER_MS = 1_000 * YEAR_MS
 const KEEP_MS = 1.25 * FORGET_MS
 const LIMIT_MS = 180_000
