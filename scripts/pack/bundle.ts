@@ -98,8 +98,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
       entryPoints: {
         cairn: source('cli/src/launch.ts'),
         index: source('cli/src/library.ts'),
-        'refuse-old': source('cli/src/refuse-old.ts'),
-        'digests-worker': source('blocks/src/digests/worker.ts')
+        'refuse-old': source('cli/src/refuse-old.ts')
       },
       outdir: join(folder, 'dist', 'code'),
       plugins: [page, ...(node.plugins ?? [])]

@@ -63,7 +63,7 @@ const node = forNode(root)
 const startedMs = Date.now()
 const { outputFiles, metafile } = await build({
   ...node,
-  entryPoints: { main: source, 'digests-worker': join(root, 'packages/blocks/src/digests/worker.ts') },
+  entryPoints: { main: source },
   entryNames: '[name]-[hash]',
   minifyWhitespace: false, // stack traces are read
   outdir: code,
@@ -79,8 +79,7 @@ const nameOf = (entry: string): string => {
   return relative(folder, found?.path ?? '')
 }
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
-const imports = { '#digests-worker': `./${nameOf('digests-worker')}` }
-write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version, imports }))
+write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version }))
 const inside = Object.keys(metafile.inputs).filter((path) => path.startsWith('packages/'))
 const sources = [...new Set([...ABOUT, ...inside])].filter((path) => !path.includes(':'))
 const stamps = Object.fromEntries(sources.map((path) => [path, stampOf(path)]))

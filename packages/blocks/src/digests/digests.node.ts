@@ -1,17 +1,14 @@
 /**
- * Digests on Node, off the event loop: pieces are copied into a ring of shared memory, and each of a few
- * threads runs its part of the hashes over them. The ring is the bound: who is ahead of the hashing waits.
- * Short contents are hashed at once, since a thread's answer takes longer. The browser's half is
- * digests.web.ts; package.json's `#digests` chooses.
+ * File digests on Node, in worker threads. Input is copied into a ring of shared memory, which provides
+ * backpressure, and each thread computes a subset of the digests over it. Short contents are hashed inline.
  */
 
 import { availableParallelism } from 'node:os'
-import { Worker } from 'node:worker_threads'
 import { CairnError } from '@cairn/core'
+import { HashWorker } from '../hashing/worker.ts'
 import { copyInto } from '../memory/copy.ts'
 import { DIGEST_NAMES, type Digester, type DigestName, type Digests } from './digests.ts'
-import { hashNow } from './hashing.node.ts'
-import type { FromWorker, ToWorker, WorkerStart } from './worker.ts'
+import { hashing, hashNow, isNative } from './hashing.node.ts'
 
 /** The digests that a put computes by default. */
 export const DEFAULT_DIGESTS: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'sha512']
@@ -34,6 +31,8 @@ const THREADS_MAX = 3
  */
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
+/** Added to the threads' nice value, so that they yield to the event loop. */
+const NICER = 5
 let costs: ReadonlyMap<DigestName, number> | undefined
 
 function measured(): ReadonlyMap<DigestName, number> {
@@ -69,20 +68,14 @@ export function groupsOf(
   return groups.map((group) => group.names)
 }
 
-interface Ending {
-  digests: Digests
-  left: number
-  resolve(digests: Digests): void
-  reject(error: unknown): void
-}
-
 interface Filling {
   piece: number
   length: number
-  ends: { content: number; at: number }[]
+  ends: { at: number; result: PromiseWithResolvers<Digests> }[]
 }
 
 export function openDigester(names: readonly DigestName[]): Digester {
+  if (!names.every((name) => isNative(name))) return inlineDigester(names)
   const digester = new ThreadDigester(names)
   return {
     update: (bytes) => digester.update(bytes),
@@ -92,15 +85,34 @@ export function openDigester(names: readonly DigestName[]): Digester {
   }
 }
 
+/** For hashes that OpenSSL refuses: their JavaScript fallback is not available in the threads. */
+function inlineDigester(names: readonly DigestName[]): Digester {
+  const start = () => names.map((name) => ({ name, hash: hashing(name) }))
+  let hashes = start()
+  const updateNow = (bytes: Uint8Array): boolean => {
+    for (const { hash } of hashes) hash.update(bytes)
+    return true
+  }
+  return {
+    updateNow,
+    update: async (bytes) => void updateNow(bytes),
+    async end() {
+      const done = hashes
+      hashes = start()
+      return Object.fromEntries(done.map(({ name, hash }) => [name, hash.digest()]))
+    },
+    async close() {}
+  }
+}
+
 class ThreadDigester implements Digester {
   readonly #names: readonly DigestName[]
   /** Shared with the threads. Most puts are short and need neither: till then all is in `#few`. */
   #ring: SharedArrayBuffer | undefined
   #few = new Uint8Array(INLINE_BYTES_MAX)
-  /** How many threads have yet to hash each piece. A piece is free at 0. */
-  readonly #busy = new Array<number>(PIECES).fill(0)
-  readonly #endings = new Map<number, Ending>()
-  #workers: Worker[] = []
+  /** Which pieces of the ring are being hashed. */
+  readonly #busy = new Array<boolean>(PIECES).fill(false)
+  #workers: { worker: HashWorker; names: readonly DigestName[] }[] = []
   #failure: Error | undefined
   /** Resolves once a piece is free. */
   #freed = Promise.withResolvers<void>()
@@ -109,7 +121,6 @@ class ThreadDigester implements Digester {
   #begin: number | undefined = 0
   /** The bytes that were hashed without threads. */
   #inlined = 0
-  #content = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(names: readonly DigestName[]) {
@@ -126,7 +137,7 @@ class ThreadDigester implements Digester {
   }
 
   updateNow(bytes: Uint8Array): boolean {
-    const piece = this.#current?.piece ?? this.#busy.indexOf(0)
+    const piece = this.#current?.piece ?? this.#busy.indexOf(false)
     if (this.#failure !== undefined || piece < 0) return false
     this.#current ??= { piece, length: 0, ends: [] }
     if (this.#current.length + bytes.length > PIECE_BYTES) return false
@@ -148,27 +159,24 @@ class ThreadDigester implements Digester {
 
   async close(): Promise<void> {
     clearTimeout(this.#timer)
-    this.#fail(new CairnError('INTERNAL', 'the digests were given up'))
-    await Promise.all(this.#workers.map((worker) => worker.terminate()))
+    this.#fail(new CairnError('INTERNAL', 'the digester was closed'))
+    await Promise.all(this.#workers.map(({ worker }) => worker.close()))
   }
 
   async #end(): Promise<Digests> {
     if (this.#failure !== undefined) throw this.#failure
     const digests = this.#inline()
     if (digests !== undefined) return digests
-    const { promise, resolve, reject } = Promise.withResolvers<Digests>()
-    const content = this.#content++
-    this.#endings.set(content, { digests: {}, left: this.#started(), resolve, reject })
+    const result = Promise.withResolvers<Digests>()
     const current = this.#current
-    if (current === undefined) {
-      this.#tell({ piece: undefined, offset: 0, length: 0, ends: [{ content, at: 0 }] })
-    } else {
-      current.ends.push({ content, at: current.length })
+    if (current === undefined) void this.#hash(new Uint8Array(), [{ at: 0, result }])
+    else {
+      current.ends.push({ at: current.length, result })
       if (current.ends.length === ENDS_MAX || current.length === PIECE_BYTES) this.#handOver()
       else this.#timer ??= setTimeout(() => this.#handOver(), FLUSH_MS)
     }
     this.#begin = this.#current?.length ?? 0
-    return promise
+    return result.promise
   }
 
   /** Hashes a short content at once. Undefined if the threads have to. */
@@ -203,8 +211,12 @@ class ThreadDigester implements Digester {
     this.#timer = undefined
     if (this.#current === undefined) return
     const { piece, length, ends } = this.#current
-    this.#busy[piece] = this.#started()
-    this.#tell({ piece, offset: piece * PIECE_BYTES, length, ends })
+    this.#busy[piece] = true
+    void this.#hash(new Uint8Array(this.#shared(), piece * PIECE_BYTES, length), ends).then(() => {
+      this.#busy[piece] = false
+      this.#freed.resolve()
+      this.#freed = Promise.withResolvers()
+    })
     this.#begin = ends.at(-1)?.at === length ? 0 : undefined
     this.#current = undefined
   }
@@ -212,58 +224,40 @@ class ThreadDigester implements Digester {
   async #free(): Promise<number> {
     for (;;) {
       if (this.#failure !== undefined) throw this.#failure
-      const piece = this.#busy.indexOf(0)
+      const piece = this.#busy.indexOf(false)
       if (piece >= 0) return piece
       await this.#freed.promise
     }
   }
 
-  /** Starts the threads if there are none. Returns how many there are. */
-  #started(): number {
-    if (this.#workers.length === 0) {
-      const heard = (message: FromWorker): void => this.#heard(message)
-      const fail = (error: Error): void => this.#fail(error)
-      this.#workers = startWorkers(this.#names, { ring: this.#shared(), heard, fail })
-    }
-    return this.#workers.length
-  }
-
-  #tell(message: ToWorker): void {
-    for (const worker of this.#workers) {
-      worker.ref()
-      worker.postMessage(message)
-    }
-  }
-
-  #heard({ piece, ended }: FromWorker): void {
-    if (piece !== undefined) {
-      this.#busy[piece] = (this.#busy[piece] as number) - 1
-      if (this.#busy[piece] === 0) {
-        this.#freed.resolve()
-        this.#freed = Promise.withResolvers()
+  /** Has every thread hash the bytes, and settles the contents that end in them. Never rejects. */
+  async #hash(bytes: Uint8Array, ends: Filling['ends']): Promise<void> {
+    try {
+      if (this.#failure !== undefined) throw this.#failure
+      const isFirst = this.#workers.length === 0
+      if (isFirst) this.#workers = startWorkers(this.#names)
+      const job = { stream: 0, bytes, ends: ends.map(({ at }) => at) }
+      const answers = await Promise.all(
+        this.#workers.map(async ({ worker, names }) => {
+          const algorithms = isFirst ? names.map((name) => ({ name })) : undefined
+          return { names, hex: await worker.run({ ...job, algorithms }) }
+        })
+      )
+      for (const [i, { result }] of ends.entries()) {
+        const all = answers.flatMap(({ names, hex }) =>
+          names.map((name, j) => [name, hex[i * names.length + j]])
+        )
+        result.resolve(sorted(Object.fromEntries(all)))
       }
+    } catch (error) {
+      this.#fail(error as Error)
+      for (const { result } of ends) result.reject(this.#failure)
     }
-    for (const { content, digests } of ended) {
-      const ending = this.#endings.get(content)
-      if (ending === undefined) continue
-      ending.digests = { ...ending.digests, ...digests }
-      if (--ending.left > 0) continue
-      this.#endings.delete(content)
-      ending.resolve(sorted(ending.digests))
-    }
-    this.#rest()
-  }
-
-  /** Busy threads keep the process alive. Idle ones do not, because a source may wait for ever. */
-  #rest(): void {
-    const isIdle = this.#endings.size === 0 && this.#busy.every((left) => left === 0)
-    if (isIdle) for (const worker of this.#workers) worker.unref()
   }
 
   #fail(error: Error): void {
     this.#failure ??= error
-    for (const { reject } of this.#endings.values()) reject(this.#failure)
-    this.#endings.clear()
+    for (const { result } of this.#current?.ends ?? []) result.reject(this.#failure)
     this.#freed.resolve()
   }
 }
@@ -276,20 +270,11 @@ function sorted(digests: Digests): Digests {
   return Object.fromEntries(DIGEST_NAMES.flatMap((name) => (digests[name] ? [[name, digests[name]]] : [])))
 }
 
-function startWorkers(
-  names: readonly DigestName[],
-  at: { ring: SharedArrayBuffer; heard(message: FromWorker): void; fail(error: Error): void }
-): Worker[] {
-  const path = import.meta.resolve('#digests-worker')
-  // One more thread than cores, not counting the reader's own: a thread that waits for a piece leaves its
-  // core to another.
+function startWorkers(all: readonly DigestName[]) {
+  // There may be more threads than cores: one that waits for a piece leaves its core to another.
   const threads = availableParallelism() === 1 ? 1 : THREADS_MAX
-  return groupsOf(names, threads, measured()).map((group) => {
-    const workerData: WorkerStart = { names: group, ring: at.ring }
-    const worker = new Worker(new URL(path), { workerData })
-    worker.on('message', at.heard)
-    worker.on('error', at.fail)
-    worker.on('exit', () => at.fail(new CairnError('INTERNAL', 'a hashing thread ended')))
-    return worker
-  })
+  return groupsOf(all, threads, measured()).map((names) => ({
+    names,
+    worker: new HashWorker({ nicer: NICER })
+  }))
 }

@@ -33,3 +33,13 @@ export function hashNow(name: DigestName, bytes: Uint8Array, native = hash): str
     return toHex(PLAIN[name](bytes))
   }
 }
+
+/** Whether OpenSSL computes this digest. */
+export function isNative(name: DigestName): boolean {
+  try {
+    createHash(name)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,41 +1,120 @@
 /**
- * Main function of a hashing worker: hashes ranges of shared memory in request order. The worker runs this
- * function's source text, so all dependencies are parameters; loading a TypeScript file would cost 12 MB
- * more.
+ * The program of every hashing thread: hashes whole blocks and streams, in request order. A thread runs the
+ * source text of these functions, so all their dependencies are parameters; loading a TypeScript file would
+ * cost each thread 12 MB more.
  */
-export interface Asked {
+import type { CrcProgram, crcBy } from './crc.ts'
+
+export type SumName = 'md5' | 'sha1' | 'sha256' | 'crc32' | 'crc32c' | 'crc64nvme'
+
+export interface Sum {
+  update(bytes: Uint8Array): void
+  /** The result, in hex. */
+  digest(): string
+}
+
+export interface Algorithm {
+  name: SumName | 'sha512'
+  /** The implementation of a CRC that Node lacks. */
+  program?: CrcProgram | undefined
+}
+
+export interface BlockJob {
   name: 'sha256' | 'sha512'
-  memory: SharedArrayBuffer
-  /** Where the bytes begin. */
-  offset: number
-  length: number
+  bytes: Uint8Array
 }
 
-/** Hex. */
-export type Hashed = string
+/** The next bytes of a stream, which carries any number of contents, one after the other. */
+export interface StreamJob {
+  stream: number
+  /** Present in the stream's first job. */
+  algorithms?: readonly Algorithm[] | undefined
+  bytes: Uint8Array
+  /** The offsets in `bytes` at which contents end. */
+  ends: readonly number[]
+  isLast?: boolean
+}
 
-/** Hashes so many blocks of one length at once, or more, sooner than one by one. */
-export interface Beside {
+/** Answered with hex digests: one per block, or one per algorithm for each content that ended. */
+export type Job = { blocks: readonly BlockJob[] } | StreamJob
+
+/** Multi-buffer SHA-256 of equally long blocks. It pays off from `least` blocks on. */
+export interface MultiBuffer {
   least: number
-  hash(blocks: readonly Uint8Array[]): Hashed[]
+  hash(blocks: readonly Uint8Array[]): string[]
 }
 
-/** Each message has some blocks, no more than `beside` takes, and is answered with their digests. */
-export function work(
-  { parentPort }: typeof import('node:worker_threads'),
-  { hash }: typeof import('node:crypto'),
-  { getPriority, setPriority }: typeof import('node:os'),
-  nicer: number,
-  beside?: Beside
-): void {
-  // on Linux 0 means this thread, elsewhere the process
-  if (process.platform === 'linux') setPriority(0, Math.min(19, getPriority(0) + nicer))
-  parentPort?.on('message', (asked: Asked[]) => {
-    const bytesOf = ({ memory, offset, length }: Asked) => new Uint8Array(memory, offset, length)
-    // All but the last block of a file are as long as the longest.
-    const longest = Math.max(...asked.map(({ length }) => length))
-    const alike = asked.filter(({ name, length }) => name === 'sha256' && length === longest)
-    const found = beside !== undefined && alike.length >= beside.least ? beside.hash(alike.map(bytesOf)) : []
-    parentPort.postMessage(asked.map((one) => found[alike.indexOf(one)] ?? hash(one.name, bytesOf(one))))
-  })
+/** Returns a function that starts a running sum. */
+export function sumFactory(
+  { createHash }: Pick<typeof import('node:crypto'), 'createHash'>,
+  { crc32 }: Pick<typeof import('node:zlib'), 'crc32'>,
+  instantiate: typeof crcBy
+): (algorithm: Algorithm) => Sum {
+  const runs = new Map<string, ReturnType<typeof crcBy>>()
+  return ({ name, program }) => {
+    if (name === 'crc32') {
+      let value = 0
+      return {
+        update(bytes) {
+          value = crc32(bytes, value)
+        },
+        digest: () => value.toString(16).padStart(8, '0')
+      }
+    }
+    if (program === undefined) {
+      const hash = createHash(name)
+      return { update: (bytes) => void hash.update(bytes), digest: () => hash.digest('hex') }
+    }
+    const run = runs.get(name) ?? instantiate(program)
+    runs.set(name, run)
+    const all = (1n << BigInt(program.bits)) - 1n
+    let crc = all
+    return {
+      update(bytes) {
+        crc = run(crc, bytes)
+      },
+      digest: () => (crc ^ all).toString(16).padStart(program.bits / 4, '0')
+    }
+  }
+}
+
+/** Returns the function that performs a thread's jobs. */
+export function jobRunner(
+  { hash }: Pick<typeof import('node:crypto'), 'hash'>,
+  startSum: (algorithm: Algorithm) => Sum,
+  multi?: MultiBuffer
+): (job: Job) => string[] {
+  const streams = new Map<number, { algorithms: readonly Algorithm[]; sums?: Sum[] | undefined }>()
+  return (job) => {
+    if ('blocks' in job) {
+      // All blocks of a file but the last have the same length.
+      const longest = Math.max(...job.blocks.map(({ bytes }) => bytes.length))
+      const alike = job.blocks.filter(({ name, bytes }) => name === 'sha256' && bytes.length === longest)
+      const found = multi && alike.length >= multi.least ? multi.hash(alike.map(({ bytes }) => bytes)) : []
+      return job.blocks.map((one) => found[alike.indexOf(one)] ?? hash(one.name, one.bytes))
+    }
+    if (job.algorithms !== undefined) streams.set(job.stream, { algorithms: job.algorithms })
+    const stream = streams.get(job.stream)
+    if (stream === undefined) throw new Error(`stream ${job.stream} was not opened in this thread`)
+    const digests: string[] = []
+    let from = 0
+    for (const end of job.ends) {
+      const bytes = job.bytes.subarray(from, end)
+      for (const [i, algorithm] of stream.algorithms.entries()) {
+        // One-shot hashing takes half the time for a short content.
+        const isOneShot = stream.sums === undefined && !algorithm.name.startsWith('crc')
+        const sum = isOneShot ? undefined : (stream.sums?.[i] ?? startSum(algorithm))
+        sum?.update(bytes)
+        digests.push(sum?.digest() ?? hash(algorithm.name, bytes))
+      }
+      stream.sums = undefined
+      from = end
+    }
+    if (from < job.bytes.length) {
+      stream.sums ??= stream.algorithms.map(startSum)
+      for (const sum of stream.sums) sum.update(job.bytes.subarray(from))
+    }
+    if (job.isLast) streams.delete(job.stream)
+    return digests
+  }
 }

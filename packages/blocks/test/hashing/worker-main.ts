@@ -1,62 +1,56 @@
 import * as crypto from 'node:crypto'
-import { once } from 'node:events'
-import * as os from 'node:os'
-import * as threads from 'node:worker_threads'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Asked, type Beside, work } from '../../src/hashing/worker-main.ts'
+import { HashWorker } from '../../src/hashing/worker.ts'
+import { type BlockJob, jobRunner } from '../../src/hashing/worker-main.ts'
 
-const asideWork = suite('aside-work')
+const worker = suite('hashing worker')
+const bytes = crypto.randomBytes(3_000)
 
-const memory = new SharedArrayBuffer(3_000)
-const bytes = crypto.randomFillSync(new Uint8Array(memory))
-const digestOf = ({ name, offset, length }: Asked) =>
-  crypto.hash(name, bytes.subarray(offset, offset + length))
-
-/** The answers of a thread that is made of the function's text alone. */
-async function answersTo(batches: readonly Asked[][], beside?: Beside): Promise<unknown[]> {
-  const { port1, port2 } = new threads.MessageChannel()
-  const alone: typeof work = Function(`return (${work})`)()
-  alone({ ...threads, parentPort: port1 }, crypto, os, 0, beside)
-  const found: unknown[] = []
-  port2.on('message', (hashed) => found.push(hashed))
-  for (const batch of batches) port2.postMessage(batch)
-  while (found.length < batches.length) await once(port2, 'message')
-  port2.close()
-  return found
-}
-
-asideWork('it hashes what lies in shared memory, in the order asked', async () => {
-  const batches: Asked[][] = [
-    [{ memory, offset: 1_000, name: 'sha256', length: 2_000 }],
-    [{ memory, offset: 0, name: 'sha512', length: 1 }]
-  ]
-  assert.equal(
-    await answersTo(batches),
-    batches.map((batch) => batch.map(digestOf))
-  )
+worker('a stream yields the digests of each content, across jobs', async () => {
+  const thread = new HashWorker()
+  const names = ['md5', 'sha512'] as const
+  const of = (from: number, to: number) => names.map((name) => crypto.hash(name, bytes.subarray(from, to)))
+  const algorithms = names.map((name) => ({ name }))
+  const answers = await Promise.all([
+    thread.run({ stream: 1, algorithms, bytes: bytes.subarray(0, 100), ends: [10, 10] }),
+    thread.run({ stream: 1, bytes: bytes.subarray(100), ends: [2_900], isLast: true })
+  ])
+  await thread.close()
+  assert.equal(answers, [[...of(0, 10), ...of(10, 10)], of(10, 3_000)])
 })
 
-asideWork('the longest blocks of SHA-256 go side by side if they are enough, the others alone', async () => {
-  const long = (offset: number): Asked => ({ memory, offset, name: 'sha256', length: 1_000 })
-  const [short, other] = [
-    { ...long(1), length: 10 },
-    { ...long(2), name: 'sha512' as const }
-  ]
-  const batches = [
-    [long(3), short, long(4), other, long(5)],
-    [long(6), long(7), short]
-  ]
+worker('a thread that fails rejects its pending and later jobs', async () => {
+  const thread = new HashWorker()
+  const jobs = [thread.run({ stream: 1, bytes, ends: [] }), thread.run({ blocks: [] })]
+  await Promise.allSettled(jobs)
+  const all = await Promise.allSettled([...jobs, thread.run({ blocks: [] })])
+  assert.equal(
+    all.map(({ status }) => status),
+    ['rejected', 'rejected', 'rejected']
+  )
+  assert.ok(thread.hasEnded)
+})
+
+worker('multi-buffer hashing is used for the longest SHA-256 blocks, if there are enough', () => {
+  const long = (at: number): BlockJob => ({ name: 'sha256', bytes: bytes.subarray(at, at + 1_000) })
+  const short: BlockJob = { name: 'sha256', bytes: bytes.subarray(0, 10) }
   const together: number[] = []
-  const hash: Beside['hash'] = (blocks) => {
+  const hash = (blocks: readonly Uint8Array[]): string[] => {
     together.push(blocks.length)
     return blocks.map((block) => crypto.hash('sha256', block))
   }
-  assert.equal(
-    await answersTo(batches, { least: 3, hash }),
-    batches.map((batch) => batch.map(digestOf))
-  )
+  const run = jobRunner(crypto, () => assert.unreachable() as never, { least: 3, hash })
+  for (const blocks of [
+    [long(3), short, long(4), { ...long(2), name: 'sha512' as const }, long(5)],
+    [long(6), long(7), short]
+  ]) {
+    assert.equal(
+      run({ blocks }),
+      blocks.map((block) => crypto.hash(block.name, block.bytes))
+    )
+  }
   assert.equal(together, [3])
 })
 
-asideWork.run()
+worker.run()

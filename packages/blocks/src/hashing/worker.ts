@@ -1,0 +1,80 @@
+/**
+ * The hashing thread behind block hashes, S3 checksums and file digests. Jobs are answered in order. A busy
+ * thread keeps the process alive and an idle one does not; a thread that ends rejects all its jobs.
+ */
+import { Worker } from 'node:worker_threads'
+import { CairnError } from '@cairn/core'
+import { keepYoung } from '#young'
+import { crcBy } from './crc.ts'
+import { type Chosen, hashBeside } from './simd-sha256.ts'
+import { type Job, jobRunner, sumFactory } from './worker-main.ts'
+
+export interface HashWorkerOptions {
+  /** Added to the thread's nice value, so that it yields to the event loop. Linux only. */
+  nicer?: number
+  simd?: Chosen | undefined
+}
+
+export class HashWorker {
+  readonly #worker: Worker
+  readonly #jobs: PromiseWithResolvers<string[]>[] = []
+  #failure: CairnError | undefined
+
+  constructor(options: HashWorkerOptions = {}) {
+    const worker = new Worker(sourceOf(options), {
+      eval: true,
+      execArgv: [],
+      workerData: options.simd?.lanes
+    })
+    worker.once('online', keepYoung)
+    worker.on('message', (digests: string[]) => {
+      if (this.#failure !== undefined) return // stay referenced until `close` has finished
+      this.#jobs.shift()?.resolve(digests)
+      if (this.#jobs.length === 0) worker.unref()
+    })
+    worker.on('error', (cause) => this.#fail(cause))
+    worker.on('exit', () => this.#fail())
+    worker.unref()
+    this.#worker = worker
+  }
+
+  /** Number of unanswered jobs. */
+  get pending(): number {
+    return this.#jobs.length
+  }
+
+  get hasEnded(): boolean {
+    return this.#failure !== undefined
+  }
+
+  /** Bytes in shared memory are read in place, and must not change meanwhile. @throws CairnError INTERNAL */
+  run(job: Job): Promise<string[]> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure)
+    this.#worker.postMessage(job)
+    const answer = Promise.withResolvers<string[]>()
+    if (this.#jobs.push(answer) === 1) this.#worker.ref()
+    return answer.promise
+  }
+
+  async close(): Promise<void> {
+    this.#fail()
+    await this.#worker.terminate()
+  }
+
+  #fail(cause?: unknown): void {
+    this.#failure ??= new CairnError('INTERNAL', 'a hashing thread has ended', { cause })
+    for (const { reject } of this.#jobs.splice(0)) reject(this.#failure)
+  }
+}
+
+function sourceOf({ nicer = 0, simd }: HashWorkerOptions): string {
+  const modules = ['worker_threads', 'crypto', 'zlib', 'os'].map((name) => `require('node:${name}')`)
+  const multi = simd && `{ least: ${simd.least}, hash: (${hashBeside})(threads.workerData) }`
+  // On Linux, process id 0 means the calling thread; elsewhere it would be the whole process.
+  const isNicer = nicer > 0 && process.platform === 'linux'
+  return `((threads, crypto, zlib, os) => {
+    if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${nicer}))
+    const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}), ${multi})
+    threads.parentPort.on('message', (job) => threads.parentPort.postMessage(run(job)))
+  })(${modules})`
+}
