@@ -2,7 +2,7 @@
  * Transparent decryption of trees: fetching an encrypted root yields the plain root, and following its links
  * yields plain blocks.
  */
-import { CairnError } from '@cairn/core'
+import { CairnError, createLru } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
 import { CODECS, cidOfDigest } from '../dag/cid.ts'
@@ -97,7 +97,7 @@ export function createOpener<Options>(
   secrets: readonly Uint8Array[],
   memory: Memory
 ): Opener<Options> {
-  const roots = new Map<string, Uint8Array>()
+  const roots = createLru<string, Uint8Array>({ max: ROOTS_MAX })
 
   const open = async (cid: CID, access: Uint8Array, options?: Options): Promise<Uint8Array> => {
     const sealed = await fetch(cidOfDigest(access.slice(0, ACCESS_BYTES / 2), CODECS.raw), options)
@@ -140,7 +140,6 @@ export function createOpener<Options>(
       const isLeaf = place.cid.code === CODECS.raw
       const plain = isLeaf ? nodeAbove(place, size) : await open(place.cid, place.access, options)
       roots.set(id, plain)
-      if (roots.size > ROOTS_MAX) roots.delete(roots.keys().next().value as string)
       return plain
     },
     async head(cid, options) {

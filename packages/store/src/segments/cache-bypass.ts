@@ -3,6 +3,7 @@
  * caching them costs more CPU than hashing them, and evicts hot data. A large block is therefore cached only
  * on its second recent read.
  */
+import { createLru } from '@cairn/core'
 import fs from 'node:fs'
 import { promisify } from 'node:util'
 import { isShared } from '@cairn/blocks/hashing'
@@ -26,7 +27,7 @@ export interface Readable {
 
 export class CacheBypass {
   #works = fs.constants.O_DIRECT !== undefined
-  readonly #lately = new Set<string>()
+  readonly #lately = createLru<string, true>({ max: REMEMBERED_MAX })
 
   /**
    * Fills `bytes`, and may overwrite the rest of their last page. Returns false if the caller must do a
@@ -47,9 +48,8 @@ export class CacheBypass {
 
   #wasRead({ segment, offset }: Position): boolean {
     const place = `${segment} ${offset}`
-    const wasRead = this.#lately.delete(place)
-    this.#lately.add(place) // as the latest
-    if (this.#lately.size > REMEMBERED_MAX) this.#lately.delete(this.#lately.keys().next().value as string)
+    const wasRead = this.#lately.peek(place) !== undefined
+    this.#lately.set(place, true)
     return wasRead
   }
 }

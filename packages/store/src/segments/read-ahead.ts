@@ -3,6 +3,7 @@
  * different order, at one seek each. On the second miss in a range, the whole range is read into the page
  * cache, and later reads are synchronous.
  */
+import { createLru } from '@cairn/core'
 import type { Position } from './record.ts'
 
 /** Range size. A hard disk reads this much in a fifth of a seek time. */
@@ -21,7 +22,7 @@ interface Stretch {
 
 export class ReadAhead {
   readonly #clock: () => number
-  readonly #known = new Map<string, Stretch>()
+  readonly #known = createLru<string, Stretch>({ max: STRETCHES_MAX })
 
   constructor(clock: () => number = () => performance.now()) {
     this.#clock = clock
@@ -36,9 +37,7 @@ export class ReadAhead {
     const key = `${segment} ${from}`
     const stretch = this.#known.get(key)
     if (stretch === undefined || this.#clock() >= stretch.untilMs) {
-      this.#known.delete(key) // and in again as the latest
       this.#known.set(key, { reading: undefined, untilMs: this.#clock() + CACHED_MS })
-      if (this.#known.size > STRETCHES_MAX) this.#known.delete(this.#known.keys().next().value as string)
       return false
     }
     stretch.reading ??= read(from).then(() => {
