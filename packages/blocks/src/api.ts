@@ -11,14 +11,14 @@ export interface Holding {
   blocks: number
 }
 
-/** A block that has fewer receipts than asked for, and the reason. */
+/** A block with fewer receipts than requested, and the reason. */
 export interface ShortBlock {
   cid: CID
   replicas: number
   reason: string
 }
 
-/** What a holder signed (core's `Receipt`), and the blocks that it covers (`ReceiptItem`s). */
+/** A holder's signed `Receipt`, and the `ReceiptItem`s that it covers. */
 export interface HeldReceipt {
   receipt: Uint8Array
   items: Uint8Array
@@ -28,19 +28,19 @@ export interface HeldReceipt {
 export interface Outcome {
   blocks: number
   bytes: number
-  /** The number of receipts that every block of the call has at least: "3 of 3". */
+  /** The lowest number of receipts that any block of the call has. */
   replicas: number
-  /** The N that was asked for. */
+  /** The requested replication factor. */
   wanted: number
-  /** The number of receipts that `ack` needs, given the members that are alive now. */
+  /** The number of receipts that `ack` requires, given the nodes that are online. */
   needed: number
-  /** Who gave receipts, and for how many blocks each. */
+  /** The nodes that signed receipts, with their block counts. */
   holders: Holding[]
-  /** The blocks with fewer than N receipts, at most 100 of them named. Empty when `replicas === wanted`. */
+  /** Up to 100 under-replicated blocks. Empty when `replicas === wanted`. */
   short: ShortBlock[]
-  /** For blocks to be kept without their bytes: those with fewer than N holders. Their bytes must be sent. */
+  /** For a claim without bytes: the blocks with too few holders, whose bytes must be sent. */
   absent: CID[]
-  /** The receipts that came until now. Only when asked for. */
+  /** The receipts received so far. Present only on request. */
   receipts?: HeldReceipt[]
 }
 
@@ -51,75 +51,75 @@ export interface Pin {
   replicas: number
   blocks: number
   bytes: number
-  /** The record of its files' digests. It is kept as long as the pin is. */
+  /** The digest record of its files, retained as long as the pin. */
   digests?: CID
   /** Milliseconds since 1970, by the clock of the node that pinned it. */
   createdMs: number
-  /** How long the pin lasts from its last change, ms. 0 means without end. */
+  /** Lifetime of the pin from its last change, ms. 0 means unlimited. */
   lifetimeMs: number
 }
 
 export type Verdict = 'healthy' | 'under-replicated' | 'at-risk' | 'lost'
 
-/** How safe the data is: of the whole network as its members see it, or of one DAG. */
+/** Replication health of the whole network, or of one DAG. */
 export interface Safety {
   verdict: Verdict
-  /** One plain sentence that says why, and what is being done. */
+  /** A sentence that explains the verdict and what is being done. */
   reason: string
   wanted: number
   blocks: number
   bytes: number
-  /** The number of blocks by living copies: [0 copies, 1 copy, 2, …, N or more]. */
+  /** Block counts by number of live replicas: [0, 1, 2, …, N or more]. */
   byCopies: number[]
   /** Their bytes, as far as they are known. */
   bytesByCopies: number[]
-  /** Blocks below N: the bytes that are being copied now or will be. */
+  /** Under-replicated blocks that are being repaired or are queued for repair. */
   repairing: { blocks: number; bytes: number }
-  /** Seconds until every block has N copies, when that can be said. */
+  /** Estimated seconds until every block is fully replicated, if known. */
   etaSeconds?: number | undefined
 }
 
 export interface DagStatus extends Safety {
   root: CID
-  /** Blocks without a copy, at most 100 of them named. */
+  /** Up to 100 blocks that have no replica. */
   lost: CID[]
   holders: (Holding & { state: Member['state'] })[]
 }
 
-/** How long it was expected to take until no block is short, and how long it took. */
+/** The estimated and the actual duration of a repair. */
 export interface Forecast {
   saidSeconds: number
   tookSeconds: number
-  /** The blocks that were short of copies when the forecast was made. */
+  /** The blocks that were under-replicated at the time of the estimate. */
   blocks: number
   bytes: number
   atMs: number
 }
 
-/** How other members see a node. */
+/** A node's reachability, as seen by other nodes. */
 export interface Outlook {
-  /** Where it listens for members. */
+  /** The ports on which it listens for other nodes. */
   ports: number[]
-  /** What it tells them of that. */
+  /** The addresses that it advertises. */
   told: string[]
-  /** Of some members: where they see it, and at which of its ports a new connection got through. */
+  /** Per probing node: the address that it observes, and the ports that accepted a new connection. */
   seen: { by: PeerId; name?: string | undefined; host?: string; reached: number[] }[]
   isPublic: boolean
 }
 
-/** What a node gives to other members, and how much its owner lets it. */
+/** The resources that a node provides to others, and their configured limits. */
 export interface LendingStatus {
-  /** Blocks on this disk, whoever put them: bytes with all that belongs to them, and how many it may take. */
+  /** Disk usage including overhead, and its limit, in bytes. */
   diskBytes: number
   capacity: number
-  /** Bytes of blocks that went to others in this hour, and in the last 24. */
+  /** Block bytes uploaded to other nodes in this hour and in the last 24 hours. */
   sentInHour: number
   sentInDay: number
   hourBytes?: number | undefined
   dayBytes?: number | undefined
 }
 
-/** What is on a node's disk. */
+/** A node's disk usage. */
 export interface Usage {
   blocks: number
   /** The bytes of the blocks alone. */
@@ -127,17 +127,17 @@ export interface Usage {
   /** Everything on disk: blocks, claims, padding, index. */
   diskBytes: number
   capacity: number
-  /** The last put was refused for want of room, and no room was made since. This is a healthy state. */
+  /** The last put was rejected for lack of space, and none has been freed since. This is not a fault. */
   full: boolean
-  /** Puts and deletes are refused because the disk failed for good, or is mounted read-only for now. */
+  /** Puts and deletes are rejected, because the disk has failed or is mounted read-only. */
   readOnly: boolean
 }
 
-/** How much of a node's disk was verified lately, and what was found. */
+/** Progress and findings of a node's background scrub. */
 export interface ScrubStatus {
-  /** The bytes a second that the scrub in the background may read. */
+  /** Rate limit of the background scrub. */
   bytesPerSecond: number
-  /** When the longest unverified part was last verified, in milliseconds since 1970. 0 if it never was. */
+  /** The oldest scrub time of any segment, ms since 1970. 0 if one was never scrubbed. */
   oldestMs: number
   /** Bytes of segments: how many were verified within the last seven days, and how many there are. */
   verified: number
@@ -146,7 +146,7 @@ export interface ScrubStatus {
   lost: number
 }
 
-/** What was found damaged on a node's disk since it was first used, and how much of it is whole again. */
+/** Corrupt blocks found on a node's disk over its lifetime, and how many were repaired. */
 export interface DamageStatus {
   found: number
   healed: number
@@ -157,15 +157,15 @@ export interface DamageStatus {
 export interface NodeStatus extends Safety {
   id: PeerId
   name: string
-  /** The members that are alive, with this one. */
+  /** Number of online nodes, including this one. */
   alive: number
   members: number
   usage: Usage
   scrub: ScrubStatus
   damage: DamageStatus
-  /** This node's last forecast of when all would be safe, and what became of it. */
+  /** This node's last repair estimate, and the actual duration. */
   forecast?: Forecast | undefined
-  /** In a network for strangers: how long what was put through this node stays once it is away, ms. */
+  /** In a public network: how long data put through this node is retained while the node is offline, ms. */
   leaseMs?: number | undefined
 }
 
@@ -173,15 +173,15 @@ export interface ScrubResult {
   /** The blocks that were read and compared. */
   blocks: number
   bytes: number
-  /** The copies whose bytes do not match their name. */
+  /** Copies that do not match their hash. */
   damaged: number
-  /** How many of the damaged copies were fetched again from other members. */
+  /** Corrupt copies that were repaired from other nodes. */
   refetched: number
-  /** How many of the damaged copies were spare: N other members hold the block. */
+  /** Corrupt copies that were surplus replicas and need no repair. */
   besides: number
 }
 
-/** How far a node is with an answer that takes long. */
+/** Progress of a long-running request. */
 export interface WorkProgress {
   /** The blocks that are looked at or done so far. */
   blocks?: number
@@ -196,41 +196,41 @@ export interface ScrubProgress extends ScrubResult {
   total: number
 }
 
-/** `silent` means that the member did not answer, or not to the end. */
+/** One node's scrub result. `silent`: the node did not answer, or did not finish. */
 export interface MemberScrub extends ScrubResult {
   peer: PeerId
   name: string
   state: 'done' | 'refused' | 'silent'
 }
 
-/** The sum over all members, and what each member said. */
+/** The totals, and each node's result. */
 export interface NetworkScrub extends ScrubResult {
   members: MemberScrub[]
 }
 
-/** How much a node holds that nobody claims any more, and how much of that is deleted by now. */
+/** A node's unclaimed blocks, and how many of them have been garbage-collected. */
 export interface GcResult {
   blocks: number
   bytes: number
   collected: number
 }
 
-/** What a name or a pin keeps. Bytes are those of blocks, each block counted once whatever its copies. */
+/** Storage used by a name or pin. Each block counts once, regardless of its replicas. */
 export interface NameUsage {
   owner: PeerId
-  /** For a pin: what it is called. */
+  /** The name, or the pin's label. */
   name: string
   kind: 'ref' | 'pin'
   sequence: number
   replicas: number
   root?: CID
-  /** The number of roots: the present one, earlier ones that the name keeps, and records of digests. */
+  /** Number of roots: the current one, retained earlier versions, and digest records. */
   roots: number
   blocks: number
   bytes: number
-  /** What no other name keeps. */
+  /** The share that no other name references. */
   own: { blocks: number; bytes: number }
-  /** The roots that could not be read whole. */
+  /** Roots that could not be read completely. */
   unread: number
 }
 
@@ -241,41 +241,41 @@ export interface UsageReport {
   bytes: number
 }
 
-/** What became of the blocks that a holder was asked to prove just now. */
+/** Results of one holder's storage challenges. */
 export interface ProofCount {
   asked: number
   proven: number
-  /** The holder says itself that it does not have them. */
+  /** The holder reported that it lacks the block. */
   absent: number
   /** The answer is signed, and does not match the block. */
   wrong: number
   silent: number
 }
 
-/** What holders proved of a DAG. Each was asked for a random range of every block that it must hold. */
+/** Storage proofs for a DAG. Each holder is challenged on a random range of every block that it must hold. */
 export interface ProofResult {
   root: CID
-  /** The N of the DAG. */
+  /** The DAG's replication factor. */
   wanted: number
   blocks: number
   bytes: number
-  /** Blocks whose bytes nobody gave, so that no proof of them could be checked. */
+  /** Blocks that could not be fetched, so their proofs could not be checked. */
   unread: number
   /** The number of blocks by the holders that proved them: [none, one, …, N or more]. */
   byProofs: number[]
   holders: ({ peer: PeerId; name: string; state: Member['state'] } & ProofCount)[]
 }
 
-/** How often a member was asked to prove a range of a block since the node started, and what came of it. */
+/** Audit results for a peer since this node started. */
 export interface AuditState {
   proven: number
-  /** The member said itself that it no longer has the block. */
+  /** The peer reported that it no longer has the block. */
   absent: number
   wrong: number
   /** Audits without an answer. They are no evidence of anything. */
   silent: number
   secondsAgo?: number | undefined
-  /** Set when the member lied about what it holds. Its copies are then not counted. */
+  /** Set when the peer was proven dishonest. Its replicas no longer count. */
   fault?: { kind: FaultKind; cid: CID; by: PeerId } | undefined
 }
 
@@ -284,13 +284,13 @@ export interface PeerInfo extends Omit<Member, 'signature'> {
   rttMs?: number | undefined
   connected: boolean
   self: boolean
-  /** How long ago the member was last there, ms. Absent while it is there, and until this node has met it. */
+  /** Time since the peer was last online, ms. Absent while it is online, or if it was never seen. */
   goneMs?: number | undefined
-  /** What audits showed of the member. Absent before the first one. */
+  /** The peer's audit results. Absent before the first audit. */
   audit?: AuditState | undefined
   /**
-   * In a public network: how much of what the member offers counts, bytes, in which address range it is, and
-   * whether it is of the older half. Absent while it has no seat.
+   * In a public network: the peer's accepted capacity in bytes, its address range, and whether it is in the
+   * older half of the nodes. Absent while it has no seat.
    */
   seat?: { bytes: number; range: string; isElder: boolean } | undefined
 }
@@ -305,10 +305,10 @@ export type NodeEvent =
       atMs: number
     }
   | { type: 'repair'; blocks: number; bytes: number; left: number; atMs: number }
-  /** No block is short any more. Tells the forecast that somebody was given, and how long it took. */
+  /** Repair has finished. Carries the estimated and the actual duration. */
   | ({ type: 'safe' } & Forecast)
   | { type: 'block-lost'; cid: CID; reason: string; atMs: number }
-  /** A member lied about what it holds. Its copies are no longer counted. */
+  /** A peer was proven dishonest. Its replicas no longer count. */
   | { type: 'fault'; peer: PeerId; name: string; kind: FaultKind; cid: CID; by: PeerId; atMs: number }
   | { type: 'pin'; root: CID; removed: boolean; atMs: number }
   /** The acknowledged state of a ref has changed, as far as the node knows. */
@@ -319,7 +319,7 @@ export type NodeEvent =
 export interface Mirror {
   owner: PeerId
   name: string
-  /** The latest root of which every block is there. Absent until there is one. */
+  /** The latest root that is completely mirrored. Absent until there is one. */
   whole?: {
     sequence: number
     epoch: number
@@ -332,27 +332,25 @@ export interface Mirror {
   /** The state of the ref itself, as far as the node knows. Without a root, the ref was removed. */
   primary?: { sequence: number; epoch: number; root?: CID }
   lag: {
-    /** How far behind the mirror may be at most. */
+    /** The configured maximum lag. */
     wantedMs: number
-    /** How long ago the first update was seen that is not there yet. 0 when there is none. */
+    /** Age of the oldest update that is not mirrored yet. 0 if there is none. */
     ms: number
     /** The number of updates after the whole root. Absent while there is no whole root. */
     updates?: number
-    /** How long ago a majority of the ref's voters last told of it. Absent when none has since the start. */
+    /** Time since a quorum of the ref's voters last confirmed its state. Absent if none has since startup. */
     heardMs?: number
   }
   phase: MirrorPhase
-  /**
-   * Set when it mirrors only while the ref is read much: how long it does after a read, and how much is left.
-   */
+  /** Set for an on-demand mirror: its lifetime after a read, and the time remaining. */
   lease?: { ms: number; leftMs: number }
-  /** Why the mirror rests. */
+  /** The reason why the mirror is paused. */
   reason?: string
-  /** How much is there of the root that is being fetched. */
+  /** Progress of the root that is being fetched. */
   fetching?: { sequence: number; blocks: number; bytes: number }
 }
 
-/** What a promoted ref was made from, and what the node knew of later updates. */
+/** The origin of a promoted ref, and the later updates known to the node. */
 export interface Promoted {
   owner: PeerId
   name: string
@@ -366,7 +364,7 @@ export interface Promoted {
     updates: number
     /** How long ago the first of these updates was seen. */
     ms: number
-    /** How long ago a majority of the old voters told of the old ref. Later updates are not known. */
+    /** Time since a quorum of the old voters last confirmed the old ref. Later updates are unknown. */
     heardMs?: number
     /** The later updates whose roots are known. */
     beyond: { sequence: number; root?: CID }[]

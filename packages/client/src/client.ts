@@ -36,7 +36,7 @@ import { createBucket } from './upload/bucket.ts'
 import { type PutDependencies, putCar, putFile, putTree } from './upload/importer.ts'
 import { begun } from './upload/put.ts'
 
-/** How often `waitFor` looks, ms. Repairs take seconds. */
+/** Polling interval of `waitFor`, ms. */
 const LOOK_MS = 500
 
 /**
@@ -82,7 +82,7 @@ async function isPublic(nodes: Nodes): Promise<boolean> {
   return toNodeInfo(await nodes.anyJson({ path: '/v1/node' })).network.rules !== undefined
 }
 
-/** Asks again only after a failure. */
+/** Memoizes a successful result. */
 function onceKnown<T>(ask: () => Promise<T>): () => Promise<T> {
   let known: Promise<T> | undefined
   return () => {
@@ -99,10 +99,7 @@ export function clientOver(
   { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: told = UNSAID }: ClientParts,
   own: Partial<Client> = {}
 ): Client {
-  /**
-   * The name that was last read by. What is read next is most likely part of it, so its mirrors are asked,
-   * too.
-   */
+  /** The name of the last read. The next read is probably part of it, so its mirrors are tried too. */
   let named: string | undefined
   const fetchBlock: FetchBlock = (cid, asked) => fetchAny(cid, { ref: named, ...asked })
   const first = nodes.all[0] as NodeAt
@@ -207,10 +204,7 @@ export function clientOver(
   })
 }
 
-/**
- * Asks how safe a CID is. A folder of a bucket has no block of its own, so the bucket is asked about what its
- * keys begin with.
- */
+/** The replication status of a CID. A bucket folder has no block, so its bucket is queried by key prefix. */
 async function statusAt(nodes: Nodes, cid: CID, signal: AbortSignal | undefined): Promise<DagStatus> {
   const folder = folderOf(cid)
   const of = folder === undefined ? `${cid}` : `${folder.bucket}?prefix=${encodeURIComponent(folder.prefix)}`
@@ -267,7 +261,7 @@ function contentCalls({ nodes, fetchBlock, placeOf, recordsOf }: Contents) {
   } satisfies Partial<Client>
 }
 
-/** What is asked of nodes themselves, not of what they keep. */
+/** Calls about the nodes themselves, rather than their data. */
 function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWith>) {
   return {
     node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),

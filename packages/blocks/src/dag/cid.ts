@@ -11,15 +11,15 @@ import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { digest, loadHash } from '#hash'
 
-/** One block and its name. `bytes` may be a view of a larger buffer, so copy what outlives the loop. */
+/** A block and its CID. `bytes` may be a view of a reused buffer: copy it to keep it. */
 export interface Block {
   readonly cid: CID
   readonly bytes: Uint8Array
-  /** Of a leaf that was cut from a file: where it begins there. */
+  /** For a leaf: its offset in the file. */
   readonly start?: number
 }
 
-/** Gives the bytes of a block, already verified against `cid`, or throws. */
+/** Returns a block's bytes, verified against `cid`, or throws. */
 export type GetBlock = (cid: CID) => Promise<Uint8Array>
 
 /** The multicodec numbers of the hashes that may name a block. */
@@ -61,7 +61,7 @@ export function cidOfKey(key: BlockKey, codec: CodecName | number): CID {
   return CID.createV1(code, Digest.decode(multihashOf(key)))
 }
 
-/** Of a block whose SHA-256 is known. */
+/** The CID of a block with a known SHA-256. */
 export function cidOfDigest(sha256: Uint8Array, codec: number): CID {
   return CID.createV1(codec, Digest.create(HASHES['sha2-256'], sha256))
 }
@@ -130,7 +130,7 @@ const IDENTITY = 0x00
 /** The most bytes that a CID may carry itself, as in IPFS. */
 const INLINED_BYTES_MAX = 128
 
-/** Whether the CID carries its bytes itself, and so names no block. */
+/** Whether the CID inlines its bytes (identity hash) instead of naming a block. */
 export function isInlined({ multihash: { code, digest } }: CID): boolean {
   return code === IDENTITY && digest.length <= INLINED_BYTES_MAX
 }
@@ -146,7 +146,7 @@ export function hashOf(cid: CID): HashName {
   return BY_CODE.get(cid.multihash.code) as HashName
 }
 
-/** What `verifyBlock` needs for such a CID. In browsers few hashes are there from the start. */
+/** Loads the hash function that `verifyBlock` needs for this CID. Browsers load most lazily. */
 export async function loadHashOf(cid: CID): Promise<void> {
   const hash = BY_CODE.get(cid.multihash.code)
   if (hash !== undefined) await loadHash(hash)

@@ -5,7 +5,7 @@
  */
 import { CairnError, concat } from '@cairn/core'
 
-/** A named link. `cid` is a CID's bytes; `size` counts all bytes below it as its writer claims. */
+/** A named link. `cid` is the binary CID; `size` is the declared cumulative size of the target. */
 export interface Link {
   readonly name: string
   readonly cid: Uint8Array
@@ -107,7 +107,7 @@ export function encodeNode(links: readonly Link[], data: Uint8Array): Uint8Array
   return out
 }
 
-/** Bytes of a text as UTF-8. Most names are ASCII, and are seen to be without an array for each. */
+/** UTF-8 length of a string, without allocating for ASCII. */
 export function textLength(text: string): number {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 127) return utf8.encode(text).length
   return text.length

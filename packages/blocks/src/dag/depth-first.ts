@@ -4,24 +4,20 @@
  */
 import { badDag } from './dag-pb.ts'
 
-/** Blocks asked for ahead of the one that the consumer has: 16 MiB of a file in the profile's chunks. */
+/** Default read-ahead in blocks: 16 MiB of a file. */
 export const READ_AHEAD_BLOCKS = 16
-/**
- * How many items are looked at to find some to ask for ahead. Most items of a directory are files, whose
- * blocks are not wanted.
- */
+/** Items scanned for read-ahead candidates. Most directory entries are files that need no fetch. */
 const LOOKED_AT_MAX = 1_024
 /** The most links that may wait to be followed. A directory as large as a block has some 40,000. */
 const PENDING_MAX = 262_144
 
 export interface Walk<T, V> {
   /**
-   * Gets what the item needs, as a rule a block. An error ends the walk when the item's turn comes. Undefined
-   * where there is nothing to wait for: the item then does not count as asked for, and its value is
-   * undefined.
+   * Fetches the item's data, usually a block. An error ends the walk when the item is reached. Returns
+   * undefined if there is nothing to fetch, which uses no read-ahead slot.
    */
   fetch(item: T): Promise<V> | undefined
-  /** True for an item that is known to need nothing. Among such ones it is seldom looked for others. */
+  /** True for an item that needs no fetch. Such items rarely trigger a read-ahead scan. */
   isBare?(item: T): boolean
   /** The items below this one, in order. */
   expand(item: T, value: V): readonly T[]
@@ -36,9 +32,8 @@ interface Slot<T, V> {
 }
 
 /**
- * The items that wait, the next one last. Slots below `floor` have not been asked for; `asked` counts those
- * that have a value under way. The stack is searched again once no more than `lookAt` items are left, so that
- * several are asked for together: each request costs both ends.
+ * Pending items, the next one last. Slots below `floor` have not been fetched; `asked` counts fetches in
+ * flight. The stack is rescanned when at most `lookAt` items remain, so that fetches are batched.
  */
 interface Stack<T, V> {
   readonly slots: Slot<T, V>[]
@@ -84,8 +79,8 @@ function push<T, V>(stack: Stack<T, V>, items: readonly T[]): void {
 }
 
 /**
- * Asks for the next `readAhead` items. Those asked for earlier that have sunk below newly found ones stay,
- * but only as many again: the lowest are forgotten and will be asked for anew.
+ * Fetches the next `readAhead` items. At most as many earlier fetches are retained below them; the deepest
+ * are dropped and fetched again later.
  */
 function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number): void {
   const { slots } = stack

@@ -9,8 +9,7 @@ import { type Link, utf8 } from './dag-pb.ts'
 import { encodeShard } from './unixfs.ts'
 
 /**
- * Numbers of 64 bits in halves of 32 with a sign, which engines keep in registers: a BigInt for each step
- * takes six times as long. What a step gives is here until the next.
+ * 64-bit values as two signed 32-bit halves, six times as fast as BigInt. Each step leaves its result here.
  */
 let high = 0
 let low = 0
@@ -120,7 +119,7 @@ export function levelsOf(bits: number): number {
   return Math.floor(64 / bits)
 }
 
-/** The place of a hash in a shard of `bits` at `depth`, which is below `levelsOf(bits)`. */
+/** The slot index of a hash in a shard of `bits` at `depth`, which must be below `levelsOf(bits)`. */
 export function placeOf(hash: Uint8Array, bits: number, depth: number): number {
   let place = 0
   for (let bit = depth * bits; bit < (depth + 1) * bits; bit++) {
@@ -129,7 +128,7 @@ export function placeOf(hash: Uint8Array, bits: number, depth: number): number {
   return place
 }
 
-/** How a shard spells a place: hexadecimal, as wide as the last one. */
+/** A shard's link prefix for a slot: fixed-width hexadecimal. */
 export function labelOf(place: number, bits: number): string {
   const width = (2 ** bits - 1).toString(16).length
   return place.toString(16).toUpperCase().padStart(width, '0')

@@ -10,8 +10,7 @@ import type { HashName } from './cid.ts'
 type Blake3 = (bytes: Uint8Array) => Uint8Array
 
 /**
- * BLAKE3's own code has a part for each kind of machine, which an installation may lack: for a new processor,
- * or copied from another system. Plain JavaScript gives the same, at a tenth of the speed.
+ * Loads native BLAKE3, which may be missing for this platform. The JavaScript fallback is ten times slower.
  */
 export function loadBlake3(require: (name: string) => unknown = createRequire(import.meta.url)): Blake3 {
   try {
@@ -29,7 +28,7 @@ export async function loadHash(_hash: HashName): Promise<void> {}
 export function digest(hash: HashName, bytes: Uint8Array): Uint8Array {
   switch (hash) {
     case 'sha2-256':
-      // as a text, since memory that OpenSSL allocates costs more than the hash of some hundred bytes
+      // Digest to a string: a buffer allocated by OpenSSL costs more than hashing a small block.
       return Buffer.from(native('sha256', bytes, 'binary'), 'binary')
     case 'sha2-512':
       return native('sha512', bytes, 'buffer')

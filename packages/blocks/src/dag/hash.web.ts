@@ -7,7 +7,7 @@ import type { HashName } from './cid.ts'
 
 let others: typeof import('./hashes.web.ts').seldomHashes | undefined
 
-/** Before another hash than SHA-256 is used: a page need not wait for what it may never need. */
+/** Must be awaited before using any hash other than SHA-256. */
 export async function loadHash(hash: HashName): Promise<void> {
   if (hash !== 'sha2-256') others ??= (await import('./hashes.web.ts')).seldomHashes
 }

@@ -17,13 +17,11 @@ const DAG_CBOR = 0x71
 const DAG_JSON = 0x0129
 
 /**
- * The links of a block, in its order; of codecs that have none, or whose links nobody here can see, none. A
- * CID that carries its bytes is no block: in its place stands what it links to.
- *
- * @throws CairnError BAD_DAG for bytes that are not what their CID says
+ * The links of a block, in order. Unknown codecs have none. An inlined CID is replaced by its own links.
+ * @throws CairnError BAD_DAG if the bytes do not match the CID's codec
  */
 export function linksOf({ code }: CID, bytes: Uint8Array): Linked[] {
-  // an empty block stands in for a missing one when somebody walks over what is missing
+  // Walks over missing data substitute an empty block.
   if (bytes.length === 0) return []
   return linked(code, bytes).flatMap((link) =>
     isInlined(link.cid) ? linksOf(link.cid, link.cid.multihash.digest) : [link]

@@ -71,7 +71,7 @@ export async function* directoryEntries(
   return isBucket ? 'bucket' : 'directory'
 }
 
-/** What one block of a directory holds: entries, and further shards. One bad entry costs itself alone. */
+/** The entries and child shards in one directory block. Bad entries are skipped. */
 export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): Listing {
   if (node.type === 'directory' && part.depth === 0)
     return { entries: goodEntries(node.links, leaveOut), shards: [] }
@@ -123,7 +123,7 @@ function checkPlace({ places }: ShardPart, { bits }: ShardNode, name: string, pl
   }
 }
 
-/** The entry, or a text that says why it is none: it is neither file nor directory, or can't be asked for. */
+/** The entry, or the reason why the link is not a readable file or directory. */
 function entryOf(link: Link): Entry | string {
   try {
     const cid = cidOfLink(link)

@@ -1,12 +1,10 @@
 /** Validation of directory entry names, for both writing and reading. */
 import { CairnError } from '@cairn/core'
 
-/**
- * The most directories inside one another. PATH_MAX allows more on Linux; nobody was seen to use a quarter.
- */
+/** Maximum directory depth. PATH_MAX allows more on Linux, but real trees stay far below it. */
 export const NESTING_MAX = 256
 
-/** Told what is passed over and why: an entry of a directory by its path, or an object by its key. */
+/** Called for each skipped directory entry (by path) or object (by key), with the reason. */
 export type LeaveOut = (name: string, why: string) => void
 
 /** @throws CairnError with `code` when no directory may hold `name` */

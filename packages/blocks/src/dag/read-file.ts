@@ -19,8 +19,8 @@ export interface ReadOptions {
   /** The number of blocks that are asked for ahead of the consumer. */
   readAhead?: number
   /**
-   * Told of each leaf's piece once the next is asked for, so that the owner of its memory may use it again.
-   * Not told of nodes with data and links, because the CIDs below a node are views of its block.
+   * Called with each leaf's chunk once the next is requested, so that its buffer can be reused. Not called
+   * for nodes with both data and links, whose child CIDs are views of the block.
    */
   done?: ((bytes: Uint8Array) => void) | undefined
 }
@@ -35,7 +35,7 @@ export interface FilePart {
   readonly depth: number
 }
 
-/** Asks for a block as `GetBlock` does, and is told which part of the file it is. */
+/** Like `GetBlock`, with the block's position in the file. */
 export type GetPart = (part: FilePart) => Promise<Uint8Array>
 
 /**
@@ -51,7 +51,7 @@ export async function* readFile(
   for await (const { bytes } of readParts(cid, ({ cid }) => getBlock(cid), options)) yield bytes
 }
 
-/** As `readFile`, and tells the offset of each piece. */
+/** Like `readFile`, with the offset of each chunk. */
 export async function* readParts(
   cid: CID,
   getPart: GetPart,

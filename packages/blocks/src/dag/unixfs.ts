@@ -21,7 +21,7 @@ import { DEFAULT_CID_BYTES, defaultCid } from './default-cid.ts'
 
 const TYPES = { raw: 0, directory: 1, file: 2, symlink: 4, shard: 5 } as const
 
-/** Cairn's own field of UnixFS, which others pass over. */
+/** Cairn's UnixFS extension field, which other readers ignore. */
 const BUCKET_FIELD = 15
 /** murmur3-x64-64, the only hash that a sharded directory may use. */
 const HAMT_HASH = 0x22
@@ -72,7 +72,7 @@ export interface BucketPart extends WithAttributes {
 
 export type UnixfsNode = FileNode | DirectoryNode | ShardNode | SymlinkNode | BucketPart
 
-/** What people call each of them. */
+/** User-facing names of the node types. */
 export const TYPE_NAMES = {
   file: 'file',
   directory: 'directory',
@@ -84,8 +84,7 @@ export const TYPE_NAMES = {
 const NOTHING = new Uint8Array(0)
 
 /**
- * What the block means. Names in a directory are as they stand there: `listing` leaves out what is none.
- *
+ * Decodes a block as a UnixFS node. Entry names are not validated here; `listing` does that.
  * @throws CairnError BAD_DAG, BLOCK_TOO_LARGE
  */
 export function readNode(cid: CID, bytes: Uint8Array): UnixfsNode {

@@ -28,7 +28,7 @@ const INDENTED = /^ {12}(.*)$/
  */
 export function parseSums(text: string): Sum[] {
   const sums: Sum[] = []
-  /** What `certutil` said of the next line, or the fields of a list so far. */
+  /** The pending `certutil` header, or the list fields read so far. */
   let open: Fields = {}
   let field: keyof Fields | undefined
   const close = (): void => {

@@ -18,9 +18,9 @@ export type Digests = { readonly [Name in DigestName]?: string }
  * next. The next may begin before the promise of `end` resolves.
  */
 export interface Digester {
-  /** Resolves once the piece may be used again. It waits while the hashing is behind. */
+  /** Resolves once the buffer may be reused. Applies backpressure. */
   update(bytes: Uint8Array): Promise<void>
-  /** Takes a piece without waiting; false where it has to wait, and then nothing of it was taken. */
+  /** Consumes the bytes synchronously. Returns false, consuming nothing, if it would have to wait. */
   updateNow(bytes: Uint8Array): boolean
   end(): Promise<Digests>
   /** Stops its threads. Promises that are still open are rejected. */
@@ -57,7 +57,7 @@ export interface NamedDigest {
   hex: string
 }
 
-/** `sha256:e3b0…`, or the digits alone: their number says which. @throws CairnError BAD_REQUEST */
+/** Parses `sha256:e3b0…`, or bare hex whose length implies the algorithm. @throws CairnError BAD_REQUEST */
 export function parseDigest(text: string): NamedDigest {
   const [, word, hex = ''] = /^(?:([a-z0-9-]+?)\s*[:= ]\s*)?([0-9a-f]+)$/i.exec(text.trim()) ?? []
   const name = word === undefined ? digestOfLength(hex.length) : digestNamed(word)

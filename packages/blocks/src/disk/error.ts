@@ -25,12 +25,12 @@ export function systemCode(error: Error): string | undefined {
   return code === `Unknown system error -${constants.errno.EDQUOT}` ? 'EDQUOT' : code
 }
 
-/** What the system said, without its code and its call: `directory not empty`. */
+/** The system's error text without code and syscall: `directory not empty`. */
 export function systemWords({ message }: Error): string {
   return message.replace(/^E[A-Z0-9]+: /, '').replace(/, [a-z]+( '.*')?$/s, '')
 }
 
-/** @returns the error to throw: ours as it is, the filesystem's in our words, a bug untouched. */
+/** Converts a file system error to a CairnError. Other errors are returned unchanged. */
 export function diskError(cause: unknown, path: string): unknown {
   if (CairnError.is(cause)) return cause
   if (!isError(cause) || !('syscall' in cause)) return cause

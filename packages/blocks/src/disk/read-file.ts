@@ -16,7 +16,7 @@ export interface Reading {
   /** The flags of `open`, besides those for reading. */
   flags: number
   memory: Memory
-  /** Told of a file that was read, with the stats that it had when it was opened. */
+  /** Called after a file was read, with its stats as of open. */
   onRead: (stats: BigIntStats, openedMs: number) => void
 }
 
@@ -29,16 +29,15 @@ const SMALL_BYTES = 64 * 1024
 /** How often a small file is read again when it changes meanwhile. */
 const SMALL_TRIES_MAX = 3
 /**
- * A file that was changed within this time may change again before it is read, or while it is read at the
- * speed of a slow disk. Only then is a checksum worth its price, half a millisecond a MiB.
+ * A file modified within this time, plus the time a slow disk needs to read it, may change again. Only then
+ * is the checksum worth its half millisecond per MiB.
  */
 const LATELY_MS = 10_000
 const SLOW_BYTES_PER_MS = 10_000
 
 /**
- * The bytes of a file in pieces of one chunk. The next piece is read while the last is used.
- *
- * @throws CairnError FILE_CHANGED when its first content can no longer be told
+ * Yields a file in chunks, reading one ahead.
+ * @throws CairnError FILE_CHANGED if its original content cannot be established
  */
 export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uint8Array, void> {
   let file: FileHandle | undefined

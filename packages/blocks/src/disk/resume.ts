@@ -32,10 +32,7 @@ export async function openPart(part: string, mode: number): Promise<FileHandle> 
   return await open(place, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
 }
 
-/**
- * Gives a whole file its name. Another process that gets the same to the same place may have been faster:
- * then it is there.
- */
+/** Renames a completed file into place. Succeeds if another process has put the same content there first. */
 export async function finishPart(
   job: { getBlock: GetBlock },
   part: string,

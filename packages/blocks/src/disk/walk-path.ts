@@ -20,52 +20,46 @@ export interface LeftOut {
   readonly why: 'hidden' | 'not a file, directory or symlink'
 }
 
-/** Whether an entry of one directory is left out. */
+/** Whether to ignore an entry of one directory. */
 export type Ignores = (name: string, isDirectory: boolean) => boolean
 
 export interface WalkPathOptions {
   /** Also take names that begin with a dot. The argument itself is always taken. */
   hidden?: boolean
-  /**
-   * Asked for each directory, by its path in the tree and on disk, for the rule of what is silently left out.
-   */
+  /** Called for each directory, with its tree path and disk path. Returns its ignore rule. */
   ignores?: (path: readonly string[], onDisk: string) => Promise<Ignores>
   /** Keep the mode and the time of each entry. */
   preserve?: boolean
   /**
-   * Use two buffers in turn for the pieces of files: each piece stays as it is only until the next one is
-   * asked for, of this file or another. For callers that copy them, since fresh memory for each piece costs
-   * as much as reading it.
+   * Reuse two buffers for all file chunks: a chunk is valid only until the next is requested. For callers
+   * that copy them, since fresh memory costs as much as the read.
    */
   reuse?: boolean
   /**
-   * Read small files synchronously, which stops everything else meanwhile. For processes that do little else:
-   * an asynchronous read costs six times as much, most of it for handing work to threads.
+   * Read small files synchronously, blocking the event loop. Six times cheaper, for otherwise idle processes.
    */
   atOnce?: boolean
-  /** Told of everything that is not taken: hidden files, sockets, pipes, devices. */
+  /** Called for each skipped entry: hidden files, sockets, pipes and devices. */
   onLeftOut?: (leftOut: LeftOut) => void
   /**
-   * Told of each entry inside that vanished, changed, or can't be read. The walk then goes on without it; by
+   * Called for each entry that vanished, changed or is unreadable; the walk then continues without it. By
    * default such an entry ends the walk.
    */
   onUnread?: (path: string, cause: CairnError) => void
   /**
-   * Asked about each file before it is read. Gives the file's root if it is known for these stats, so that
-   * the file is not read.
+   * Cache lookup, called before each file is read. If it returns a root for these stats, the file is not
+   * read.
    */
   known?: (path: readonly string[], stats: BigIntStats) => Root | undefined
-  /** Told of each file that was read, with the stats that it had when it was opened. */
+  /** Called after each file was read, with its stats as of open. */
   onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number) => void
 }
 
 type Walk = WalkPathOptions & { memory: Memory }
 
 /**
- * The tree at `path`, whose own entry has an empty path. If `path` is a symlink it is followed, since who
- * names one means what it leads to; symlinks inside are kept as symlinks. Names that are not UTF-8 are told
- * as `textOfName` does.
- *
+ * Walks the tree at `path`, whose own entry has an empty path. `path` itself is followed if it is a symlink;
+ * symlinks inside are preserved. Names that are not UTF-8 are mapped by `textOfName`.
  * @throws CairnError NOT_FOUND; FILE_CHANGED while content is read
  */
 export async function* walkPath(
@@ -90,7 +84,7 @@ export async function* walkPath(
   }
 }
 
-/** When a share is unmounted during the walk, all the rest looks removed. This tells the two apart. */
+/** Detects an unmount during the walk, which would otherwise look like removed files. */
 async function checkStillThere(
   root: string,
   before: BigIntStats,
@@ -161,7 +155,7 @@ async function tried<T>(path: string, options: Walk, action: () => Promise<T>): 
   }
 }
 
-/** Tells `onUnread` of a failure that concerns this path alone. True if it did. */
+/** Reports a failure that concerns only this path to `onUnread`. Returns whether it did. */
 function isLeftOut(path: string, cause: unknown, { onUnread }: WalkPathOptions): boolean {
   if (onUnread === undefined || !CairnError.is(cause) || cause.code === 'TOO_MANY_FILES') return false
   onUnread(path, cause)
@@ -194,7 +188,7 @@ function looksAtStats({ known, preserve }: WalkPathOptions): boolean {
   return known !== undefined || preserve === true
 }
 
-/** What the file's stats say of it: its attributes, and its root if that is known. */
+/** Adds the file's attributes, and its cached root if there is one. */
 async function withStats(
   entry: FileEntry,
   full: string,
@@ -211,7 +205,7 @@ async function withStats(
   }
 }
 
-/** The permissions, without the bits that lend an owner's rights to others. */
+/** Permissions and mtime, without the setuid, setgid and sticky bits. */
 function attributesOf({ mode, mtimeNs }: BigIntStats): Required<Attributes> {
   const seconds = mtimeNs / NS_PER_S - (mtimeNs % NS_PER_S < 0n ? 1n : 0n)
   const nanoseconds = Number(mtimeNs - seconds * NS_PER_S)

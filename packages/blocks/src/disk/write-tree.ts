@@ -31,7 +31,7 @@ const FILES_AT_ONCE = 64
  */
 const BYTES_AT_ONCE = 32 * 1024 * 1024
 const FILE_BYTES_COUNTED = 16 * 1024 * 1024
-/** The same of small files that are written at once: none is open while its block is awaited. */
+/** The limit for small files written synchronously, which hold no descriptor while they wait. */
 const SMALL_FILES_AT_ONCE = 512
 /** The most memory for symlinks and directories' attributes that wait for the end: some 500,000 of them. */
 const LAST_BYTES_MAX = 64 * 1024 * 1024
@@ -57,7 +57,7 @@ export interface WriteTreeOptions extends WalkOptions {
    */
   atOnce?: boolean
   onProgress?: (progress: WriteProgress) => void
-  /** Told of each piece that is no longer needed, as in `ReadOptions`. */
+  /** Called with each chunk that is no longer needed, as in `ReadOptions`. */
   done?: (bytes: Uint8Array) => void
 }
 
@@ -70,11 +70,10 @@ export interface Written {
 }
 
 /**
- * Writes what `cid` is to `target`: a file there, or a directory with all that it holds. The directory
- * that `target` lies in must exist; `target` may not be a symlink.
- *
- * @throws CairnError UNSAFE_PATH, also for names that can't be written, when all others are; FILE_EXISTS,
- *   BAD_DAG; what `getBlock` throws
+ * Extracts `cid` to `target`, as a file or a directory tree. The parent directory must exist, and `target`
+ * must not be a symlink.
+ * @throws CairnError UNSAFE_PATH (for unwritable names, after all others are written), FILE_EXISTS, BAD_DAG;
+ * errors of `getBlock`
  */
 export async function writeTree(
   cid: CID,
@@ -134,11 +133,11 @@ interface Job {
   readonly options: WriteTreeOptions
   readonly running: Set<Promise<void>>
   runningBytes: number
-  /** Told when one of them ends. */
+  /** Called when a running write ends. */
   ended: () => void
   readonly last: Last[]
   lastBytes: number
-  /** The names in each directory on the way to where the walk is, as a filesystem without case sees them. */
+  /** Case-folded names in each directory on the current path. */
   readonly names: Map<string, string>[]
   readonly written: { -readonly [K in keyof Written]: Written[K] }
   readonly left: ReturnType<typeof leftOut>
@@ -255,7 +254,7 @@ function isSmall({ options }: Job, { cid, size }: WalkEntry & { type: 'file' }):
   return options.atOnce === true && cid.code === CODECS.raw && size <= SMALL_BYTES
 }
 
-/** False where something is in its place already, whole or in part. */
+/** Returns false if the file, or a partial download of it, already exists. */
 async function writeAtOnce(job: Job, path: string, cid: CID): Promise<boolean> {
   if (!isFree(path)) return false
   const bytes = await bytesAt(cid, job.getBlock)

@@ -10,12 +10,12 @@ import { encodeDirectory } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { HASH_BYTES } from './block.ts'
 
-/** In one directory; beyond it there is one for each first digit of the names. */
+/** Maximum entries per directory. Larger sets are sharded by the next hex digit. */
 const ENTRIES_MAX = 1_024
-/** Of one tree, at 36 bytes each in memory. */
+/** Maximum blocks per tree, at 36 bytes of memory each. */
 const BLOCKS_MAX = 10_000_000
 const RECORD_BYTES = HASH_BYTES + 4
-/** Of the hash in hexadecimal, for a name: two blocks of one tree never have the same twenty. */
+/** Hex digits of the hash in an entry name: enough to be unique within a tree. */
 export const NAME_DIGITS = 20
 
 export interface BlockSet {

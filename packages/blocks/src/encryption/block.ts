@@ -8,7 +8,7 @@ import { type Block, cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
 import { keyed } from './keys.ts'
 
-/** What it takes to read an encrypted block: the SHA-256 that names it, and its key. */
+/** Size of an access, the capability to read an encrypted block: its SHA-256 and its key. */
 export const ACCESS_BYTES = 64
 export const HASH_BYTES = 32
 /** After the text and its padding: how long the block is, and how many accesses follow it. */
@@ -17,11 +17,11 @@ const TAG_BYTES = 16
 /** What an encrypted block has beyond its text and padding. */
 const OVERHEAD_BYTES = TAIL_BYTES + TAG_BYTES
 const SEALED_BYTES_MAX = BLOCK_BYTES_MAX - OVERHEAD_BYTES
-/** Texts that are shorter look alike. */
+/** Minimum padded length, so that short texts are indistinguishable. */
 const TEXT_BYTES_MIN = 256
-/** Leading bits of a length that are left to be seen: it is told to within a thirty-second. */
+/** Significant bits of a padded length, which reveals the true length to within 1/32. */
 const SEEN_BITS = 6
-/** Each key encrypts one text only, so that one nonce does for all. */
+/** A fixed nonce is safe, because each key encrypts only one text. */
 const NONCE = new Uint8Array(12)
 
 /** The next number that has zeros after its first six bits. */
@@ -30,7 +30,7 @@ export function roundedUp(number: number): number {
   return Math.ceil(number / step) * step
 }
 
-/** From here on encrypted blocks are whole pages, which members write and send without a copy. */
+/** From this size on, ciphertexts are padded to whole pages, for zero-copy I/O. */
 const PAGED_BYTES_MIN = 64 * 1024
 const PAGE_BYTES = 4_096
 
@@ -43,16 +43,16 @@ export function sealedLength(length: number): number {
 export const paddedLength = (bytes: number): number => Math.max(TEXT_BYTES_MIN, roundedUp(bytes))
 
 export interface Text {
-  /** What the key follows from beside the length: all that is in the text. */
+  /** Key derivation input besides the length. It must determine the whole text. */
   about: readonly Uint8Array[]
   bytes: Uint8Array
-  /** Of each block that it links to, in order. */
+  /** The accesses of its links, in order. */
   below: Uint8Array
   /** With its padding. */
   length: number
 }
 
-/** Two pieces of memory for one block at a time: fresh memory for each costs as much as encrypting it. */
+/** Reusable buffers for one block at a time. Fresh memory would cost as much as the encryption. */
 export interface Scratch {
   readonly text: Uint8Array
   readonly sealed: Uint8Array
@@ -84,7 +84,7 @@ export async function sealBlock(
   return { block: { cid, bytes: sealed }, access }
 }
 
-/** What is encrypted of a block: its bytes, the accesses, zeros, and how long the first two are. */
+/** Encodes the plaintext: block, accesses, zero padding, block length and access count. */
 export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Array {
   text.set(bytes)
   text.set(below, bytes.length)

@@ -9,7 +9,7 @@ import { NO_ACCESS, sealNode } from './node.ts'
 
 export interface SealedChange {
   readonly root: CID
-  /** What members keep. */
+  /** The ciphertext blocks to store. */
   readonly blocks: readonly Block[]
   /** The same as `applyChanges` reads it: plain bytes by the CIDs of the encrypted blocks. */
   readonly plain: readonly Block[]

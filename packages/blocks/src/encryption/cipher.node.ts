@@ -4,8 +4,7 @@ import { type Cipher, createCipheriv, createDecipheriv, type Decipher } from 'no
 const CIPHER = 'aes-256-gcm'
 const TAG_BYTES = 16
 /**
- * Passed to OpenSSL at a time. The memory of longer answers glibc gives back to the system once they are let
- * go of, so that each costs page faults: a block of 1 MiB takes 1.1 ms then instead of 0.5.
+ * Bytes per OpenSSL call. glibc returns larger buffers to the system, and the page faults double the time.
  */
 const SLICE_BYTES = 32 * 1024
 /** After the nonce: what GCM counts the first 16 bytes of a text by. */
@@ -15,7 +14,7 @@ export interface Box {
   key: Uint8Array
   /** 12 bytes. */
   nonce: Uint8Array
-  /** Not encrypted, and can't be changed either. */
+  /** Additional authenticated data. */
   about?: Uint8Array
 }
 
@@ -52,9 +51,8 @@ export async function decrypt(
 }
 
 /**
- * The same for bytes that a hash has shown to be what was encrypted: the tag would only show it again, and
- * costs as much as the rest. Without it GCM is counter mode. `into` may be the memory of the bytes
- * themselves. Look at what is returned: where it lies is for each platform to say.
+ * Decrypts as CTR without checking the tag, for ciphertext already verified by its hash. The tag check would
+ * double the cost. `into` may alias the input. Use the returned array: it may not be `into`.
  */
 export async function decryptKnown(
   { key, nonce }: Pick<Box, 'key' | 'nonce'>,
@@ -68,10 +66,7 @@ export async function decryptKnown(
   return into.subarray(0, length)
 }
 
-/**
- * Writes what becomes of the bytes to the beginning of `into`. OpenSSL's answers are memory of their own: let
- * go of at once, it is there for the next one, and a block takes two thirds of the time.
- */
+/** Runs the cipher into `into`. Freeing OpenSSL's output buffers at once saves a third of the time. */
 function pass(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     const { buffer, byteOffset, length } = cipher.update(bytes.subarray(at, at + SLICE_BYTES))

@@ -12,19 +12,19 @@ import { ACCESS_BYTES, HASH_BYTES, openBlock } from './block.ts'
 import { NO_ACCESS, type OpenedNode, openNode } from './node.ts'
 import { type EncryptedRoot, encryptedRoot, type Head, openHead, type Place } from './root.ts'
 
-/** Roots that are remembered: one command asks for the same one several times. */
+/** Size of the root cache. One command fetches the same root several times. */
 const ROOTS_MAX = 16
 
 /** Accesses to what a block links to: for each link, by where its CID ends in the block's memory. */
 type Below = ReadonlyMap<number, Uint8Array>
 
 /**
- * By the memory of the block. A CID that was read from a link is a view of its block, so that what it takes
- * to read further is known exactly as long as somebody could.
+ * Accesses by the buffer of the decrypted block. A CID read from a link is a view of that buffer, so its
+ * access lives exactly as long as the CID.
  */
 const known = new WeakMap<ArrayBufferLike, Below>()
 
-/** What it takes to read the block that this CID names, if the CID came from an encrypted block. */
+/** The access for this CID, if the CID was read from an encrypted block. */
 export function accessTo({ multihash: { digest } }: CID): Uint8Array | undefined {
   const access = placeOf(digest)
   return access === NODE ? undefined : access
@@ -48,13 +48,13 @@ export function accessAt(cid: Uint8Array): Uint8Array | undefined {
   return access === NODE ? NO_ACCESS : access
 }
 
-/** What members keep: of an encrypted leaf its own CID, else the CID itself. */
+/** The CID under which the block is stored: the ciphertext's for an encrypted leaf, otherwise unchanged. */
 export function keptAs(cid: CID): CID {
   const access = accessTo(cid)
   return access === undefined ? cid : cidOfDigest(access.slice(0, HASH_BYTES), CODECS.raw)
 }
 
-/** The CID in memory of its own, with what it takes to read it. @param access `NO_ACCESS` for a node */
+/** Copies a CID into its own buffer and registers its access. @param access `NO_ACCESS` for a node */
 export function cidWith(bytes: Uint8Array, access: Uint8Array): CID {
   const cid = CID.decode(new Uint8Array(bytes))
   rememberPlace({ cid, access })
@@ -62,7 +62,7 @@ export function cidWith(bytes: Uint8Array, access: Uint8Array): CID {
   return cid
 }
 
-/** The change with what it takes to read its file, which goes with the bytes of the CID into new blocks. */
+/** Attaches the file's access to the change, so that it follows the CID into new blocks. */
 export function linked({ key, object }: ObjectChange): ObjectChange {
   const access = object && accessAt(object.cid.multihash.digest)
   if (object === undefined || access === undefined) return { key, object }
@@ -77,7 +77,7 @@ export interface Memory {
   take(length: number): Uint8Array
   /** Nobody looks at these bytes any more. */
   give(bytes: Uint8Array): void
-  /** Whether a block lies in this memory, and nobody else looks at it: it is decrypted where it is. */
+  /** Whether the caller owns this pooled buffer, so that it can be decrypted in place. */
   has(bytes: Uint8Array): boolean
 }
 
@@ -89,8 +89,8 @@ export interface Opener<Options> {
 }
 
 /**
- * @param fetch gives blocks that were verified: nothing else is known of those that are decrypted
- * @param secrets any of which may open a tree
+ * @param fetch must return verified blocks: decryption does not check the tag
+ * @param secrets the keys to try
  */
 export function createOpener<Options>(
   fetch: Fetch<Options>,
@@ -167,14 +167,14 @@ function ended(endsMs: number): CairnError {
   })
 }
 
-/** The CID of a tree's root says that it is a node: above a file of one leaf, one is made. */
+/** Wraps a single-leaf file in a node, because the root CID promises dag-pb. */
 function nodeAbove({ cid, access }: Place, size: number): Uint8Array {
   const node = encodeFile([{ name: '', cid: cid.bytes, size }], [size])
   remember(node, access)
   return node
 }
 
-/** Its CID is in memory of its own: who asks for the block by it is given it. */
+/** Registers the access of a CID that has its own buffer. */
 function rememberPlace({ cid: { multihash }, access }: Place): void {
   const { buffer, byteOffset, length } = multihash.digest
   known.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))

@@ -12,20 +12,20 @@ import { bytesIn, hashIn, newBlockSet, setBlocks } from './block-set.ts'
 import { keyFor } from './keys.ts'
 import { headBlock, rootBlock } from './root.ts'
 
-/** Up to here a file's last block and one more hide its length; of a longer one, whole blocks do. */
+/** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
 const SHORT_FILE_BYTES = 64 * 1024 * 1024
 const NOTHING: Uint8Array = new Uint8Array(0)
 /** Where others have the CID of what they hold. */
 const EMPTY = Uint8Array.of(0)
 
 export interface Sealer {
-  /** What is kept in the place of a block. The bytes change once the next is asked for. */
+  /** Yields the encrypted form of a block. The bytes are valid until the next is requested. */
   seal(block: Block): AsyncGenerator<Block, void>
-  /** The same for a leaf that is kept encrypted already: only what hides its length. */
+  /** For a leaf that is already stored encrypted: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
   /** Links of a node to blocks that were not given: it can't be sealed before they are. */
   missing(node: Uint8Array): readonly Link[]
-  /** Once all blocks were given: the rest of what is kept, its root last. */
+  /** Call after the last block. Yields the remaining blocks, the root last. */
   end(root: Pick<Root, 'cid' | 'size'>, digests?: CID): AsyncGenerator<Block, Root>
 }
 
@@ -38,7 +38,7 @@ export interface KeptLeaf {
 }
 
 export interface SealerOptions {
-  /** Of who may open the tree, if that is not the owner of its blocks. */
+  /** The key for the head, if it differs from the owner's, as for a share link. */
   headSecret?: Uint8Array
   endsMs?: number
 }
@@ -50,7 +50,7 @@ export function createSealer(
   const key = keyFor(secret, 'blocks')
   const scratch = newScratch()
   const set = newBlockSet()
-  /** Of the blocks that nothing has linked to yet, and how often each came: each time it is linked to. */
+  /** Blocks awaiting a parent, with the number of links still expected. */
   const open = new Map<string, { access: Uint8Array; times: number }>()
 
   const note = (cid: CID, access: Uint8Array): void => {

@@ -10,7 +10,7 @@ export const SECRET_BYTES = 32
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
-/** A key for one use: who has it can work out neither the secret nor the keys for others. */
+/** Derives the key for one purpose. It reveals neither the secret nor the other keys. */
 export function keyFor(secret: Uint8Array, use: string): Uint8Array {
   if (secret.length !== SECRET_BYTES)
     throw new RangeError(`a secret has ${SECRET_BYTES} bytes, not ${secret.length}`)
@@ -23,11 +23,11 @@ export function keyed(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Ar
 
 export interface Small {
   use: string
-  /** Known to who opens it, and bound to it. */
+  /** Additional authenticated data. */
   about: Uint8Array
 }
 
-/** The same text about the same thing gives the same bytes: its nonce follows from both. */
+/** Deterministic encryption: the nonce is derived from the text and the associated data. */
 export async function sealSmall(secret: Uint8Array, text: Uint8Array, { use, about }: Small) {
   const nonce = keyed(keyFor(secret, `${use} nonce`), about, text).subarray(0, NONCE_BYTES)
   const box = { key: keyFor(secret, use), nonce, about }

@@ -7,7 +7,7 @@ import { openSmall, sealSmall } from './keys.ts'
 
 /** What a hidden name or label begins with. */
 export const HIDDEN_PREFIX = 'encrypted:'
-/** Lengths are told in steps of so many bytes. */
+/** Padding granularity in bytes. */
 const STEP_BYTES = 32
 
 export async function sealLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
@@ -28,7 +28,7 @@ export async function openLabel(secret: Uint8Array, root: CID, label: string): P
 const NAME_BYTES_MAX = 155
 const OF_NAME = { use: 'ref', about: new Uint8Array(0) }
 
-/** What members call a name: the same each time, so that it is found again. Undefined for a longer one. */
+/** Encrypts a name deterministically, so that it can be looked up. Undefined if it is too long. */
 export async function hideName(secret: Uint8Array, name: string): Promise<string | undefined> {
   const text = utf8.encode(name)
   if (text.length > NAME_BYTES_MAX) return undefined

@@ -41,7 +41,7 @@ export async function sealNode(
   return { cid: cidOf(sealed, { codec: 'dag-pb' }), bytes: sealed }
 }
 
-/** Each once, by their hashes, so that neither names nor their order are told, and sizes in steps. */
+/** The visible links: deduplicated, sorted by hash to hide names and order, and with padded sizes. */
 function shownLinks(links: readonly Link[], below: readonly Uint8Array[]): Link[] {
   const shown = new Map<string, Link>()
   for (const [i, { cid: bytes, size }] of links.entries()) {

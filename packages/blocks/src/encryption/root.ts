@@ -21,7 +21,7 @@ const ROOT_BYTES_MAX = 256
 const NUMBERS_BYTES = 16
 const NOTHING = new Uint8Array(0)
 
-/** A plain block, and what it takes to read it. */
+/** The CID of a plain block, and its access. */
 export interface Place {
   readonly cid: CID
   readonly access: Uint8Array

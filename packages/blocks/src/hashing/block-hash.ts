@@ -16,19 +16,18 @@ import type { BlockJob } from './worker-main.ts'
 
 export type HashName = BlockJob['name']
 
-/** From this size on a hash is made in a thread. On a slow core it takes 160 us, far more than that costs. */
+/**
+ * Blocks of at least this size are hashed in a worker: 160 µs on a slow core, far above the hand-off cost.
+ */
 export const ASIDE_BYTES_MIN = 64 * 1024
 
 /** One thread would leave half of two cores unused. A third would compete with the event loop. */
 const THREADS_MAX = 2
-/**
- * How much lower the threads' priority is than that of the event loop, which must not wait for a core. Only
- * these threads have it: a low priority in libuv's or V8's threads would hold up whoever waits for them.
- */
+/** Added to the threads' nice value, so that the event loop never waits for a core. */
 const NICER = 10
-/** Batches that each thread is given ahead, because the event loop may be late by one hash. */
+/** Batches queued per thread, so that it stays busy when the event loop is late. */
 const BATCHES_A_THREAD = 2
-/** Blocks that somebody waits to read have a thread with full priority, while no more wait for it. */
+/** Foreground reads use a full-priority thread while fewer than this many are queued for it. */
 const READS_WAITING_MAX = 8
 /** Jobs that may wait for a thread. Their callers hold the bytes already. Further ones are refused. */
 const WAITING_MAX = 65_536
@@ -39,7 +38,7 @@ interface Job {
   resolve(digest: string): void
 }
 
-/** Threads of one priority, and the jobs that wait for them. */
+/** Threads of one priority, and their queue. */
 interface Pool {
   threads: HashWorker[]
   threadsMax: number
@@ -48,7 +47,7 @@ interface Pool {
 }
 
 interface Pools {
-  /** Undefined where Node alone hashes as quickly. Else a batch has as many blocks as go side by side. */
+  /** The multi-buffer variant, whose width is the batch size. Undefined if OpenSSL is as fast. */
   chosen: Chosen | undefined
   reads: Pool
   others: Pool
@@ -60,8 +59,8 @@ let pools: Pools | undefined
 let broken = false
 
 /**
- * The digest, in hex. `bytes` must not change until then.
- * @param isRead somebody waits to read them, so it does not queue behind puts and repairs
+ * The digest in hex. `bytes` must not change until it resolves.
+ * @param isRead a reader is waiting, so do not queue behind puts and repairs
  * @throws CairnError BUSY
  */
 export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
@@ -103,7 +102,7 @@ function createPools(): Pools {
 function dispatch(pool: Pool): void {
   const { threads, waiting } = pool
   while (waiting.isDue) {
-    // Part of a batch takes as long as a whole one, and may yet fill up while a thread works.
+    // A partial batch costs as much as a full one, and may fill up while a thread is busy.
     if (!waiting.isWhole && threads.some(({ pending }) => pending > 0)) return
     const thread = leastBusy(pool)
     if (thread.pending === BATCHES_A_THREAD) return

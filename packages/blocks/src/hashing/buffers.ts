@@ -18,7 +18,7 @@ export const blockBuffers = createBuffers({
   make: (length) => (length < SHARED_BYTES_MIN ? Buffer.allocUnsafeSlow(length) : paged(length))
 })
 
-/** Memory that can grow begins at a page of its own. No other memory is sure to do so. */
+/** Allocates page-aligned shared memory. Only growable buffers are guaranteed to be aligned. */
 export function paged(length: number): Buffer {
   noteGarbage(length) // V8 does not count shared memory, and would let it pile up
   return Buffer.from(new SharedArrayBuffer(length, { maxByteLength: length }), 0, length)
@@ -35,9 +35,8 @@ export function isShared(buffer: ArrayBufferLike): buffer is SharedArrayBuffer {
 }
 
 /**
- * Frees what a socket brought at once, and not at a collection. The next piece then gets memory that is still
- * in the processor's caches, and V8 has no reason to mark its whole heap. The bytes are gone from then on.
- * Memory that others may use, too, is left to the collector.
+ * Frees a socket buffer now instead of at the next GC, which keeps allocations cache-hot and avoids full
+ * collections. The bytes become unusable. Buffers that may be shared are left alone.
  */
 export function freeNow({ buffer, length }: Uint8Array): void {
   if (buffer.byteLength === length && 'transfer' in buffer) (buffer as Movable).transfer(0)

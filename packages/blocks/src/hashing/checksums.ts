@@ -11,7 +11,7 @@ import { type Sum, type SumName, sumFactory } from './worker-main.ts'
 
 export type { Sum, SumName }
 
-/** The sum of one file. It has to be ended, once, whatever becomes of the file. */
+/** The running checksum of one file. It must be ended exactly once, even on failure. */
 export interface RunningSum {
   /** Bytes in shared memory are read where they are: they must not change until the promise resolves. */
   add(bytes: Uint8Array): Promise<void>
@@ -19,7 +19,7 @@ export interface RunningSum {
   end(): Promise<string>
 }
 
-/** The kinds of those that are cyclic. */
+/** The CRC variants, by name. */
 export const CRCS = { crc32: CRC32, crc32c: CRC32C, crc64nvme: CRC64NVME } as const
 
 function programOf(name: SumName): CrcProgram | undefined {
@@ -28,7 +28,7 @@ function programOf(name: SumName): CrcProgram | undefined {
 
 const startSum = sumFactory({ createHash }, zlib, crcBy)
 
-/** Computed by who calls it: for what is short. */
+/** An inline checksum, for short inputs. */
 export function createSum(name: SumName): Sum {
   return startSum({ name, program: programOf(name) })
 }

@@ -31,8 +31,8 @@ export function crcProgram(kind: CrcKind): CrcProgram {
 }
 
 /**
- * What takes bytes into a checksum that began with all bits set, and ends with all turned. A thread is
- * started from the text of this function, so all that it uses is passed in.
+ * Returns the CRC update function; the caller applies the initial and final inversion. Workers run this
+ * function's source text, so all its dependencies are parameters.
  */
 export function crcBy({ module, tables, pieces }: CrcProgram): (crc: bigint, bytes: Uint8Array) => bigint {
   const { exports } = new WebAssembly.Instance(module)

@@ -4,9 +4,9 @@
  * time.
  */
 
-/** How long the next block is waited for, ms. A cable of a gigabit brings one in nine. */
+/** Wait for the next block, ms. A gigabit link delivers one every 9 ms. */
 const NEXT_MS = 12
-/** After a wait that left most of a batch empty, so many batches wait for nothing. */
+/** Number of batches that skip the wait after a fruitless one. */
 export const IMPATIENT_BATCHES = 8
 /** A shorter block is hashed in far less time than a wait would take. */
 const WORTH_BYTES_MIN = 256 * 1024

@@ -9,7 +9,7 @@ import { type Code, constant, list, program, unsigned } from './wasm.ts'
 
 export type Width = 4 | 8
 
-/** Where the memory has what. K, W and the state have each word once for each block. */
+/** Memory layout. K, W and the state hold each word once per lane. */
 export interface Places {
   constants: number
   state: number
@@ -20,7 +20,7 @@ export interface Places {
   bytes: number
 }
 
-/** The pieces are a line of the cache further apart than they are long, or all would want the same lines. */
+/** Lane buffers are offset by an extra cache line, to avoid cache set conflicts. */
 export const PLACES: Places = { constants: 0, state: 4_096, pieces: 8_192, apart: 16_448, bytes: 16_384 }
 const SCHEDULE_AT = 2_048
 /** a … h between two turns. */

@@ -7,19 +7,21 @@ import { setFlagsFromString } from 'node:v8'
 import { isV8TuningEnabled } from '../memory/v8-opt-in.ts'
 import { lanesProgram, PLACES, type Places, type Width } from './simd-program.ts'
 
-/** A processor without them reaches half of this, one with them twice as much. MiB a second. */
+/** Threshold in MiB/s. CPUs without SHA instructions reach half of it, others twice as much. */
 const SHA_INSTRUCTIONS_RATE = 800
-/** What is tried is tried so often, with so many bytes. The quickest try counts: others were interrupted. */
+/** Repetitions and size of each measurement. The fastest run counts. */
 const TRIES = 6
 const TRIED_BYTES = 131_072
 
 /**
- * V8 makes AVX2 of pairs of vectors only when it is told to, and calls that an experiment. So it is told only
- * in the versions that were tried, those of Node 22 and 24, and only while it compiles this program.
+ * V8 fuses vector pairs into AVX2 only with an experimental flag. It is set only after opt-in, on the tested
+ * versions (Node 22 and 24), and while this module compiles.
  */
 const WIDENS = process.arch === 'x64' && /^(12\.4|13\.6)\./.test(process.versions.v8)
 const WIDE_FLAGS = WIDENS ? ['experimental-wasm-revectorize'] : []
-/** By these V8 makes slow code first and quick code later, when it can be neither widened nor tried. */
+/**
+ * Tiered and lazy compilation are disabled meanwhile: they would prevent fusing and distort the measurement.
+ */
 const LATE_FLAGS = ['liftoff', 'wasm-lazy-compilation']
 
 function leastMs(work: () => unknown): number {
@@ -31,13 +33,13 @@ function leastMs(work: () => unknown): number {
   return Math.min(...Array.from({ length: TRIES }, once))
 }
 
-/** By trying, since no system tells it in the same way. Takes about a millisecond. */
+/** Detects SHA instructions by timing, since there is no portable query. Takes about a millisecond. */
 export function hasShaInstructions(digest: typeof hash = hash): boolean {
   const bytes = new Uint8Array(TRIED_BYTES)
   return (1_000 / leastMs(() => digest('sha256', bytes))) * (TRIED_BYTES / 2 ** 20) > SHA_INSTRUCTIONS_RATE
 }
 
-/** What the threads are given: the program, and what its memory begins with. */
+/** The compiled module and initial memory contents, as passed to workers. */
 export interface Lanes {
   module: WebAssembly.Module
   width: Width
@@ -75,7 +77,7 @@ function compile(bytes: Uint8Array<ArrayBuffer>): WebAssembly.Module {
 
 export interface Chosen {
   lanes: Lanes
-  /** The fewest blocks that are hashed sooner side by side than one by one. */
+  /** The smallest batch that beats hashing the blocks one by one. */
   least: number
 }
 
@@ -102,8 +104,8 @@ export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
 }
 
 /**
- * Hashes up to `width` blocks of one length, into hex. A thread is started from the text of this function, so
- * all that it uses is passed in.
+ * Returns a function that hashes up to `width` equally long blocks. Workers run this function's source text,
+ * so all its dependencies are parameters.
  */
 export function hashBeside(lanes: Lanes): (blocks: readonly Uint8Array[]) => string[] {
   const { module, width, constants, start, places } = lanes

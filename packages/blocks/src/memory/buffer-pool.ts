@@ -9,11 +9,11 @@ const UNUSED_MS = 5_000
 export interface Buffers {
   /** A buffer of exactly this length, with any content. If it is never given back, the collector takes it. */
   take(length: number): Uint8Array
-  /** One user of the buffer, or of a part of it, is done. Memory that is not from here is ignored. */
+  /** Releases one reference to the buffer that contains these bytes. Ignores foreign memory. */
   give(bytes: Uint8Array): void
-  /** Adds a user of the buffer, who must give it back too. */
+  /** Adds a reference, which must also be released. */
   share(bytes: Uint8Array): void
-  /** Whether the bytes lie in a buffer that was taken from here, and is still used. */
+  /** Whether the bytes are in a buffer that is currently on loan from this pool. */
   has(bytes: Uint8Array): boolean
 }
 
@@ -30,7 +30,7 @@ export interface BuffersOptions {
 
 interface Shelf {
   readonly free: Uint8Array[]
-  /** The fewest buffers that lay unused since the last look. Those were not needed. */
+  /** Low-water mark of the free list since the last trim. */
   least: number
 }
 

@@ -8,14 +8,14 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm'
 import { enableV8Tuning, isV8TuningEnabled } from './v8-opt-in.ts'
 
-/** The bytes between two collections. With 8 MiB full collections come half as often, with 16 no less. */
+/** Bytes between forced collections. At 8 MiB, full collections only halve; at 16 MiB there is no gain. */
 const BETWEEN_BYTES = 4 * 1024 * 1024
 
 type Collect = (options: { type: 'minor' }) => void
 
 let collect: Collect | undefined
 let bytes = 0
-/** Of the young generation's halves, bytes; 0 while V8 decides. */
+/** Target semi-space size in bytes; 0 while V8 decides. */
 let wanted = 0
 
 /**
@@ -33,30 +33,21 @@ export function noteGarbage(length: number): void {
 /** The number of objects that survive a collection. V8 then makes the young generation larger. */
 const SURVIVORS = 16_384
 const ROUNDS_MAX = 64
-/**
- * With so many young collections within this time, ms, there is work, also where others leave this process
- * little of the processor. An idle node has one in some seconds.
- */
+/** This many minor collections within this time, ms, mean that the process is busy. */
 const BUSY_COLLECTIONS = 16
 const BUSY_MS = 8_000
-/**
- * Bytes by which the old generation may grow until a full collection. V8 would let it grow threefold. Small
- * blocks on their way outlive young collections, and are garbage there.
- */
+/** Old generation growth before a full collection, bytes. V8's default would be threefold. */
 const GROWTH_BYTES = 24 * 1024 * 1024
 /** Where much lives each full collection takes long, and has to be worth it. */
 const GROWTH_PERCENT_MIN = 25
 const GROWTH_PERCENT_MAX = 100
 
 /**
- * Makes the young generation so large whenever there is work; call it before other modules are loaded. It
- * begins at 1 MiB, where work on many small blocks is collected every few milliseconds, thousands of times;
- * and loading modules makes it 16 MiB, where buffers of blocks live longer: 30 MB more for a node. From then
- * on the event loop collects it alone: other threads may wait long for a core, and it would wait for them.
- *
- * After some idle seconds V8 makes it as small as it began. That saves memory, and would last for ever.
- *
- * What outlives it is garbage before long, and the old generation is kept from filling up with it.
+ * Sets the young generation's semi-space size, and opts in to V8 tuning. Call it before loading other
+ * modules. At V8's initial 1 MiB, work on small blocks collects every few milliseconds; at the 16 MiB reached
+ * by loading modules, a node needs 30 MB more.
+ * It also regrows the space after V8 shrinks it when idle, disables parallel scavenging (helper threads may
+ * wait long for a core), and bounds the growth of the old generation.
  */
 export function setYoung(semiSpaceBytes: number): void {
   enableV8Tuning()
@@ -89,7 +80,7 @@ function grow(): void {
   keepYoung()
 }
 
-/** What Node tells of a collection; its types lack the detail. */
+/** A GC performance entry. Node's types omit `detail`. */
 type Collected = PerformanceEntry & { detail?: { kind: number } }
 
 function watchCollections(): void {
@@ -108,7 +99,7 @@ function watchCollections(): void {
   observer.observe({ entryTypes: ['gc'] })
 }
 
-/** Call this when a thread that you started runs: V8 then lets the young of all threads grow again. */
+/** Call when a new worker thread is online: starting one resets V8's growth factor for all threads. */
 export function keepYoung(): void {
   if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
@@ -119,7 +110,7 @@ function semiSpace(): number {
   return (space?.space_size ?? Number.POSITIVE_INFINITY) / 2
 }
 
-/** V8's own `gc`, which is there for those who ask for it. */
+/** Obtains V8's `gc` function. */
 function collector(): Collect {
   setFlagsFromString('--expose-gc')
   const gc: unknown = runInNewContext('gc')

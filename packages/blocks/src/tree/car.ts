@@ -18,9 +18,7 @@ export const CAR_ROOTS_MAX = 1024
 /** The longest CID. One of sha2-512 with the longest codec takes 77 bytes. */
 const CID_BYTES_MAX = 128
 const SECTION_BYTES_MAX = BLOCK_BYTES_MAX + CID_BYTES_MAX
-/**
- * Smaller blocks are gathered up to this size, so that consumers get no crumbs. Larger ones are not copied.
- */
+/** Smaller blocks are coalesced into writes of this size. Larger ones are not copied. */
 const GATHER_BYTES = 64 * 1024
 /** The length before a section that is shorter than that takes three bytes. */
 const LENGTH_BYTES_HERE = 3
@@ -213,7 +211,7 @@ class Input {
     return this.left === Number.POSITIVE_INFINITY || badCar('it is cut short')
   }
 
-  /** The next block, if it is small and all of it has come: thousands of them need no promise. */
+  /** Synchronous fast path for a small block that is completely buffered. */
   blockHere(): Block | undefined {
     const piece = this.#piece
     let length = 0

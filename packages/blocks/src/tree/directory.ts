@@ -78,15 +78,15 @@ export type TreeEntry =
       readonly size?: number
       /** The root of the content where it is known: its blocks are kept already, and it is not read. */
       readonly known?: Root
-      /** Asked when reading the content fails. True when the tree goes on without this file. */
+      /** Called when reading the content fails. Return true to continue without this file. */
       readonly skip?: (cause: unknown) => boolean
     })
   | (InTree & { readonly type: 'symlink'; readonly target: string | Uint8Array })
 
 export interface TreeOptions extends WriteOptions {
-  /** Told of each file once its last block was used. */
+  /** Called for each file after its last block. */
   onFile?: (path: readonly string[], file: Root) => void
-  /** Told when a file is skipped after some of its blocks were given. Nothing links to those. */
+  /** Called when a file is skipped after some of its blocks were yielded. Nothing links to those. */
   onLoose?: () => void
 }
 
@@ -134,8 +134,8 @@ export async function* treeBlocks(
 type Leaf = Exclude<TreeEntry, { type: 'directory' }>
 
 /**
- * The blocks of a file that is read at once, without the generators that a long one passes through: of ten
- * thousand files these took half of the time. Without a root it is skipped.
+ * Fast path for a small file, without generators, which took half the time for 10,000 files. No root means
+ * that the file is skipped.
  */
 function smallFile(
   entry: Leaf,

@@ -22,7 +22,7 @@ export interface WriteOptions {
   chunkBytes?: number
   /** The number of links in each node of a file. The profile has 1,024. */
   linksPerNode?: number
-  /** Makes the leaves of a file in place of what `hash` and `chunkBytes` say, unless it gives none. */
+  /** Overrides leaf creation, ignoring `hash` and `chunkBytes`, unless it returns undefined. */
   leaves?: ((source: ByteSource) => AsyncIterable<Block> | undefined) | undefined
 }
 
@@ -88,7 +88,7 @@ export function chunks(bytes: number, memory?: Memory): (source: ByteSource) => 
         piece = piece.subarray(cut.length)
       }
       if (piece.length === 0) continue
-      // the first bytes of all may be a whole file, which needs no room for a chunk
+      // The first bytes may be the whole file, so do not allocate a full chunk yet.
       const isSmall = have === 0 && (none || memory === undefined)
       part = isSmall ? new Uint8Array(piece) : filled({ part, have }, piece, { bytes, memory })
       have += piece.length
@@ -97,7 +97,7 @@ export function chunks(bytes: number, memory?: Memory): (source: ByteSource) => 
   }
 }
 
-/** Writes `more` after the first `have` bytes of the part, which then gets the room of a whole chunk. */
+/** Appends `more` to the first `have` bytes of the part, growing it to a full chunk. */
 function filled(
   { part, have }: { part: Uint8Array; have: number },
   more: Uint8Array,

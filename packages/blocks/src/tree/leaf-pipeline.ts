@@ -17,7 +17,7 @@ export interface LeavesOptions {
   ahead?: () => number
   /** Something else that is done with each chunk before it is given. */
   beside?: (bytes: Uint8Array, start: number) => Promise<unknown>
-  /** Their memory is used again once the next is asked for. Else who is done with a leaf gives it back. */
+  /** Reuse a leaf's buffer once the next is requested. Otherwise the consumer returns it to the pool. */
   reuse?: boolean
 }
 

@@ -7,9 +7,9 @@ import type { CID } from 'multiformats/cid'
 import { CODECS, type GetBlock, isInlined, keyOf } from '../dag/cid.ts'
 import { cidOfLink, readNode } from '../dag/unixfs.ts'
 
-/** Nodes on their way at once. More are asked for when half have come, so that they share requests. */
+/** Maximum fetches in flight. Refilled when half have arrived, so that they share requests. */
 export const ASKED_MAX = 64
-/** No more are asked for while so many, or so many bytes, have come and wait for the walk. */
+/** Prefetching pauses while this many nodes or bytes await the walk. */
 export const HELD_MAX = 1_024
 const HELD_BYTES_MAX = 8 * 1024 * 1024
 /** Nodes that are known and not asked for yet. Of more, the furthest are left to the walk. */
@@ -32,7 +32,7 @@ export interface NodePrefetch {
 export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
   /** What the walk has not asked for yet. */
   const ahead = new Map<string, Ahead>()
-  /** Those of them that nobody was asked for, the nearest first. */
+  /** The nodes not yet fetched, nearest first. */
   const known: Ahead[] = []
   const held = { count: 0, bytes: 0 }
   let asked = 0

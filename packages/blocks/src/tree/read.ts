@@ -17,7 +17,7 @@ export interface Stat {
   readonly dagSize: number
 }
 
-/** What `cid` is, told from its one block. */
+/** The type and size of `cid`, from its root block alone. */
 export async function stat(cid: CID, getBlock: GetBlock): Promise<Stat> {
   if (folderOf(cid) !== undefined) return { cid, type: 'directory', size: undefined, dagSize: 0 }
   const bytes = await bytesAt(checkReadable(cid), getBlock)
@@ -42,10 +42,8 @@ function sizeOf(node: UnixfsNode): number | undefined {
 }
 
 /**
- * The entries of a directory, sharded or not. Those of a sharded one come in the order of the names' hashes.
- * Entries that no directory may hold, or that are no files, are told to `onLeftOut`, or else by an error
- * after all others.
- *
+ * The entries of a directory; those of a sharded one in hash order. Invalid entries are reported to
+ * `onLeftOut`, or else by an error after all others.
  * @throws CairnError BAD_DAG, UNSAFE_PATH
  */
 export async function* readDirectory(

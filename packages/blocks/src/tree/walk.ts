@@ -30,8 +30,8 @@ export interface WalkOptions {
   readAhead?: number
   entriesMax?: number
   /**
-   * Told of each entry that no directory may hold or that is no file, and of each object whose key can't be a
-   * path; without it, an error tells of them at the end.
+   * Called for each invalid entry, and each object whose key is not a valid path. Without it, they are
+   * reported by an error at the end.
    */
   onLeftOut?: LeaveOut
 }
@@ -217,12 +217,10 @@ export interface DagOptions {
 }
 
 /**
- * Every block of the DAG below `cid`, itself first, depth first in the order of the links. A block comes
- * once, where it is met first; a leaf may come again after half a million different ones. What `skip` knows
- * is left out, with all that is below it; so is a link to what no block here can be named by. A leaf that is
- * `unread` comes without its bytes, so that only what leads to others is asked for ahead.
- *
- * @throws CairnError BAD_DAG for a block that is not what its CID says
+ * Every block of the DAG below `cid`, depth first in link order, the root first. Blocks are deduplicated,
+ * leaves only up to half a million. Omits the subtrees that `skip` selects, and links with unsupported
+ * hashes. With `unread`, leaves are yielded without their bytes.
+ * @throws CairnError BAD_DAG for a block that does not match its codec
  */
 export async function* dagBlocks(
   cid: CID,

@@ -8,7 +8,7 @@ import type { FetchBlock } from './fetch-blocks.ts'
 /** How long the head of an answer may take, ms. A member that does not have the block looks for it. */
 const ANSWER_MS = 30_000
 
-/** @param next asked for what the server does not give; undefined where there is nobody else */
+/** @param next the fallback for blocks that the server does not return, if any */
 export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | undefined): FetchBlock {
   let isAway = false
   const ask: FetchBlock = async (cid, { signal } = {}) => {
@@ -36,7 +36,7 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
     return ask(cid, options).catch((error: unknown) => {
       options?.signal?.throwIfAborted()
       return next(cid, options).catch(() => {
-        throw error // the server that the link names says best what became of it
+        throw error // the link's own server gives the most useful error
       })
     })
   }

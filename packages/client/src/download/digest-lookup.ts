@@ -47,7 +47,7 @@ async function* filesOf(records: Records, pin: Pin): AsyncGenerator<Digested, vo
   for await (const file of readRecord(bytes)) if (!contradicted(file)) yield file
 }
 
-/** Whether the CID itself says that a digest is another: of a file of one block it holds one. */
+/** Whether a digest contradicts the CID, which contains the hash of a single-block file. */
 function contradicted({ cid, digests }: Digested): boolean {
   if (cid.code !== CODECS.raw) return false
   const name = cid.multihash.code === 0x12 ? 'sha256' : cid.multihash.code === 0x13 ? 'sha512' : undefined
@@ -82,7 +82,7 @@ export async function* findByDigest(
   if (failure !== undefined) throw failure.error
 }
 
-/** A file of one block has a digest for its name: it is found though nobody kept digests. */
+/** A single-block file is found by its CID's hash, even without a digest record. */
 function isNamedBy({ code, multihash }: CID, { name, hex }: NamedDigest): boolean {
   const hash = name === 'sha256' ? 0x12 : name === 'sha512' ? 0x13 : undefined
   return code === CODECS.raw && multihash.code === hash && toHex(multihash.digest) === hex
@@ -114,7 +114,7 @@ export async function digestsByCid(
       failure ??= { error }
     }
   }
-  // what a record that can't be read might have said must not look like nothing
+  // An unreadable record must not be reported as "no digests".
   if (wanted.size > 0 && failure !== undefined) throw failure.error
   return found
 }

@@ -19,34 +19,28 @@ import { toNodeInfo, toPeers } from '../nodes/json.ts'
 import { AVOID_MS, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { placedAmong } from '../nodes/placement.ts'
 
-/**
- * How many blocks must be asked for before it is worth finding out who is there. For a small file that costs
- * more than it saves.
- */
+/** Blocks requested before holder discovery is worth its cost. */
 const WORTH_BLOCKS = 16
-/** How often to look who is there while blocks are asked for, ms. Members come and go. */
+/** Refresh interval of the member list, ms. */
 const LOOK_MS = 60_000
-/** How long blocks wait for the first look, ms. They could all go through a node that has to ask as well. */
+/** How long blocks wait for the first discovery, ms. */
 const SOON_MS = 200
-/** How long the node may take to tell who is there, and a member to say who it is, ms. */
+/** Timeout for the member list and for identity checks, ms. */
 const LOOK_LIMIT_MS = 5_000
 const CHECK_MS = 1_000
-/** How many members are asked at once who they are. */
+/** Concurrent identity checks. */
 const CHECKS_MAX = 8
-/** How much of each slot's order is kept at the least. In a network with more copies, as many as those. */
+/** Minimum cached length of a slot's preference list. A higher replication factor raises it. */
 const DEPTH = 4
 
-/** A holder counts as late after four times what holders usually make one wait, and not before, ms. */
+/** A holder is late after this multiple of the usual latency, but not before the minimum, ms. */
 const LATE_TIMES = 4
 const LATE_MS = 500
 
-/**
- * For which a holder is left alone at first, ms: it may have been late once. Doubled each time, up to
- * AVOID_MS.
- */
+/** Initial backoff for a failed holder, ms. It doubles up to AVOID_MS. */
 export const REST_MS = 1_000
 
-/** A member that answers to its name, and what was seen of it. */
+/** A holder with a confirmed identity, and its statistics. */
 export interface Source {
   readonly node: NodeAt
   /** How many requests are under way, and how many blocks of them are not here yet. */
@@ -54,7 +48,7 @@ export interface Source {
   blocks: number
   /** How long a block took lately, ms. Undefined until one came. */
   msPerBlock: number | undefined
-  /** Until when it is left alone, and for how long the next time that it fails, ms. */
+  /** End of the current backoff, and the length of the next one, ms. */
   restUntilMs: number
   restMs: number
 }
@@ -62,37 +56,37 @@ export interface Source {
 export interface Direct {
   /** Rises whenever `holdersOf` may give others. */
   readonly version: number
-  /** Those of a slot's holders that can be asked straight, best first, whether they rest or not. */
+  /** The slot's directly reachable holders, best first, including those in backoff. */
   holdersOf(slot: number): readonly Source[]
-  /** Called for each block that is wanted. From time to time it looks who is there. */
+  /** Called for each requested block. Periodically refreshes the member list. */
   wanted(): void
   /** How many sources there are. */
   readonly size: number
-  /** Whether it is being found out for the first time who can be asked. That may be known in a moment. */
+  /** Whether the first discovery is in progress. */
   readonly soon: boolean
-  /** A holder that gives nothing for this long is passed over, ms. The next one has the block, too. */
+  /** Stall timeout for a holder, ms. */
   readonly lateMs: number
-  /** Notes how long a holder that gave everything made its reader wait at a time. */
+  /** Records the longest gap in a successful response. */
   noteGap(ms: number): void
   /** When another holder is asked, too, because one is late. */
   readonly hedge: Hedge
 }
 
 interface View {
-  /** The node that told of it. */
+  /** The node that supplied this view. */
   readonly by: NodeAt
   readonly self: PeerId
   readonly api: number
   readonly copies: number
   readonly placement: Placement
-  /** Where members say that they can be asked, if that may be tried. */
+  /** The advertised API addresses that may be tried. */
   readonly urls: Map<PeerId, string>
 }
 
-/** @param onChange others may be asked than before, or will not be after all */
+/** @param onChange called when the set of sources changes, or discovery ends */
 export function createDirect(nodes: Nodes, onChange: () => void): Direct {
   const sources = new Map<PeerId, Source>()
-  /** Members that are asked who they are, and those that did not say it: until when that is left so. */
+  /** Nodes with a pending or failed identity check, and when to retry. */
   const doubted = new Map<PeerId, number>()
   let view: View | undefined
   let wanted = 0
@@ -191,7 +185,7 @@ function newSource(node: NodeAt): Source {
   return { node, requests: 0, blocks: 0, msPerBlock: undefined, restUntilMs: 0, restMs: REST_MS }
 }
 
-/** Undefined when it can't be had: blocks come through the nodes that are known then. */
+/** Undefined on failure; blocks then come through the configured nodes. */
 async function viewOf(by: NodeAt, nodes: Nodes): Promise<View | undefined> {
   try {
     const signal = AbortSignal.timeout(LOOK_LIMIT_MS)
@@ -214,7 +208,7 @@ async function viewOf(by: NodeAt, nodes: Nodes): Promise<View | undefined> {
   }
 }
 
-/** Of loopback only where the node that told it is there too: else it is another machine's. */
+/** Accepts a loopback address only if the reporting node is on loopback too. */
 function urlOf(http: string | null | undefined, near: boolean): string | undefined {
   const url = URL.parse(http ?? '')
   if (url === null || !/^https?:$/.test(url.protocol) || url.pathname !== '/') return undefined
@@ -225,7 +219,7 @@ function isLoopback({ hostname }: URL): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d+\.\d+\.\d+$/.test(hostname)
 }
 
-/** Undefined for what no block may be named by: nodes say what is wrong with it. */
+/** Undefined for an unsupported hash. The node then reports the error. */
 export function slotFor(cid: CID): number | undefined {
   try {
     return slotOf(keyOf(cid))

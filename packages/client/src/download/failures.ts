@@ -8,10 +8,7 @@ import type { PendingBlock, Queue } from './pending-blocks.ts'
 /** Times that a busy node is asked again for one block. */
 const BUSY_RETRIES_MAX = 20
 
-/**
- * What went wrong with a request: the node said so itself, it could not be reached, it made no progress, the
- * answer broke off, or what came is not what was asked for.
- */
+/** The kind of failure: an error response, unreachable, stalled, truncated, or wrong content. */
 interface Failure {
   readonly type: 'said' | 'unreachable' | 'stalled' | 'torn' | 'wrong'
   readonly error: CairnError
@@ -38,7 +35,7 @@ export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; st
   }
 }
 
-/** What a node may say of one block, which leaves the others of the request open. */
+/** Error codes that concern one block, not the rest of the request. */
 const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
   'NO_PROVIDER',
   'NOT_FOUND',
@@ -47,7 +44,7 @@ const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
   'BAD_CID'
 ])
 
-/** What a holder didn't give when it was asked straight is asked of the next, or of the nodes given. */
+/** Requeues the blocks that a holder failed to deliver, for the next holder or the configured nodes. */
 export function passOver(
   queue: Queue,
   { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: PendingBlock[] }
@@ -62,7 +59,7 @@ export function passOver(
   queue.waiting.unshift(...left)
 }
 
-/** Decides what a failed request says of the node, and of each block that it left. */
+/** Attributes a failed request to the node and to its undelivered blocks. */
 export function blame(
   queue: Queue,
   { node, failure, left, got }: { node: NodeAt; failure: Failure; left: PendingBlock[]; got: number }
@@ -85,7 +82,7 @@ export function blame(
 
 /** How many of those left this node is not asked for again. */
 function blamedOf(type: Failure['type'], ofOne: boolean, got: number): number {
-  // torn after some progress: asked again the next block comes first, and the node can say what is wrong
+  // Truncated after some progress: retry, so that the node can report the error for the next block.
   if (type === 'torn' && got > 0) return 0
   return ofOne || type === 'wrong' || got > 0 ? 1 : Number.POSITIVE_INFINITY
 }

@@ -21,12 +21,12 @@ const BLOCKS_PATH = '/v1/blocks'
 
 /** Without progress for so long, the next node is asked, ms. */
 export const STALL_MS = 5_000
-/** The last node that is left gets so many times as long: it may be looking for the block itself. */
+/** Timeout multiplier for the last remaining node, which may be searching for the block itself. */
 const LAST_NODE_PATIENCE = 6
 
 export interface FetchOptions {
   signal?: AbortSignal | undefined
-  /** `OWNER/NAME` of what it is part of: a node asks the mirrors of that too. */
+  /** `OWNER/NAME` of the enclosing ref, so that the node also tries its mirrors. */
   ref?: string | undefined
 }
 
@@ -34,7 +34,7 @@ export type FetchBlock = (cid: CID, options?: FetchOptions) => Promise<Uint8Arra
 
 export interface FetchHow {
   stallMs?: number | undefined
-  /** Holders are asked straight, where that can be. */
+  /** Read directly from holders where possible. */
   direct: boolean
 }
 
@@ -51,7 +51,7 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
   return (cid, { signal, ref } = {}) => {
     if (signal?.aborted) return Promise.reject(signal.reason)
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
-    // what is read by a name may be at mirrors, which nodes know of, and count reads for
+    // Reads by name go through a node, which knows the mirrors and counts the reads.
     const slot = queue.direct === undefined || ref !== undefined ? undefined : slotFor(cid)
     addPending(queue, { cid, slot, ref, signal, resolve, reject })
     if (slot !== undefined) queue.direct?.wanted()
@@ -60,9 +60,7 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
   }
 }
 
-/**
- * A turn of the event loop, where it can be had: who walks over a tree asks for blocks promise by promise.
- */
+/** Defers by an event loop turn where possible, since tree walks request blocks across many microtasks. */
 const afterTurn = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
 /** Sends after the current turn, so that what it asks for goes together. */
@@ -131,7 +129,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     : undefined
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {
-      // a holder need not hash what is hashed here; one that was given is asked for good copies
+      // A holder may skip verification, since it happens here. A configured node must verify.
       path: source === undefined ? BLOCKS_PATH : `${BLOCKS_PATH}?verify=reader`,
       body: JSON.stringify({ cids: wanted.map(({ cid }) => cid.toString()), ref: wanted[0]?.ref }),
       signal: guard.signal
@@ -166,7 +164,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   }
 }
 
-/** Asked for the block again in the usual way, a holder looks at its copy, and mends it if it is damaged. */
+/** Requests the block again with verification, so that the holder detects and repairs its corrupt copy. */
 async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: PendingBlock): Promise<void> {
   try {
     const body = JSON.stringify({ cids: [`${cid}`] })
@@ -176,11 +174,11 @@ async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: Pend
       // read to the end, so that its connection is free again
     }
   } catch {
-    // that it has none now is what was to come of it; a scrub finds what is not looked at
+    // Expected if the copy was corrupt. Otherwise the scrub will find it.
   }
 }
 
-/** What its holder is late with, of the next that will likely have it; for how many blocks it was asked. */
+/** Hedges late blocks to the next best holder. Returns the number of blocks requested. */
 function askAnother(queue: Queue, { source: late }: Batch, some: readonly PendingBlock[]): number {
   const now = performance.now()
   const othersFor = (wanted: PendingBlock) =>

@@ -14,7 +14,7 @@ import type { CID } from 'multiformats/cid'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
-/** Blocks asked for ahead of the reader: half of it keeps three of each of five holders on their way. */
+/** Read-ahead in blocks. Half of it keeps three requests in flight to each of five holders. */
 export const READ_AHEAD_BLOCKS = 32
 /** Entries of a tree that are looked at ahead, and bytes of the small files among them. */
 const AHEAD_ENTRIES = 1_024

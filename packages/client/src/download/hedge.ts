@@ -4,9 +4,9 @@
  */
 import { askedTwice, type Hedge, hedgeAfter } from '@cairn/core'
 
-/** Looked again, where nothing may be asked twice for now, ms. */
+/** Recheck interval while the hedging budget is exhausted, ms. */
 const LOOK_MS = 100
-/** Of the allowance, blocks that are asked of one more at a time. */
+/** Maximum blocks per hedged request. */
 const BLOCKS_MAX = 8
 
 export interface Late<T> {
@@ -14,11 +14,11 @@ export interface Late<T> {
   left(): readonly T[]
   /** Since anything came, ms. */
   quietMs(): number
-  /** Asks these of one more, where there is one; how many it was asked for. */
+  /** Requests these from a second holder, if there is one. Returns the number requested. */
   ask(some: readonly T[]): number
 }
 
-/** Watches one answer until the function that it returns is called. One more is asked once. */
+/** Watches a response until the returned function is called, and hedges it at most once. */
 export function askSecond<T>(hedge: Hedge, late: Late<T>): () => void {
   let timer: ReturnType<typeof setTimeout>
   const look = (): void => {

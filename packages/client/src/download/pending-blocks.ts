@@ -6,7 +6,7 @@ import type { Direct, Source } from './direct.ts'
 
 export interface PendingBlock {
   readonly cid: CID
-  /** Undefined: it is not asked of holders straight. */
+  /** Undefined if the block is not read directly from holders. */
   readonly slot: number | undefined
   readonly ref: string | undefined
   readonly resolve: (bytes: Uint8Array) => void
@@ -20,7 +20,7 @@ export interface PendingBlock {
   passed: readonly Source[]
   busy: number
   settled: boolean
-  /** Called once nobody waits any more: by an answer, an error or an abort. */
+  /** Called when the request settles: by a result, an error or an abort. */
   onSettled: readonly (() => void)[]
 }
 
@@ -36,7 +36,7 @@ export interface Queue {
   /** Under way: through nodes that were given, and to holders straight. */
   requests: number
   straight: number
-  /** Of one through a node while it is being found out who holds blocks. */
+  /** Batch size through a configured node while discovery is in progress. */
   soonBlocks: number
   scheduled: boolean
 }
@@ -47,7 +47,7 @@ interface Ending {
 }
 
 export const NOBODY = { version: -1, all: [] }
-/** What most blocks have none of, so that thousands of small ones need not bring it along. */
+/** Shared empty defaults, to avoid allocations per block. */
 const NO_FAILURES: ReadonlyMap<NodeAt, CairnError> = new Map()
 const NONE: readonly never[] = []
 

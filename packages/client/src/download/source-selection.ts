@@ -8,24 +8,24 @@ import { fail, NOBODY, type PendingBlock, type Queue } from './pending-blocks.ts
 
 /** Blocks of one request: of small ones many must share it, as a request costs a millisecond of both ends. */
 const BATCH_BLOCKS = 64
-/** The same of a holder that is known to give them quickly: those are small, and `BATCH_MS` bounds others. */
+/** The limit for a holder known to be fast, which implies small blocks. `BATCH_MS` bounds the others. */
 const QUICK_BLOCKS = 256
 /** Requests at once, of one client: through nodes that were given, and to holders straight. */
 const REQUESTS_MAX = 4
 const DIRECT_MAX = 16
-/** To one holder at the least: one is on its way while another is answered. */
+/** Minimum concurrent requests per holder, for pipelining. */
 const OF_A_HOLDER = 2
-/** What a holder is asked for at a time takes it so long, ms: who reads in order waits for it meanwhile. */
+/** Target duration of one request to a holder, ms. It bounds head-of-line blocking. */
 const BATCH_MS = 50
 /**
- * Of a holder that gave none yet; and through a node while it is being found out who holds them, where it is
- * doubled each time. Who reads in order would wait for all that a slow one was asked for, while others idle.
+ * Initial batch size for an unmeasured holder, and through a node during discovery, where it doubles. Small,
+ * so that a slow source cannot stall a sequential reader.
  */
 export const FIRST_BLOCKS = 1
 /** Below it what waits is not shared out over more requests, ms: each costs both ends a few. */
 const SPLIT_MS = 25
 
-/** Whom to ask: a node that was given, or a holder straight. */
+/** A source: a configured node, or a holder read directly. */
 export interface Choice {
   readonly node: NodeAt
   readonly source: Source | undefined
@@ -35,11 +35,11 @@ export interface Batch extends Choice {
   readonly wanted: PendingBlock[]
   /** No other node is left for some of it. */
   readonly last: boolean
-  /** Another holder was asked first, and is late: what this one does not give is that one's still. */
+  /** This is a hedged request. The first holder stays responsible for undelivered blocks. */
   readonly second?: true
 }
 
-/** Holders that it may be asked of straight, whether they have room for a question now or not. */
+/** The holders that may serve it directly, whether or not they are at their request limit. */
 export function sourcesFor({ direct }: Queue, wanted: PendingBlock, now: number): readonly Source[] {
   const { slot, passed, holders } = wanted
   if (direct === undefined || slot === undefined) return NOBODY.all
@@ -118,7 +118,7 @@ function roomOf({ direct, straight }: Queue): { each: number; free: number } {
   return { each, free: Math.min(DIRECT_MAX, each * direct.size) - straight }
 }
 
-/** The one that will have given a block first, by what is asked of it and what it took lately. */
+/** The holder expected to deliver first, by its queue and recent speed. */
 export function soonest(sources: readonly Source[], each: number): Choice | undefined {
   const dueMs = ({ blocks, msPerBlock = 1 }: Source): number => (blocks + 1) * msPerBlock
   let best: Source | undefined
@@ -128,7 +128,7 @@ export function soonest(sources: readonly Source[], each: number): Choice | unde
   return best === undefined ? undefined : { node: best.node, source: best }
 }
 
-/** Takes out those that nobody waits for any more, and those that no node is left for. */
+/** Removes the blocks that were abandoned, or that every node has failed to deliver. */
 function drop(queue: Queue): void {
   const { waiting } = queue
   let end = 0

@@ -3,7 +3,7 @@ import { type GetBlock, resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-/** The names of `path` as they are below `root`; undefined where that is as they were typed, or nowhere. */
+/** The stored spelling of `path` below `root`. Undefined if it equals the input or does not exist. */
 export async function asWritten(
   root: CID,
   path: readonly string[],

@@ -32,8 +32,7 @@ export interface Reading {
    */
   records(kept: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
   /**
-   * What is kept under `CID/path`: of an encrypted tree there is nothing but all of it.
-   *
+   * The stored CID for `CID/path`. An encrypted tree is stored only as a whole.
    * @throws CairnError BAD_REQUEST for a part of one
    */
   stored(where: CID | string, signal?: AbortSignal): Promise<CID>
@@ -95,7 +94,7 @@ function pinOf(root: CID, digests: CID | undefined): Pin {
   return digests === undefined ? facts : { ...facts, digests }
 }
 
-/** Whether members keep a block under this CID: not so what is in an encrypted tree. */
+/** Whether nodes store a block under this CID. False for CIDs inside an encrypted tree. */
 export function isStored(cid: CID): boolean {
   return accessTo(cid) === undefined
 }

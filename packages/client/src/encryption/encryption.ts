@@ -5,9 +5,9 @@ import { CairnError } from '@cairn/core'
 export interface Encryption {
   /** Secrets of owners, 32 bytes each. The first encrypts, any opens. */
   readonly secrets: readonly Uint8Array[]
-  /** Whether puts encrypt unless they say otherwise. Undefined: only in a network for strangers. */
+  /** Whether puts encrypt by default. Undefined: only in a public network. */
   readonly byDefault: boolean | undefined
-  /** Whether the members of the network are strangers to each other. Asked only when nobody has said. */
+  /** Whether the network is public. Called only if nothing else decides. */
   isAmongStrangers(): Promise<boolean>
 }
 

@@ -22,7 +22,7 @@ function isForNow(length: number): boolean {
   return true
 }
 
-/** What threads see where it lies is handed to them much sooner than hashed, also with SHA instructions. */
+/** Bytes in shared memory are cheaper to hand off than to hash, even with SHA instructions. */
 function isForThreads({ buffer, length }: Uint8Array): boolean {
   return length >= ASIDE_BYTES_MIN && isShared(buffer)
 }

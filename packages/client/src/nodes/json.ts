@@ -98,7 +98,7 @@ export function toPeers(value: unknown): PeerInfo[] {
   })
 }
 
-/** `undefined` for a heartbeat, and for what a newer node says. */
+/** `undefined` for a heartbeat or an unknown event type. */
 export function toEvent(value: unknown): NodeEvent | undefined {
   const json = object(value)
   switch (json.type) {

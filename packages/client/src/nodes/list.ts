@@ -28,7 +28,7 @@ export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List
   return list
 }
 
-/** A list that a node tells all at once. */
+/** A list that arrives in a single response. */
 export function listOfAll<T>(ask: () => Promise<readonly T[]>): List<T> {
   return listOf(async function* () {
     yield* await ask()

@@ -21,8 +21,8 @@ export interface EventOptions {
 }
 
 /**
- * Events from now on, of the first node that answers, and of the next one when its stream ends; what
- * happens in between is not told. @throws CairnError once no node can be reached; signal.reason
+ * Streams events from the first node that answers, failing over when its stream ends. Events during a
+ * failover are lost. @throws CairnError once no node is reachable; signal.reason
  */
 export async function* eventsOf(
   nodes: Nodes,
@@ -44,7 +44,7 @@ export async function* eventsOf(
   }
 }
 
-/** Asks the node to leave the network for good. @throws what kept it from leaving */
+/** Decommissions the node. @throws the node's error */
 export async function leave(
   nodes: Nodes,
   node: NodeAt,
@@ -65,7 +65,7 @@ export async function leave(
   })
 }
 
-/** Asks the node to read all of its disk again. @throws what kept it from that */
+/** Scrubs the node's disk. @throws the node's error */
 export async function scrub(
   nodes: Nodes,
   node: NodeAt,
@@ -74,7 +74,7 @@ export async function scrub(
   return (await work(nodes, node, { path: '/v1/scrub', ...options })) as ScrubResult
 }
 
-/** Asks the node to have all members read their disks again. @throws what kept it from that */
+/** Scrubs the disks of all nodes. @throws the node's error */
 export async function scrubNetwork(
   nodes: Nodes,
   node: NodeAt,
@@ -83,7 +83,7 @@ export async function scrubNetwork(
   return (await work(nodes, node, { path: '/v1/scrub?network', ...options })) as NetworkScrub
 }
 
-/** Asks a node that can be reached to challenge all holders. @throws what kept it from that */
+/** Has a reachable node challenge all holders. @throws the node's error */
 export async function proveDag(
   nodes: Nodes,
   root: CID,

@@ -6,13 +6,11 @@ import { CairnError, type ErrorCode } from '@cairn/core'
 import { errorOf, JSON_ACCEPTED, jsonOf, type Posted, piecesOf, reasonOf } from './responses.ts'
 import type { WorkProgress } from './types.ts'
 
-/** A node that failed is asked last for this long, ms. As a restart takes. */
+/** A failed node is ranked last for this long, ms: about one restart. */
 export const AVOID_MS = 30_000
-/** If an answer has not begun after this long, ms, the client asks the node whether it lives. */
+/** Time without a response before the node's liveness is probed, ms. */
 const WATCH_MS = 5_000
-/**
- * After this many unanswered questions the node counts as gone. One may be lost behind bulk on a slow link.
- */
+/** Failed probes after which the node counts as down. One may be lost behind bulk data on a slow link. */
 const WATCH_FAILURES_MAX = 2
 /**
  * Called at least each second while a node works on an answer. The progress is empty where it can't be
@@ -23,8 +21,8 @@ export type OnWork = (progress: WorkProgress) => void
 export type Fetch = (input: string, init?: RequestInit) => Promise<Response>
 
 /**
- * Asks over a socket of its own, where it can. The answer ends with the signal.
- * @throws when no answer came
+ * Sends a request over a raw socket. The signal aborts the response.
+ * @throws if no response arrives
  */
 export type Post = (
   url: string,
@@ -33,7 +31,7 @@ export type Post = (
     headers: Record<string, string>
     body: string | Uint8Array
     signal: AbortSignal
-    /** Where a long answer may lie. */
+    /** Receive a large response into shared memory. */
     sharedMemory?: boolean
   }
 ) => Promise<Posted>
@@ -43,7 +41,7 @@ export interface NodeAt {
   readonly token: string | undefined
   /** Until then the node is asked last. */
   avoidUntilMs: number
-  /** Whether somebody was ever there. */
+  /** Whether the node has ever answered. */
   hasAnswered: boolean
 }
 
@@ -56,11 +54,11 @@ export interface Call {
   signal?: AbortSignal | undefined
   /** Set if the caller watches over the answer itself. */
   unwatched?: boolean
-  /** Set for a POST that does no harm when it is asked twice. */
+  /** Set for an idempotent POST. */
   repeatable?: boolean
 }
 
-/** A question as JSON. Whoever asks it watches over its answer. */
+/** A JSON request whose caller detects stalls itself. */
 export interface Asked {
   path: string
   body: string
@@ -72,7 +70,7 @@ export interface Nodes {
   /** The nodes, the best first: those that did not fail lately, in the order given. */
   ranked(): NodeAt[]
   avoid(node: NodeAt): void
-  /** The node's answer, if it is a good one. @throws what the node said, or UNREACHABLE, BAD_MESSAGE */
+  /** The node's successful response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
   call(node: NodeAt, call: Call): Promise<Response>
   /** The bytes of a good answer to a POST. */
   pieces(node: NodeAt, asked: Asked): Promise<Pick<Posted, 'pieces' | 'lasts'>>
@@ -82,7 +80,7 @@ export interface Nodes {
   anyJson(call: Call): Promise<unknown>
 }
 
-/** Errors that are the node's or the way's, not the request's: another node may well answer. */
+/** Errors caused by the node or the network, so that another node may succeed. */
 const ELSEWHERE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNREACHABLE',
   'BUSY',
@@ -109,8 +107,8 @@ export function elsewhere(error: CairnError): boolean {
 }
 
 /**
- * The signal that ends each answer. A signal made of others becomes garbage unless somebody holds it, and
- * with it would go the last way to end an answer that stands still.
+ * Keeps each response's composite signal alive. If it were collected, a stalled response could not be
+ * aborted.
  */
 const following = new WeakMap<Response, AbortSignal>()
 
@@ -200,7 +198,7 @@ export function createNodes(
   return nodes
 }
 
-/** Asks the nodes one after the other until one can answer. @throws the only error, or one that names each */
+/** Tries the nodes in order until one answers. @throws the only error, or one that lists all */
 export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>): Promise<T> {
   const failures: { node: NodeAt; error: CairnError }[] = []
   for (const node of nodes.ranked()) {
@@ -215,7 +213,7 @@ export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>)
   throw allFailed(failures)
 }
 
-/** The codes that say most, the best first, for when nodes failed for different reasons. */
+/** Error codes by descending informativeness, for combining failures. */
 const TELLING: readonly ErrorCode[] = [
   'BLOCK_CORRUPT',
   'BAD_CAR',
@@ -240,7 +238,7 @@ export function allFailed(
   if (failures.length === 1) return first.error
   const errors = failures.map(({ error }) => error)
   const code = TELLING.find((code) => errors.some((error) => error.code === code)) ?? first.error.code
-  // The same failure at many nodes is told once.
+  // Group identical failures.
   const said = Map.groupBy(failures, ({ node, error }) => error.message.replaceAll(node.url, 'it'))
   const each = [...said].slice(0, TOLD_MAX).map(([message, alike]) => {
     const [{ node, error }] = alike as [(typeof failures)[number]]
@@ -276,7 +274,7 @@ function initOf(node: NodeAt, asked: Call, signal: AbortSignal): RequestInit {
   }
 }
 
-/** Asks a node that is silent whether it lives: a stopped process keeps its sockets open. */
+/** Probes a silent node's liveness: a suspended process keeps its sockets open. */
 function watchOver(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
   const gone = new AbortController()
   const stopped = new AbortController() // not `gone`: the answer's body hangs on that one
@@ -318,7 +316,7 @@ function unreachable(node: NodeAt, cause: unknown): CairnError {
   })
 }
 
-/** A token as a file has it, with its line's end, or as a mail broke it. No token has white space. */
+/** Strips white space, such as a trailing newline or line wrapping. Tokens contain none. */
 function tokenOf(text: string | undefined): string | undefined {
   if (text === undefined) return undefined
   const token = `${text}`.replace(/\s+/g, '') // JavaScript may pass what `readFileSync` gives

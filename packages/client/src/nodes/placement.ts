@@ -3,8 +3,7 @@ import { isLiving, type PlacedMember, weightOf } from '@cairn/core'
 import type { PeerInfo } from './types.ts'
 
 /**
- * The members that have a place, as in core's `placeMember`. In a public network these are the ones with a
- * seat.
+ * The nodes that take part in placement, as in core's `placeMember`: in a public network, those with a seat.
  */
 export function placedAmong(peers: readonly PeerInfo[]): PlacedMember[] {
   const living = peers.filter(({ state }) => isLiving(state) && state !== 'leaving')
@@ -15,7 +14,7 @@ export function placedAmong(peers: readonly PeerInfo[]): PlacedMember[] {
   return living.map(({ id, capacity, zone }) => ({ id, weight: weightOf(capacity), zone: zone ?? undefined }))
 }
 
-/** Those of which so many vote on a name: in a public network its elders, if there are enough. */
+/** The candidates for a name's voters: in a public network the older half, if there are enough. */
 export function votersAmong(peers: readonly PeerInfo[], count: number): PlacedMember[] {
   const elders = placedAmong(peers.filter(({ seat }) => seat?.isElder))
   return elders.length < count ? placedAmong(peers) : elders

@@ -36,7 +36,7 @@ interface Wire {
   readonly socket: Socket
   /** Bytes that were read and are not used up. */
   rest: Uint8Array
-  /** Whether nobody asks. Then what comes is no answer. */
+  /** Whether the socket is idle. Data that arrives then is a protocol error. */
   idle: boolean
   /** The next bytes, which the next call may overwrite. Empty at the end. */
   read(): Promise<Uint8Array>
@@ -61,7 +61,7 @@ export const post: Post = async (url, { method = 'POST', headers, body, signal, 
       return await ask(wire, question, { host: to.host, signal, sharedMemory })
     } catch (cause) {
       signal.throwIfAborted()
-      // closed while nobody used it, as a rule: that says nothing of the question
+      // Usually a stale keep-alive socket, so retry on a new one.
       if (known === undefined || wire.socket.bytesRead > before) throw cause
     }
   }
@@ -84,7 +84,7 @@ async function ask(
   signal.addEventListener('abort', quit, { once: true })
   const over = (whole: boolean): void => {
     signal.removeEventListener('abort', quit)
-    // answered before it was read: what is left of it is not sent, since its memory is the asker's again
+    // After an early response, drop the socket: the unsent request body belongs to the caller again.
     if (whole && socket.writableLength === 0) keep(host, wire)
     else socket.destroy()
   }
@@ -134,7 +134,7 @@ function land(wire: Wire, length: number, isShared: boolean): Uint8Array {
 
 function wireTo({ hostname, port }: URL): Wire {
   const common = Buffer.allocUnsafeSlow(READ_BYTES)
-  /** What is left of the memory that an answer goes into. */
+  /** The unfilled part of the receive buffer. */
   let landing: Uint8Array = NOTHING
   let came: Uint8Array = NOTHING
   let wake = (): void => {}

@@ -24,7 +24,7 @@ let sharedBytes = 0
 const collected = new FinalizationRegistry<number>((length) => {
   sharedBytes -= length
 })
-/** Threads see it, and hash blocks where they lie. */
+/** Shared memory, so that workers hash blocks in place. */
 const shared = createBuffers({
   ...how,
   make(length) {

@@ -11,7 +11,7 @@ const ERROR_BYTES_MAX = 64 * 1024
 const JSON_BYTES_MAX = 16 * 1024 * 1024
 /** The most characters in one line of an answer that goes on and on. */
 const LINE_CHARS_MAX = 64 * 1024
-/** How long to wait for a busy node that does not say how long, and the longest that it may say, ms. */
+/** Default and maximum wait for a busy node, ms. */
 const BUSY_MS = 1_000
 const BUSY_MS_MAX = 10_000
 /** An answer that has begun and is silent for this long is dead, ms. Three of the node's heartbeats. */
@@ -37,7 +37,7 @@ export function waitAfter(error: CairnError): number {
   return waits.get(error) ?? BUSY_MS
 }
 
-/** `fetch failed` says nothing; its cause does. */
+/** The underlying cause, since `fetch failed` is uninformative. */
 export function reasonOf(error: unknown): string {
   if (!isError(error)) return String(error)
   const [cause] = errorsOf(error.cause)
@@ -154,7 +154,7 @@ export async function resultIn<P>(
   })
 }
 
-/** The one value of an answer, however it comes. @throws what the node said, or UNREACHABLE, BAD_MESSAGE */
+/** The result of a JSON or NDJSON response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
 export async function jsonOf(
   answer: Response | Posted,
   { onProgress, ...listening }: Listening & { onProgress: ((progress: WorkProgress) => void) | undefined }

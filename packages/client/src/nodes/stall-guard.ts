@@ -2,10 +2,7 @@
 import { CairnError, NOT_WANTED } from '@cairn/core'
 import type { NodeAt } from './nodes.ts'
 
-/**
- * How long a timer waits for bytes that have come but were not read, because this process itself stood still,
- * ms.
- */
+/** Grace period for reading buffered bytes after this process itself was paused, ms. */
 const GRACE_MS = 25
 /** How many bytes count as progress. A node that drips is as good as silent. */
 const PROGRESS_BYTES = 16 * 1024

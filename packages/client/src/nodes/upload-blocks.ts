@@ -3,15 +3,15 @@ import type { Block, Root } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 
 /**
- * A block of an upload; `beside`: it is not of what was put, but goes with it. `fileBytes`: of its bytes
- * those of files, where that is not all of a leaf.
+ * A block of an upload. `beside`: auxiliary data, such as the digest record. `fileBytes`: its share of file
+ * content, if not the whole leaf.
  */
 export type UploadBlock = Block & { beside?: true; fileBytes?: number }
 
-/** What an upload is made of; `digests` is the record's CID, `loose` says that neither holds some blocks. */
+/** The root of an upload. `digests`: the digest record. `loose`: some blocks belong to neither. */
 export type UploadRoot = Root & { digests?: CID; loose?: boolean; encrypted?: EncryptedFacts }
 
-/** What nodes are not told of an encrypted tree. */
+/** Client-side data of an encrypted tree that nodes never see. */
 export interface EncryptedFacts {
   /** Bytes of its files. */
   size: number

@@ -10,7 +10,7 @@ import type { CID } from 'multiformats/cid'
 /** How many bytes of blocks one batch has. The node turns them into one group of receipts. A guess. */
 export const BATCH_BYTES = 6 * 1024 * 1024
 export const BATCH_BLOCKS = 1_024
-/** The room for a CID and the length before it. One of sha2-512 with the longest codec takes 77 + 5 bytes. */
+/** Space for a section's length and CID: at most 5 + 77 bytes. */
 const PREFIX_BYTES = 96
 const BUFFER_BYTES = BATCH_BYTES + BLOCK_BYTES_MAX + BATCH_BLOCKS * PREFIX_BYTES
 /**

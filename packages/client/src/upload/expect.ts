@@ -23,7 +23,7 @@ const NAMED_MAX = 20
 export interface Expectation {
   /** The digests that must be computed. */
   readonly names: readonly DigestName[]
-  /** Told of each file. */
+  /** Called for each file. */
   see(file: Digested): void
   /** Call this once all files were seen. @throws CairnError DIGEST_MISMATCH, BAD_REQUEST */
   end(root: 'file' | 'directory'): void

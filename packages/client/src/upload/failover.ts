@@ -8,23 +8,23 @@ import { waitAfter } from '../nodes/responses.ts'
 import { wait } from '../nodes/wait.ts'
 import type { Upload } from './state.ts'
 
-/** How long an upload holds out while a node that it needs can't be reached, ms: a restart, and some. */
+/** How long an upload retries unreachable nodes, ms: more than a restart takes. */
 export const FAILOVER_MS = 30_000
 /** How long between two rounds over all nodes, ms. It is doubled each time. */
 const ROUND_MS = 250
 const ROUND_MS_MAX = 4_000
 /** How often a busy node is waited for before another is taken, if there is one. */
 const BUSY_WAITS_MAX = 5
-/** How long a batch is held back by nodes that are busy and nothing worse, ms: they do work for others. */
+/** How long a batch waits for nodes that are merely busy, ms. */
 const BUSY_HOLD_OUT_MS = 600_000
 
 /**
- * Does `work` with the upload's node; when that fails for a reason of its own, with the next one. While one
- * of those needed can't be reached all are tried again and again, for a while; busy ones for longer.
+ * Runs `work` on the upload's node, failing over on node errors. All nodes are retried for a limited time,
+ * and for longer if they are only busy.
  */
 export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
   const startedMs = performance.now()
-  let lifeMs = startedMs // a node that says that it is busy lives
+  let lifeMs = startedMs // a BUSY response proves that the node is alive
   const failures = new Map<NodeAt, CairnError>()
   let busy = 0
   for (let round = 0; ; ) {

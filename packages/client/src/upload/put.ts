@@ -63,7 +63,7 @@ export function startPut(
   return putOf(result, () => meter.progress())
 }
 
-/** What is wrong with the source of a put is told as any other failure is. */
+/** Converts a synchronous error in starting a put into a rejected put. */
 export function begun(put: () => Put): Put {
   try {
     return put()

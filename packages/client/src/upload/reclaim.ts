@@ -8,9 +8,8 @@ import { keep, sendCar } from './requests.ts'
 import type { Upload } from './state.ts'
 
 /**
- * Makes the node keep what was sent by way of others, before it makes a pin of it. Receipts of a lost node
- * may be worth nothing: blocks that could have been on lost nodes alone are fetched from where they are, and
- * sent again; of the others a copy is left, and the network repairs.
+ * Makes the node claim the blocks sent through other nodes, before it pins them. Blocks that may have existed
+ * only on lost nodes are fetched and sent again; the network repairs the rest.
  */
 export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
   for (const sent of up.sent) {

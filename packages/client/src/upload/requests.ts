@@ -5,7 +5,7 @@ import type { NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import type { Upload } from './state.ts'
 
-/** All that an upload asks for may be asked for twice: it is done under the upload's id. */
+/** All upload requests are idempotent under the upload's id. */
 export const POST = { method: 'POST', repeatable: true } as const
 
 export async function sendCar(up: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {

@@ -12,9 +12,9 @@ import type { Upload } from './state.ts'
 
 /** Batches under way at once, besides the one being filled: with its buffers, some 50 MiB. */
 const BATCHES_MAX = 3
-/** A whole put below this is sent without asking whether it must be. A guess: a round trip's worth. */
+/** A put below this size is sent without a deduplication check, which would cost a round trip. */
 const ASK_BYTES_MIN = 64 * 1024
-/** Once nothing was there, only one batch in so many is asked about. */
+/** After a check finds nothing stored, only one batch in this many is checked. */
 const ASK_EVERY = 8
 
 interface Sending {

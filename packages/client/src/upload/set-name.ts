@@ -35,8 +35,8 @@ export async function pointRef(
     signal,
     metadata
   })
-  // After the update, since one that fails replaces nothing: until the next one the name itself keeps what it
-  // pointed to, and what a bucket had is not deleted for some minutes.
+  // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
+  // and a bucket's old data is not deleted for some minutes.
   const isSparing = before !== undefined && !wantsNothingSpared(ref, options.keep)
   const replaced = isSparing ? await spareReplaced(means, before, { now: root.cid, signal }) : undefined
   return { ref, replaced }
@@ -51,10 +51,7 @@ function metadataOf(
   return { ...given, ...factsOf(root, Object.keys(given)) }
 }
 
-/**
- * The same for a new name of something small, which goes to the node together with it. Undefined where it
- * must go the ordinary way.
- */
+/** Fast path for small content under a new name, in one request. Undefined if it does not apply. */
 export async function pointNew(
   { refs }: Pick<PointDependencies, 'refs'>,
   { name, ...options }: RefToPoint,

@@ -5,13 +5,13 @@ import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { HeldReceipt } from '../nodes/types.ts'
 import type { Tally } from './outcome.ts'
 
-/** Told as it goes: bytes of files only, so that they add up to the size of what is put. */
+/** Progress callbacks. They count file bytes only, so they add up to the put's size. */
 export interface UploadWatcher {
   hashed(bytes: number): void
   confirmed(bytes: number, replicas: number): void
 }
 
-/** What was sent by way of a node: kept until `finish`, at 40 bytes a block, in case that node is lost. */
+/** The blocks sent through a node, remembered until `finish` (40 bytes each) in case it is lost. */
 export interface Sent {
   node: NodeAt
   readonly cids: Uint8Array

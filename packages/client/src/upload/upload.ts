@@ -18,7 +18,7 @@ import { confirm, sendAll } from './send.ts'
 import { type PointDependencies, type Pointed, pointNew, pointRef, type RefToPoint } from './set-name.ts'
 import type { Upload, UploadWatcher } from './state.ts'
 
-/** A whole put below this goes to the node together with its new name: it is some text in that request. */
+/** A put below this size is inlined in the request that creates its name. */
 const BRING_BYTES_MAX = 64 * 1024
 const UPLOAD_ID_BYTES = 16
 
@@ -130,8 +130,8 @@ export async function upload(
 }
 
 /**
- * A pin takes over the upload's claims, and ends them with its tree. Where blocks are loose, which no tree
- * holds, it claims its own under another upload's id, and those of this one end.
+ * Pins the root. The pin takes over the upload's claims, unless some blocks are in no tree: it then claims
+ * under a new upload id, and this upload's claims are ended.
  */
 async function finish(
   up: Upload,
@@ -151,7 +151,7 @@ async function finish(
   return pin
 }
 
-/** A node that does not hear of it ends them by itself, much later. */
+/** Best effort: a node that misses this expires the claims later. */
 async function endClaims({ id, nodes, nodesUsed, signal }: Upload): Promise<void> {
   const path = `/v1/uploads/${id}/end`
   await Promise.allSettled([...nodesUsed].map((node) => nodes.json(node, { method: 'POST', path, signal })))
