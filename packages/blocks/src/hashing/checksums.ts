@@ -44,7 +44,7 @@ function threadFor(name: SumName): HashWorker {
   return thread
 }
 
-/** Starts a checksum in a worker thread, or inline if the first chunk is short, as that of a small file is. */
+/** Starts a checksum in a worker thread, or inline if the first chunk is short. */
 export function openSum(name: SumName = 'md5'): RunningSum {
   const stream = lastStream++
   let inline: Sum | undefined

@@ -56,7 +56,7 @@ export function sumFactory(
       let value = 0
       return {
         update(bytes) {
-          value = crc32(bytes, value)
+          if (bytes.length > 0) value = crc32(bytes, value) // zlib resets the CRC on an unallocated buffer
         },
         digest: () => value.toString(16).padStart(8, '0')
       }

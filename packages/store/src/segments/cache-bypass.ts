@@ -3,10 +3,11 @@
  * caching them costs more CPU than hashing them, and evicts hot data. A large block is therefore cached only
  * on its second recent read.
  */
-import { createLru } from '@cairn/core'
+
 import fs from 'node:fs'
 import { promisify } from 'node:util'
 import { isShared } from '@cairn/blocks/hashing'
+import { createLru } from '@cairn/core'
 import { isErrno } from './disk-errors.ts'
 import { ALIGN_BYTES } from './format.ts'
 import type { Position } from './record.ts'
