@@ -20,7 +20,7 @@ const PROGRAM = `
   console.log(JSON.stringify({ asked, code }))
 `
 
-aside('without SHA instructions blocks are verified on threads, and a wrong one is told as such', () => {
+aside('without SHA instructions, workers verify blocks and detect corruption', () => {
   // where OpenSSL does not know the variable, this is what it would be anyway
   const env = { ...process.env, OPENSSL_ia32cap: ':~0x20000000' }
   const flags = [...process.execArgv, '--input-type=module', '--eval', PROGRAM]

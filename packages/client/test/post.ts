@@ -122,7 +122,7 @@ for (const [name, answer] of BAD) {
   })
 }
 
-posting('an answer that is cut short is no answer', async () => {
+posting('a truncated response is an error', async () => {
   await serve(
     [[CHUNKED.slice(0, -8)], ['HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n!']],
     async (url, sockets) => {
@@ -136,7 +136,7 @@ posting('an answer that is cut short is no answer', async () => {
   )
 })
 
-posting('a socket that was closed while nobody used it says nothing of the question', async () => {
+posting('a request on a stale keep-alive socket is retried', async () => {
   const answer = ['HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n!']
   await serve([answer, 'close', answer], async (url, sockets) => {
     assert.is(await ask(url), '200 !')
@@ -196,7 +196,7 @@ posting('a header can carry no second line', async () => {
   assert.instance(await failureOf(post?.('http://127.0.0.1:1/', asked) as Promise<unknown>), TypeError)
 })
 
-posting('a question without a body is asked by GET', async () => {
+posting('a request without a body uses GET', async () => {
   const server = createHttpServer(({ method, url }, res) => res.end(`${method} ${url}`))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   try {

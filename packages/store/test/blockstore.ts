@@ -38,13 +38,13 @@ blockstore('blocks put one way come back every way, whatever their codec', () =>
   )
 )
 
-blockstore('what is missing is the error that Helia looks for', async () => {
+blockstore('a missing block throws the error that Helia expects', async () => {
   const blocks = blockstoreOf(memoryStore({ capacity: 1e6 }))
   const error = await all(blocks.get(cidOf(Uint8Array.of(1)))).catch((cause) => cause)
   assert.is(error.name, 'NotFoundError')
 })
 
-blockstore('a put that fails among many is told in its turn', async () => {
+blockstore('a failure in putMany is reported in order', async () => {
   const blocks = blockstoreOf(memoryStore({ capacity: 1e6 }))
   const [a, b] = BYTES as [Uint8Array, Uint8Array]
   const pairs = [

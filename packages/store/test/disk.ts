@@ -144,7 +144,7 @@ disk('many claims of one block are kept, though no record may hold them all', ()
   })
 )
 
-disk('what is on disk never exceeds the capacity, index and all', () =>
+disk('disk usage, including the index, never exceeds the capacity', () =>
   inScratch(async (directory) => {
     let most = 0
     await withStore({ directory }, async (store) => {
@@ -164,7 +164,7 @@ disk('what is on disk never exceeds the capacity, index and all', () =>
   })
 )
 
-disk('full of small blocks it takes the ends of as many as it has room for, until all are gone', () =>
+disk('a store full of small blocks accepts tombstones until all are collected', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       const proof = (seed: number) => Buffer.alloc(650, `${seed} `) // as of a whole change

@@ -62,7 +62,7 @@ open('a copy taken while the store runs holds what was acknowledged before', () 
   })
 )
 
-open('a capacity that leaves no room is refused', () =>
+open('a capacity below the minimum is rejected', () =>
   inScratch(async (directory) => {
     const error = await openStore({ directory, capacity: 1024 }).catch((cause) => cause)
     assert.ok(CairnError.is(error, 'BAD_CONFIG'))

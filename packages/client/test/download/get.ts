@@ -33,7 +33,7 @@ function* files(count: number, length: number) {
     } as const
 }
 
-getting('small files are asked for ahead of the reader, many together, and bounded', async () => {
+getting('small files are prefetched in bounded batches', async () => {
   for (const [count, length, most] of [
     [3_000, 4 * KIB, 1_024 + 256],
     [200, 256 * KIB, 34]
@@ -54,7 +54,7 @@ getting('small files are asked for ahead of the reader, many together, and bound
   }
 })
 
-getting('another part of a small file is right after the memory of the first was used again', async () => {
+getting('a second range of a small file is correct after its buffer was reused', async () => {
   const bytes = new Uint8Array(300 * KIB).fill(1)
   const fetchBlock: FetchBlock = async () => {
     const memory = receiveBuffers.take(bytes.length)
@@ -67,7 +67,7 @@ getting('another part of a small file is right after the memory of the first was
   assert.is(Buffer.compare(await file.range({ start: 0 }).bytes(), bytes), 0)
 })
 
-getting('what is no file is told of after all files were given', async () => {
+getting('invalid entries are reported after all files', async () => {
   const odd = Uint8Array.of(255, 255)
   const good = [0, 1, 2].map((i) => Uint8Array.of(i))
   const entries = [...good.map((bytes) => cidOf(bytes)), cidOf(odd, { codec: 'dag-pb' })].map((cid, i) => {

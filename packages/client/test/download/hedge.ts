@@ -13,7 +13,7 @@ function hedgeAt(tookMs: number, asked: number) {
   return hedge
 }
 
-second('what is late is asked of one more, once, as far as one in twenty goes', async () => {
+second('late blocks are hedged once, within a budget of one in twenty', async () => {
   const hedge = hedgeAt(4, 60)
   const asked: number[][] = []
   await new Promise<void>((resolve) => {

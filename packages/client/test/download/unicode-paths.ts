@@ -31,12 +31,12 @@ paths('a name is found however its accents are composed, at each depth', async (
   assert.is(await look(two, `${one}.jpg`), undefined)
 })
 
-paths('where there are both, what was typed is meant', async () => {
+paths('if both normalizations exist, the typed one wins', async () => {
   const { look } = await treeOf([one], [two])
   assert.equal([await look(one), await look(two)], [undefined, undefined])
 })
 
-paths('what is nowhere stays as it was typed, and plain names ask for no block', async () => {
+paths('a missing path is left unchanged, and ASCII names fetch no block', async () => {
   const { look, asked } = await treeOf([two, 'a'])
   assert.is(await look('a', 'b'), undefined)
   assert.equal(asked, [])

@@ -35,16 +35,16 @@ const first = (count: number): string[] => BLOCKS.slice(0, count).map(({ cid }) 
 const wrongAt = (at: number): Block[] =>
   BLOCKS.map((block, i) => (i === at ? { ...block, bytes: block.bytes.with(50, 255) } : block))
 
-verified('blocks are taken in their order, wherever they were hashed', async () => {
+verified('blocks are delivered in order, wherever they were hashed', async () => {
   assert.equal(await takenOf(BLOCKS), { taken: first(20), fault: undefined })
 })
 
-verified('all before a wrong block is taken, and nothing from it on', async () => {
+verified('delivery stops at the first corrupt block', async () => {
   for (const at of BLOCKS.keys())
     assert.equal(await takenOf(wrongAt(at)), { taken: first(at), fault: 'BLOCK_CORRUPT' })
 })
 
-verified('what came before an answer broke off is taken, and a wrong block there is the fault', async () => {
+verified('a truncated response delivers its blocks, and reports a corrupt one first', async () => {
   assert.equal(await takenOf(BLOCKS, 1_000), { taken: first(18), fault: 'cut' })
   assert.equal(await takenOf(wrongAt(17), 1_000), { taken: first(17), fault: 'BLOCK_CORRUPT' })
 })

@@ -15,7 +15,7 @@ const VECTORS = [
 
 const PHRASE = VECTORS[2][1]
 
-test('a secret is the words that BIP 39 says, and back', () => {
+test('a secret round-trips through its BIP 39 phrase', () => {
   for (const [byte, phrase] of VECTORS) {
     const secret = new Uint8Array(32).fill(Number.parseInt(byte, 16))
     assert.is(phraseOf(secret), phrase)
@@ -35,7 +35,7 @@ test('a phrase is read as people write it down', () => {
   for (const text of written) assert.equal(secretOf(text), secret, text)
 })
 
-test('of a wrong phrase it is said what is wrong', () => {
+test('the error for a wrong phrase names the problem', () => {
   const said = (phrase: string): string => {
     try {
       secretOf(phrase)
@@ -50,7 +50,7 @@ test('of a wrong phrase it is said what is wrong', () => {
   assert.match(said(PHRASE.replace('bless', 'avoid')), 'swapped')
 })
 
-test('a link is read as it was made, and a part of one is told from another URL', () => {
+test('a link round-trips, and an incomplete link is rejected', () => {
   const link = { server: 'http://10.0.0.5:7490', cid: 'bafy', secret: secretOf(PHRASE), path: ['ä b/c', 'd'] }
   const text = linkText(link)
   assert.equal(parseLink(`  ${text}\n`), link)

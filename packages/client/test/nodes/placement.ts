@@ -15,7 +15,7 @@ function peer(n: number, more: Partial<PeerInfo> = {}): PeerInfo {
 const idsOf = (placed: readonly { id: string }[]) => placed.map(({ id }) => Number(id.slice(5)))
 const seat = (isElder: boolean) => ({ bytes: 4 * GIB, range: '10.0.0.0/24', isElder })
 
-test('where nobody has a seat every living member has a place, with all that it offers', () => {
+test('without seats, every live node is placed with its full capacity', () => {
   const peers = [
     peer(0),
     peer(1, { zone: 'attic' }),

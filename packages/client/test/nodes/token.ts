@@ -18,14 +18,14 @@ async function sent(text: string): Promise<string | null> {
   return headers.get('authorization')
 }
 
-token('the line end of a file, spaces around it and breaks within are no part of a token', async () => {
+token('white space in a token is ignored', async () => {
   for (const text of [TOKEN, `${TOKEN}\n`, ` ${TOKEN}\r\n`, `${TOKEN.slice(0, 3)}\n  ${TOKEN.slice(3)}`]) {
     assert.is(await sent(text), `Bearer ${TOKEN}`)
   }
   assert.is(await sent(Buffer.from(`${TOKEN}\n`) as unknown as string), `Bearer ${TOKEN}`)
 })
 
-token('one with a character that no token has is refused before anybody is asked', async () => {
+token('a token with an invalid character is rejected before any request', async () => {
   for (const text of ['“abc”', 'a\u0000b', 'é']) {
     const error = await sent(text).catch((cause: unknown) => cause)
     assert.ok(CairnError.is(error, 'BAD_CONFIG'), text)

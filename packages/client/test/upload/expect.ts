@@ -35,7 +35,7 @@ async function check(
 
 const sha256 = async (path: string) => (await fileOf(path)).digests.sha256 as string
 
-expect('names are found however the system of the list writes them', async () => {
+expect('listed names match across path conventions', async () => {
   const files = ['sub/café.txt', 'b.txt']
   const [a, b] = [await sha256('sub/café.txt'), await sha256('b.txt')]
   const lists = {
@@ -56,12 +56,12 @@ expect('names are found however the system of the list writes them', async () =>
   assert.match(await check(`${a}  sub/café.txt\n${b}  b.txt\n${b}  c\n`, files), /c: listed, and not there/)
 })
 
-expect('a name as written goes before what it may mean', async () => {
+expect('an exact name takes precedence over a normalized one', async () => {
   const [a, b] = [await sha256('a\\b'), await sha256('a/b')]
   assert.is(await check(`${b}  a/b\n\\${a}  a\\\\b\n`, ['a/b', 'a\\b']), '')
 })
 
-expect('the file of checksums is not held to what it says of itself', async () => {
+expect('the checksum file is not checked against its own entry', async () => {
   const [a, b] = [await sha256('a'), await sha256('b')]
   assert.is(await check(`${b}  SUMS\n${a}  a\n`, ['SUMS', 'a'], { except: 'SUMS' }), '')
 })

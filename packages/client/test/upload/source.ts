@@ -13,7 +13,7 @@ async function read(content: unknown): Promise<number[]> {
   return [...(value as { bytes: Uint8Array }).bytes]
 }
 
-source('whatever holds bytes is read as them, wherever it was made', async () => {
+source('every kind of byte container is accepted, from any realm', async () => {
   const made = [
     'new Uint8Array([1, 2, 3, 4])',
     'new Uint8Array([1, 2, 3, 4]).buffer',
@@ -42,7 +42,7 @@ source('whatever holds bytes is read as them, wherever it was made', async () =>
   )
 })
 
-source('what holds none is refused by its name, and never taken for an empty file', async () => {
+source('other values are rejected by type, and never read as an empty file', async () => {
   const moved = Uint8Array.of(1, 2, 3)
   structuredClone(moved, { transfer: [moved.buffer] })
   const table: [unknown, RegExp][] = [

@@ -52,7 +52,7 @@ order('calls on one key keep their order, others pass', async () => {
   assert.is(done.at(-1), 'later', 'nothing is left behind')
 })
 
-order('one that fails submits nothing, and lets the next go on only after those before it', async () => {
+order('a failed call submits nothing, and preserves the order of the others', async () => {
   const { done, call } = recorded()
   const slow = Promise.withResolvers<void>()
   const first = call('first', [a], slow.promise)

@@ -16,7 +16,7 @@ function putOf(seed: number, size: number, proof = new Uint8Array(10)): Effect {
   return effectOf({ type: 'put', ...sampleBlock(seed, size), claims }, undefined) as Effect
 }
 
-groups('rows tell where every block and proof lies, and the record agrees', () => {
+groups('rows and record agree on the position of every block and proof', () => {
   for (const sizes of [
     [0],
     [100, 5000],

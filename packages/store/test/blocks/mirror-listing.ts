@@ -10,7 +10,7 @@ const MANY = Array.from({ length: 3_000 }, (_, seed) => sampleBlock(seed, 16))
 
 const mirrored = suite('mirroredPage')
 
-mirrored('every block of a mirror is met once, page after page, and none of another', () =>
+mirrored('paging lists each block of a mirror once, and no others', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const claims = [sampleClaim('01'), sampleClaim(MIRROR), sampleClaim(OTHER)]

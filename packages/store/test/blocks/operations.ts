@@ -32,7 +32,7 @@ plan('a put of a new block writes its bytes and claims', () => {
   )
 })
 
-plan('a put of what is held writes only claims that are new', () => {
+plan('a put of a held block writes only new claims', () => {
   assert.is(
     effectOf({ type: 'put', key, bytes, claims: [sampleClaim('01', { sequence: 5 })] }, HELD),
     undefined
@@ -52,13 +52,13 @@ plan('claims alone need a block', () => {
   assert.throws(() => effectOf(put, { block: undefined, claims: [] }), /not held/)
 })
 
-plan('bytes that come to claims left from a rebuild join them', () => {
+plan('a block joins the claims left over from a rebuild', () => {
   const effect = effectOf({ type: 'put', key, bytes, claims: [] }, { block: undefined, claims: HELD.claims })
   assert.is(effect?.bytes, bytes)
   assert.equal(effect?.after?.claims, HELD.claims)
 })
 
-plan('a delete of nothing is nothing', () => {
+plan('deleting an absent block has no effect', () => {
   assert.is(effectOf({ type: 'delete', key }, undefined), undefined)
   assert.is(effectOf({ type: 'delete', key }, HELD)?.after, undefined)
 })
@@ -68,7 +68,7 @@ plan('only the copy that was found damaged is lost', () => {
   assert.ok(effectOf({ type: 'lose', key, at: { segment: 2, offset: 4096 } }, HELD))
 })
 
-plan('a move takes only what is still where it was', () => {
+plan('a move relocates only data that has not moved since', () => {
   const stale = { type: 'move', key, from: { segment: 1, offset: 0 }, bytes, proofs: [] } as const
   assert.is(effectOf(stale, HELD), undefined)
   assert.is(effectOf(stale, undefined), undefined)
@@ -80,7 +80,7 @@ plan('a move takes only what is still where it was', () => {
   assert.is(HELD_CLAIM.offset, 50, 'the old row keeps its place')
 })
 
-plan('a moved deletion deletes what lies before it, and nothing else', () => {
+plan('a relocated deletion covers only its original range', () => {
   const quiet = effectOf({ type: 'bury', key, before: { segment: 1, offset: 0 } }, HELD)
   assert.is(quiet?.after, HELD)
   assert.is(effectOf({ type: 'bury', key, before: { segment: 3, offset: 0 } }, HELD)?.after, undefined)

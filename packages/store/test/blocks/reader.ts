@@ -9,7 +9,7 @@ import { damage, entry, failed, flip, inScratch, segmentNames, withStore } from 
 
 const reader = suite('Reader')
 
-reader('a damaged copy asked for many times at once is lost once, and told with how many were wanted', () =>
+reader('concurrent reads of a corrupt copy report its loss once', () =>
   inScratch(async (directory) => {
     const lost: [BlockKey, number | undefined][] = []
     await withStore({ directory, onLost: (...one) => lost.push(one) }, async (store) => {
@@ -51,7 +51,7 @@ reader('a block that is put again is written again, though its damaged copy coul
   })
 )
 
-reader('a block whose proof is damaged is lost: nobody could show why it is kept', () =>
+reader('a block with a corrupt proof counts as lost', () =>
   inScratch(async (directory) => {
     const lost: BlockKey[] = []
     const proof = new Uint8Array(500).fill(0xc5)

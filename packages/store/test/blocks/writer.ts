@@ -8,7 +8,7 @@ import { entry, failed, hold, inScratch, putOf, segmentNames, withStore, withWri
 
 const writer = suite('Writer')
 
-writer('calls at once share groups', () =>
+writer('concurrent calls share commit groups', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const path = join(directory, (await segmentNames(directory))[0] as string)
@@ -20,7 +20,7 @@ writer('calls at once share groups', () =>
   )
 )
 
-writer('a delete and a put of one block, at once and over again, end as the last of them says', () =>
+writer('of concurrent puts and deletes of one block, the last wins', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       for (let round = 0; round < 20; round++) {
@@ -35,7 +35,7 @@ writer('a delete and a put of one block, at once and over again, end as the last
   })
 )
 
-writer('of calls at once only those are refused whose bytes are not what they are named', () =>
+writer('of concurrent calls, only those with corrupt bytes are rejected', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       // more than is hashed in one turn of the event loop
@@ -102,7 +102,7 @@ writer('a close lets what was submitted finish', () =>
   })
 )
 
-writer('once a sync failed, what was being written beside it is neither synced nor acknowledged', () =>
+writer('after a failed sync, concurrent writes are neither synced nor acknowledged', () =>
   withWriter(async ({ writer, files }) => {
     const [sync, first] = [hold(files, 'sync'), putOf(writer, 1)]
     await sync.reached
@@ -121,7 +121,7 @@ writer('once a sync failed, what was being written beside it is neither synced n
   })
 )
 
-writer('what is synced after the index could not be written is refused', () =>
+writer('writes synced after an index failure are rejected', () =>
   withWriter(async ({ writer, files, catalog }) => {
     const [apply, first] = [hold(catalog, 'apply'), putOf(writer, 1)]
     await apply.reached
@@ -134,7 +134,7 @@ writer('what is synced after the index could not be written is refused', () =>
   })
 )
 
-writer('a call without effect is refused when what it rests on was', () =>
+writer('a no-op call fails if the write that it depends on fails', () =>
   withWriter(async ({ writer, files, catalog }) => {
     const [sync, first] = [hold(files, 'sync'), putOf(writer, 1)]
     await sync.reached
@@ -163,7 +163,7 @@ writer('the index is synced with the first group of each segment, and with no ot
   })
 )
 
-writer('of a refused group that could not be cut off nothing stays in a segment that is full', () =>
+writer('a rejected group is truncated before its segment is sealed', () =>
   withWriter(async ({ writer, files, segments }) => {
     await putOf(writer, 1)
     const [append, cut] = [files.append.bind(files), hold(files, 'truncate')]
@@ -194,7 +194,7 @@ writer('is read-only while the file system is, and not once a write was taken', 
   })
 )
 
-writer('a look makes the ballast that puts want, where there is none', () =>
+writer('a probe recreates the missing ballast', () =>
   withWriter(async ({ writer, room }) => {
     assert.ok(room.full)
     await writer.look()

@@ -12,7 +12,7 @@ const VECTORS: readonly (readonly [Uint8Array, number])[] = [
   [new TextEncoder().encode('123456789'), 0xe3069283]
 ]
 
-crc('is what the standard says, turned and shifted', () => {
+crc('matches the standard CRC-32C, masked', () => {
   for (const [bytes, plain] of VECTORS) {
     const turned = ((plain >>> 15) | (plain << 17)) >>> 0
     assert.is(maskedCrc32c(bytes), (turned + 0xa282ead8) % 2 ** 32)

@@ -49,7 +49,7 @@ logs('a log is whole wherever it ends, and not past a flipped bit', () =>
   })
 )
 
-logs('what follows damage goes, in later logs too', () =>
+logs('everything after a corrupt record is dropped, in later logs too', () =>
   withLog(async (index, path) => {
     assert.equal(await cutsOf(index), [])
     const later = join(index, '1000000.log')
@@ -62,7 +62,7 @@ logs('what follows damage goes, in later logs too', () =>
   })
 )
 
-logs('of an index that another uses nothing is cut', () =>
+logs('an index in use by another process is not truncated', () =>
   withLog(async (index, path) => {
     const { size } = await stat(path)
     await flip(path, 20_000)

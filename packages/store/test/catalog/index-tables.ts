@@ -35,7 +35,7 @@ tables('no byte of a table may differ', () =>
   })
 )
 
-tables('damage by which the index ended the process does not end the next one', () =>
+tables('corruption that crashed the process does not crash the next open', () =>
   withTable(async (directory, path) => {
     const table = await open(path, 'r+')
     await table.write(Buffer.alloc(8192), 0, 8192, 0)

@@ -75,7 +75,7 @@ intake('a put is there, a deletion takes it, and what is put afterwards stays', 
   assert.is(blocks, 1)
 })
 
-intake('a deletion that was moved takes only what lies before the place it names', async () => {
+intake('a relocated deletion covers only its original range', async () => {
   const put = groupOf(PUT, undefined, { segment: 1, offset: 4096 })
   const again = groupOf(PUT, undefined, { segment: 2, offset: 4096 })
   const moved = groupOf({ type: 'bury', key, before: { segment: 1, offset: 8192 } }, undefined, {
@@ -105,7 +105,7 @@ intake('the highest sequence wins in any order', async () => {
   assert.is((await after([late, put])).row?.claims[0]?.sequence, 3)
 })
 
-intake('what has ended is dated, and one that was moved keeps its date', async () => {
+intake('tombstones are dated, and keep their date when moved', async () => {
   const over = { ...sampleClaim('01'), sequence: 2, live: false }
   const end = { type: 'put', key, claims: [over] } as const
   const one = groupOf(end, HELD, { segment: 2, offset: 4096 })

@@ -32,14 +32,14 @@ const ROW: Row = {
   ]
 }
 
-row('what is written is read again', () => {
+row('encoding round-trips', () => {
   assert.equal(decodeRow(encodeRow(ROW)), ROW)
   assert.equal(decodeRow(encodeRow({ block: undefined, claims: [] })), { block: undefined, claims: [] })
 })
 
 const [LIVE, OVER] = ROW.claims as [RowClaim, RowClaim]
 
-row('since when a claim has ended is kept, where that is known', () => {
+row('the age of a tombstone is stored, if known', () => {
   const dated = {
     ...ROW,
     claims: [LIVE, { ...OVER, endedAtS: 1_000 }, { ...OVER, claimant: 'ff'.repeat(34) }]

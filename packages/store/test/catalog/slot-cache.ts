@@ -54,7 +54,7 @@ function sumOf(held: ReadonlyMap<BlockKey, Fingerprinted>, slot: number) {
   return { ...sum.summaries()[0], ended: sum.ended }
 }
 
-contents('sums from memory are those from disk, whatever changes while it is read', async () => {
+contents('cached summaries equal those from disk, under concurrent changes', async () => {
   for (let seed = 1; seed <= 120; seed++) {
     const random = seeded(seed)
     const held = new Map<BlockKey, Fingerprinted>()
@@ -109,7 +109,7 @@ contents('sums from memory are those from disk, whatever changes while it is rea
   }
 })
 
-contents('there is room for so many blocks, and for so many in one slot', () => {
+contents('the cache enforces its total and per-slot limits', () => {
   const all = new SlotCache()
   const block = (slot: number, i: number): Fingerprinted => {
     const key = `1220${slot.toString(16).padStart(4, '0')}${i.toString(16).padStart(60, '0')}` as BlockKey

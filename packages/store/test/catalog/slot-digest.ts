@@ -27,7 +27,7 @@ for (const count of [1, 127, 128, 300]) {
   })
 }
 
-sum('what has ended, or wants another number of copies, is in no fingerprint', () => {
+sum('unclaimed blocks and other replication factors are not in a fingerprint', () => {
   const { key } = sampleBlock(1)
   const others = [
     { key, size: 10, replicas: 3, claims: [ENDED] },
@@ -36,7 +36,7 @@ sum('what has ended, or wants another number of copies, is in no fingerprint', (
   assert.equal(summed(others, 3), [{ slot: 7, replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }])
 })
 
-sum('what has ended is counted', () => {
+sum('unclaimed blocks are counted', () => {
   const one = new Sum(7, 1)
   for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [ENDED] })
   assert.equal(one.ended, { blocks: 2, bytes: 20 })

@@ -29,14 +29,14 @@ function weights(before: Row | undefined, after: Row | undefined, deletion?: 'he
   return sums
 }
 
-weighing('what comes is in use where it lies, what goes is not', () => {
+weighing('added data counts as live, and removed data does not', () => {
   const block = blockWeight(key, 100)
   assert.ok(block > 100)
   assert.equal(weights(undefined, ROW), { 1: block, 2: 70 })
   assert.equal(weights(ROW, undefined, 'here'), { 1: -block, 2: -70, 9: DELETION_WEIGHT_BYTES })
 })
 
-weighing('what stays weighs nothing, what moves weighs where it was and is', () => {
+weighing('moved data is accounted to its new segment', () => {
   assert.equal(weights(ROW, { block: ROW.block, claims: [claim] }), {})
   const moved = { ...claim, segment: 3 }
   assert.equal(weights(ROW, { block: ROW.block, claims: [moved] }), { 2: -70, 3: 70 })

@@ -11,7 +11,7 @@ const MANY = Array.from({ length: 3_000 }, (_, seed) => sampleBlock(seed, 16))
 
 const ended = suite('endedPage')
 
-ended('every block of which all claims ended is met once, held or collected, page after page', () =>
+ended('paging lists each unclaimed or collected block once', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put(
@@ -37,7 +37,7 @@ ended('every block of which all claims ended is met once, held or collected, pag
   )
 )
 
-ended('who asks again is told of the slots that changed, and of how many there are without reading', () =>
+ended('incremental listing reports only changed slots, and totals need no read', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const blocks = MANY.slice(0, 100)
@@ -64,7 +64,7 @@ ended('who asks again is told of the slots that changed, and of how many there a
   )
 )
 
-ended('what is claimed again, or collected, after it was summed up is not listed', () =>
+ended('a block that is reclaimed or collected after its summary is not listed', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const [revived, gone, left] = MANY.slice(0, 3) as [(typeof MANY)[0], (typeof MANY)[0], (typeof MANY)[0]]
@@ -85,29 +85,27 @@ const OVER = Array.from({ length: SPENT_LEAST }, (_, i) =>
   sampleClaim(`${16 + i}`, { sequence: 2, live: false })
 )
 
-ended(
-  'what was dropped stays so when the index is made again, and what it had ended does not come back',
-  () =>
-    inScratch(async (directory) => {
-      const [gone, held] = [MANY[0], MANY[1]] as [(typeof MANY)[0], (typeof MANY)[0]]
-      const began = OVER.map((claim) => ({ ...claim, sequence: 1, live: true }))
-      await withStore({ directory }, async (store) => {
-        await store.put([{ ...gone, claims: began }])
-        await store.put([{ ...held, claims: [sampleClaim('01'), ...began] }])
-        await store.put([gone, held].map(({ key }) => ({ key, claims: OVER })))
-        await store.collect([{ key: gone.key, claims: OVER }])
-        await store.forget([gone, held].map(({ key }) => ({ key, claims: OVER })))
-      })
-      await rebuildStore({ directory, capacity: CAPACITY_BYTES })
-      await withStore({ directory }, async (store) => {
-        assert.is(await store.known(gone.key), undefined)
-        assert.equal((await store.stat(held.key))?.claims, [sampleClaim('01')])
-        assert.equal(Buffer.from((await store.get(held.key)) ?? []), Buffer.from(held.bytes))
-      })
+ended('a rebuild resurrects neither dropped tombstones nor the claims they ended', () =>
+  inScratch(async (directory) => {
+    const [gone, held] = [MANY[0], MANY[1]] as [(typeof MANY)[0], (typeof MANY)[0]]
+    const began = OVER.map((claim) => ({ ...claim, sequence: 1, live: true }))
+    await withStore({ directory }, async (store) => {
+      await store.put([{ ...gone, claims: began }])
+      await store.put([{ ...held, claims: [sampleClaim('01'), ...began] }])
+      await store.put([gone, held].map(({ key }) => ({ key, claims: OVER })))
+      await store.collect([{ key: gone.key, claims: OVER }])
+      await store.forget([gone, held].map(({ key }) => ({ key, claims: OVER })))
     })
+    await rebuildStore({ directory, capacity: CAPACITY_BYTES })
+    await withStore({ directory }, async (store) => {
+      assert.is(await store.known(gone.key), undefined)
+      assert.equal((await store.stat(held.key))?.claims, [sampleClaim('01')])
+      assert.equal(Buffer.from((await store.get(held.key)) ?? []), Buffer.from(held.bytes))
+    })
+  })
 )
 
-ended('the age of an end outlives the store being opened', () =>
+ended('the age of a tombstone survives reopening', () =>
   inScratch(async (directory) => {
     const nowMs = 5_000_000
     const { key } = MANY[0] as (typeof MANY)[0]
@@ -122,7 +120,7 @@ ended('the age of an end outlives the store being opened', () =>
   })
 )
 
-ended('to collect a block takes little of the disk, and no claim is written again', () =>
+ended('garbage collection writes little, and rewrites no claim', () =>
   inScratch(async (directory) => {
     const claims = [{ ...ENDED, proof: new Uint8Array(700).fill(1) }]
     const blocks = MANY.slice(0, 200)

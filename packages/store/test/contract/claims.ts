@@ -39,7 +39,7 @@ claims('a block takes no more live claims than its limit', () => {
   )
 })
 
-claims('those that ended first give way to others, and all holders are left with the same', () => {
+claims('the oldest tombstones are evicted first, identically on all holders', () => {
   const ended = claimants(CLAIMS_PER_BLOCK_MAX, false)
   const aged = ended.map((one, i) => ({ ...one, endedAtS: i === 7 ? 10 : 20 }))
   const live = sampleClaim('ff')
@@ -54,7 +54,7 @@ claims('no claims want one replica', () => {
   assert.is(replicasOf([]), 1)
 })
 
-claims('what is written is read again', () => {
+claims('encoding round-trips', () => {
   fc.assert(
     fc.property(some, (value) => assert.equal(decode(claimsCodec, encode(claimsCodec, value)), value))
   )

@@ -5,7 +5,7 @@ import { entry, inScratch, segmentNames, withStore } from '../scratch.ts'
 
 const background = suite('Background')
 
-background('deleted room comes back without a command', () =>
+background('deleted space is reclaimed automatically', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const entries = Array.from({ length: 20 }, (_, i) => entry(i, 600_000))
@@ -20,7 +20,7 @@ background('deleted room comes back without a command', () =>
   )
 )
 
-background('the budget of the scrub reads any store within seven days, a day of them off', () => {
+background('the scrub rate covers any store in seven days, with one day offline', () => {
   for (const bytes of [0, 1, 1024 ** 3, 100 * 1024 ** 3, 16 * 1024 ** 4]) {
     assert.ok(scrubBytesPerSecond(bytes) * 6 * 24 * 3600 >= bytes)
   }
@@ -39,7 +39,7 @@ background('the scrub goes round by itself, and what it has verified survives a 
   })
 )
 
-background('a scrub that is told to stop, or whose store closes, does not pass for a whole one', () =>
+background('an aborted scrub does not count as complete', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put(Array.from({ length: 30 }, (_, i) => entry(i, 200_000)))

@@ -31,7 +31,7 @@ const MANY = Array.from({ length: 60 }, (_, i) => entry(i, 300_000))
 const KEPT = MANY.filter((_, i) => i % 6 === 0)
 const GONE = MANY.filter((_, i) => i % 6 !== 0).map(({ key }) => key)
 
-compact('what is in use is kept, the rest leaves the disk, and a rebuild agrees', () =>
+compact('compaction keeps live data and frees the rest, and a rebuild agrees', () =>
   inScratch(async (directory) => {
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
       await store.put(MANY)
@@ -49,7 +49,7 @@ compact('what is in use is kept, the rest leaves the disk, and a rebuild agrees'
   })
 )
 
-compact('ended claims of what was collected outlive their segment, and a rebuild', () =>
+compact('tombstones survive compaction and a rebuild', () =>
   inScratch(async (directory) => {
     const ended = [{ ...sampleClaim('01'), sequence: 2, live: false }]
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
@@ -71,7 +71,7 @@ compact('ended claims of what was collected outlive their segment, and a rebuild
   })
 )
 
-compact('a byte freed costs at most one written while there is room', () =>
+compact('freeing a byte writes at most one while space is ample', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const entries = MANY.slice(0, 26)
@@ -127,7 +127,7 @@ compact('one bad read of a block or of a proof costs nothing', () =>
   })
 )
 
-compact('a segment stays as long as anything is known to lie there', () =>
+compact('a segment stays while the index references it', () =>
   withVictim(async (context) => {
     const { files, catalog } = context
     const write = async (): Promise<void> => {
@@ -162,7 +162,7 @@ compact('a segment whose removal could not be synced is gone at the next try', (
   })
 )
 
-compact('what is moved is taken off the budget', () =>
+compact('relocated bytes count against the rate limit', () =>
   withVictim(async (context) => {
     let spent = 0
     context.pace.spend = async (bytes) => {
@@ -269,7 +269,7 @@ compact('deletions do not grow without bound beside blocks that stay', () =>
   })
 )
 
-compact('what was deleted stays deleted through compactions and rebuilds in turn', () =>
+compact('compactions and rebuilds never resurrect deleted blocks', () =>
   inScratch(async (directory) => {
     for (let round = 0; round < 4; round++) {
       await withStore({ directory, rebuild: round % 2 === 1 }, async (store) => {

@@ -8,7 +8,7 @@ pace('without a limit nobody waits', async () => {
   await new RateLimiter(() => Number.POSITIVE_INFINITY).spend(1e12)
 })
 
-pace('who spends waits until it is earned', async () => {
+pace('spending waits until the rate allows it', async () => {
   const startMs = performance.now()
   await new RateLimiter(() => 1_000_000).spend(50_000)
   assert.ok(performance.now() - startMs >= 45, 'a twentieth of a second of budget takes that long')

@@ -62,7 +62,7 @@ recover('an index that is newer than the segments is made again from them', () =
   })
 )
 
-recover('an index of another store is not believed', () =>
+recover('the index of another store is rejected', () =>
   inScratch(async (directory) => {
     const [store, other] = [join(directory, 'store'), join(directory, 'other')]
     await filled(store)
@@ -248,7 +248,7 @@ recover('a bit that flips in the log of the index costs no row', () =>
   })
 )
 
-recover('progress is told', () =>
+recover('progress is reported', () =>
   inScratch(async (directory) => {
     await filled(directory)
     const seen: number[] = []

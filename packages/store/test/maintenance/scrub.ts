@@ -12,7 +12,7 @@ const scrub = suite('scrub')
 
 const ENTRIES = Array.from({ length: 60 }, (_, i) => entry(i, i % 3 === 0 ? 150_000 : 700))
 
-scrub('a whole store has nothing wrong', () =>
+scrub('an intact store has no findings', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put(ENTRIES)
@@ -55,7 +55,7 @@ scrub('every flipped bit of a block is found, and each such block reported once'
   })
 )
 
-scrub('a damaged record is found, and what it told of is written again while it is good', () =>
+scrub('a corrupt record is detected, and its intact data is rewritten', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       for (const one of ENTRIES) await store.put([one])
@@ -78,7 +78,7 @@ scrub('a damaged record is found, and what it told of is written again while it 
   })
 )
 
-scrub('those not looked at for longest come first', () => {
+scrub('the least recently scrubbed segments come first', () => {
   const row = { size: 1, live: 1, sealed: true }
   const segments = new Map([
     [1, { ...row, scrubbedAtMs: 50 }],
@@ -89,7 +89,7 @@ scrub('those not looked at for longest come first', () => {
   assert.equal(scrubOrder(segments), [2, 3, 1])
 })
 
-scrub('what is written meanwhile keeps nobody from reading again what is old', () => {
+scrub('new writes do not starve the scrub of old segments', () => {
   const [dayMs, nowMs] = [24 * 60 * 60 * 1000, Date.now()]
   const row = { size: 5 * ALIGN_BYTES, live: 1, sealed: true }
   const old = { ...row, madeAtMs: nowMs - 30 * dayMs }

@@ -18,7 +18,7 @@ ledger('entries of one key are united: bytes once, all claims', () => {
   )
 })
 
-ledger('what is planned is not held until it is set', () => {
+ledger('a planned change is not visible until it is applied', () => {
   const held = new Ledger(() => 0)
   const plan = held.plan([{ key, bytes, claims: [sampleClaim('01')] }])
   assert.is(plan.length, 1)

@@ -33,7 +33,7 @@ function withFile(work: (read: Read) => Promise<void>): Promise<void> {
   })
 }
 
-once('a long block is read past the cache, and the usual way when it is read again before long', () =>
+once('a large block bypasses the page cache, except on a repeated read', () =>
   withFile(async (read) => {
     assert.ok(await read({ offset: ALIGN_BYTES }))
     assert.ok(CONTENT.subarray(ALIGN_BYTES, ALIGN_BYTES + LENGTH).equals(memory.subarray(0, LENGTH)))
@@ -43,7 +43,7 @@ once('a long block is read past the cache, and the usual way when it is read aga
   })
 )
 
-once('what is short, lies within a page, or is cut off by the end is left to the usual way', () =>
+once('short, unaligned and truncated reads fall back to buffered I/O', () =>
   withFile(async (read) => {
     const offset = ALIGN_BYTES
     assert.not(await read({ offset }, memory.subarray(0, 100_000)))

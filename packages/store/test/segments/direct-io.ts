@@ -49,7 +49,7 @@ direct('long writes of whole pages go past the cache, and are what a reader find
   })
 )
 
-direct('a file that is not there is left to the plain way to complain of', () =>
+direct('a missing file falls back to the buffered write, which reports it', () =>
   inScratch(async (directory) => {
     const writer = directWriter()
     assert.is(await writer.write(join(directory, 'none'), 0, group(MiB)), false)

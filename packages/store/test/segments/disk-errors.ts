@@ -33,7 +33,7 @@ faults('a quota that is used up is FULL, though Node knows its number only', () 
   assert.ok(isErrno(cause, 'EDQUOT'))
 })
 
-faults('what LevelDB says in words means the same', () => {
+faults('the error texts of LevelDB map to the same codes', () => {
   const error = storeError(
     new Error('IO error: /x/000005.log: No space left on device'),
     'cannot write the index'

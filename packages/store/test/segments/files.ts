@@ -51,7 +51,7 @@ files('a read under way outlives the removal of its segment', () =>
   })
 )
 
-files('of pages that the disk cannot read only these are missing', async () => {
+files('an I/O error loses only the unreadable pages', async () => {
   const disk = Buffer.alloc(6 * ALIGN_BYTES, 7)
   const bad = [1, 4]
   const read = async (part: Buffer, at: number): Promise<Buffer> => {

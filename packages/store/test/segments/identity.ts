@@ -50,7 +50,7 @@ identity('a file in the place of one that was removed is another, whatever numbe
   })
 )
 
-identity('where a file has another number after each mount, no copy is noticed, and no id used twice', () =>
+identity('without stable inodes, copies go undetected but ids are never reused', () =>
   inScratch(async (directory) => {
     const anew = async () => false
     const ids = new Set<string>()

@@ -16,12 +16,12 @@ function slowDisk() {
   return { disk, reading, read }
 }
 
-atOnce('what is in memory is read again and again', () => {
+atOnce('cached reads stay synchronous', () => {
   const { read } = slowDisk()
   assert.equal([read(0.01), read(0.9), read(1), read(0)], [1, 2, 3, 4])
 })
 
-atOnce('after one that waited for the disk the pool reads, for a second', () => {
+atOnce('after a slow read, the thread pool is used for a second', () => {
   const { disk, read } = slowDisk()
   assert.is(read(1.1), 1)
   disk.nowMs += 999
@@ -31,7 +31,7 @@ atOnce('after one that waited for the disk the pool reads, for a second', () => 
   assert.is(read(0), 2)
 })
 
-atOnce('what a reading throws is passed on, and its time counts', () => {
+atOnce('a failing read propagates its error, and its time counts', () => {
   const { disk, reading, read } = slowDisk()
   const failing = () => {
     disk.nowMs += 5

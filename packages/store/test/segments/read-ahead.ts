@@ -15,7 +15,7 @@ function open(read: () => Promise<void> = async () => {}) {
   return { seen, fetch }
 }
 
-stretches('the second block that is wanted of a stretch has it read, once for all that follow', async () => {
+stretches('the second miss in a range triggers one read-ahead', async () => {
   const { seen, fetch } = open()
   const offsets = [5_000, 0, 9_000, STRETCH_BYTES - 1].map((offset) => STRETCH_BYTES + offset)
   assert.equal(await Promise.all(offsets.map((offset) => fetch(offset))), [false, true, true, true])

@@ -41,7 +41,7 @@ function written(draft = DRAFT): { section: Buffer; proofs: number[] } {
   return { section, proofs: writeRecord(section, draft, placed) }
 }
 
-record('what is written is read again, proofs by where they lie', () => {
+record('a record round-trips, with the offsets of its proofs', () => {
   const { section, proofs } = written()
   assert.is(recordSectionBytes(Buffer.concat([section, Buffer.alloc(50)])), section.length)
   const read = readRecord(section, NONCE, AT)
@@ -68,7 +68,7 @@ record('a record counts only in its own store and at its own place', () => {
   assert.is(readRecord(section, NONCE, { ...AT, offset: 4096 }), undefined)
 })
 
-record('any flipped bit of its bytes or its hash makes it none', () => {
+record('any flipped bit invalidates a record', () => {
   const { section } = written()
   for (let bit = 8 * 3; bit < 8 * section.length; bit++) {
     const bad = Buffer.from(section)
@@ -87,7 +87,7 @@ record('no bytes make it throw', () => {
   )
 })
 
-record('bytes after the known fields are passed over', () => {
+record('trailing bytes are ignored', () => {
   const { head, body } = recordBytes(DRAFT)
   const extended: Draft = { ...DRAFT, keys: [...DRAFT.keys] }
   const { section } = written(extended)

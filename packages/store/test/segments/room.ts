@@ -32,7 +32,7 @@ rooms('a put is refused before the reserve is touched, a delete only at the cap'
   })
 )
 
-rooms('claims may end where nothing else is taken, and leave the room that compaction needs', () =>
+rooms('a full store accepts tombstones, and keeps the reserve for compaction', () =>
   withRoom(CAPACITY_MIN, async (room, directory) => {
     room.segments = room.free
     assert.is(room.admits(1_000, 'keep'), false)
@@ -46,7 +46,7 @@ rooms('claims may end where nothing else is taken, and leave the room that compa
   })
 )
 
-rooms('it is full until there is room for the least that was refused', () =>
+rooms('a store is full until the rejected size fits', () =>
   withRoom(CAPACITY_MIN, async (room) => {
     room.segments = room.free
     assert.is(room.admits(1000, 'keep'), false)
@@ -58,7 +58,7 @@ rooms('it is full until there is room for the least that was refused', () =>
   })
 )
 
-rooms('what the index is told to have grown by counts until it is measured', () =>
+rooms('estimated index growth counts until it is measured', () =>
   withRoom(CAPACITY_MIN, async (room) => {
     const before = room.used
     assert.is(room.indexGrew(1000), false)

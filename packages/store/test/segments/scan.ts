@@ -37,7 +37,7 @@ async function inSegment(
 const SIZES = [10, 200_000, 5, 70_000, 30_000]
 const KEYS = SIZES.map((size, i) => entry(i, size).key)
 
-walks('every group is met, whatever its size', () =>
+walks('every group is found, whatever its size', () =>
   inSegment(SIZES, async (options) => assert.equal(await keysIn(options), KEYS))
 )
 
@@ -50,11 +50,11 @@ walks('a damaged record hides its own group only', () =>
   })
 )
 
-walks('of another store nothing is met', () =>
+walks('records of another store are ignored', () =>
   inSegment(SIZES, async (options) => assert.equal(await keysIn({ ...options, nonce: Buffer.alloc(16) }), []))
 )
 
-walks('records inside blocks do not count: a stranger may send any bytes', () =>
+walks('records embedded in blocks are ignored', () =>
   inSegment([10, 50_000], async (options, path) => {
     const forged = await readFile(path)
     await inScratch(async (directory) => {

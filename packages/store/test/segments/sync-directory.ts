@@ -5,7 +5,7 @@ import { syncDirectory } from '../../src/segments/sync-directory.ts'
 
 const syncing = suite('sync directory')
 
-syncing('only what a system can not do is forgiven, and the directory is closed all the same', async () => {
+syncing('only unsupported-operation errors are ignored, and the directory is closed', async () => {
   let closed = 0
   const sync = (code: string) =>
     syncDirectory('any', async () => ({

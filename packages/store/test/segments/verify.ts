@@ -33,7 +33,7 @@ for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {
   })
 }
 
-verify('long blocks are checked aside, to the same end', async () => {
+verify('large blocks are verified in workers, with the same result', async () => {
   const bytes = new Uint8Array(ASIDE_BYTES_MIN + 1).fill(7)
   for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {
     const key = keyOf(cidOf(bytes, { hash: name }))
@@ -51,24 +51,21 @@ verify('long blocks are checked aside, to the same end', async () => {
   assert.ok(CairnError.is(tooLarge, 'BLOCK_TOO_LARGE'))
 })
 
-verify(
-  'of many short blocks those are found that are misnamed, and the event loop turns meanwhile',
-  async () => {
-    const blocks = Array.from({ length: 60 }, (_, i) => {
-      const bytes = new Uint8Array(30_000).fill(i)
-      const named = i % 9 === 4 ? bytes.subarray(1) : bytes
-      return { key: keyOf(cidOf(named, { hash: i % 2 === 0 ? 'sha2-256' : 'blake3' })), bytes }
-    })
-    let turns = 0
-    setImmediate(() => turns++) // comes before the one that it waits for
-    const wrong = await misnamed(blocks)
-    assert.equal(
-      [...wrong].map((block) => blocks.indexOf(block)),
-      [4, 13, 22, 31, 40, 49, 58]
-    )
-    assert.ok(turns > 0)
-  }
-)
+verify('corrupt small blocks are found without blocking the event loop', async () => {
+  const blocks = Array.from({ length: 60 }, (_, i) => {
+    const bytes = new Uint8Array(30_000).fill(i)
+    const named = i % 9 === 4 ? bytes.subarray(1) : bytes
+    return { key: keyOf(cidOf(named, { hash: i % 2 === 0 ? 'sha2-256' : 'blake3' })), bytes }
+  })
+  let turns = 0
+  setImmediate(() => turns++) // comes before the one that it waits for
+  const wrong = await misnamed(blocks)
+  assert.equal(
+    [...wrong].map((block) => blocks.indexOf(block)),
+    [4, 13, 22, 31, 40, 49, 58]
+  )
+  assert.ok(turns > 0)
+})
 
 verify('of a group every byte counts: records, heads, blocks and filler', () =>
   inScratch(async (directory) => {
