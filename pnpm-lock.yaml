@@ -205,9 +205,9 @@ importers:
 
   packages/node:
     dependencies:
-      '@achingbrain/nat-port-mapper':
-        specifier: 4.0.5
-        version: 4.0.5
+      '@achingbrain/ssdp':
+        specifier: 4.2.4
+        version: 4.2.4
       '@cairn/blocks':
         specifier: workspace:*
         version: link:../blocks
@@ -416,9 +416,6 @@ importers:
         version: 24.21.0
 
 packages:
-
-  '@achingbrain/nat-port-mapper@4.0.5':
-    resolution: {integrity: sha512-YAA4MW6jO6W7pmJaFzQ0AOLpu8iQClUkdT2HbfKLmtFjrpoZugnFj9wH8EONV9LxnIW+0W1J98ri+oApKyAKLQ==}
 
   '@achingbrain/ssdp@4.2.4':
     resolution: {integrity: sha512-1dZIV7dwYJRS1sTA0qIDzsMdwZAnPa7DGb2YuPqMq4PjEjvzBBuz2WIsXnrkRFCNY00JuqLiMby9GecnGsOgaQ==}
@@ -1203,9 +1200,6 @@ packages:
     resolution: {integrity: sha512-l4gcSouhcgIKRvyy99RNVOgxXiicE+2jZoNmaNmZ6JXiGajBOJAesk1OBlJuM5k2c+eudGdLxDqXuPCKIj6kpw==}
     engines: {node: '>=6'}
 
-  err-code@3.0.1:
-    resolution: {integrity: sha512-GiaH0KJUewYok+eeY05IIgjtAe4Yltygk9Wqp1V5yVWLdhf0hYZchRjNIT9bb0mSwRcIusT3cx7PJUf3zEIfUA==}
-
   esbuild@0.28.2:
     resolution: {integrity: sha512-HKVLS8dvII+xoKW9kmqxbRKrnWEXfJJr/FZhhJmiqIB0e053QNYFqOBouTMO/k5sID4MvCiUCvv8b9M4h32wIA==}
     engines: {node: '>=18'}
@@ -1811,18 +1805,6 @@ packages:
     resolution: {integrity: sha512-g8W2D2kU6a8untc053fX1uVBKzM7yqAxW/3zwk83+6RyF2+SKOuV+c0wBDhUwzV1PaGapmZH+rmcUzPf+3CGwg==}
 
 snapshots:
-
-  '@achingbrain/nat-port-mapper@4.0.5':
-    dependencies:
-      '@achingbrain/ssdp': 4.2.4
-      '@chainsafe/is-ip': 2.1.0
-      '@libp2p/logger': 6.2.13
-      abort-error: 1.0.2
-      err-code: 3.0.1
-      netmask: 2.1.1
-      p-defer: 4.0.1
-      race-signal: 2.0.2
-      xml2js: 0.6.2
 
   '@achingbrain/ssdp@4.2.4':
     dependencies:
@@ -2655,8 +2637,6 @@ snapshots:
   dns-packet@5.6.1:
     dependencies:
       '@leichtgewicht/ip-codec': 2.0.5
-
-  err-code@3.0.1: {}
 
   esbuild@0.28.2:
     optionalDependencies:

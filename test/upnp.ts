@@ -36,10 +36,12 @@ const RULES = `table inet filter {
   chain miniupnpd { }; chain prerouting_miniupnpd { }; chain postrouting_miniupnpd { }
 }`
 
+/** The router announces IGD version 1, as OpenWrt does by default. */
 const SETTINGS = `ext_ifname=wan
 listening_ip=lan
 enable_upnp=yes
 secure_mode=yes
+force_igd_desc_v1=yes
 uuid=6c0ed1ac-0000-4000-8000-000000000001
 allow 1024-65535 192.168.77.0/24 1024-65535
 deny 0-65535 0.0.0.0/0 0-65535

@@ -1,49 +1,152 @@
 /**
- * Asks the router at home, by UPnP, to let others in to a port. It keeps the port open for an hour, and is
- * asked again before that ends.
+ * UPnP port mapping on a home router (IGD versions 1 and 2). Each port has one mapping, to the local address
+ * that faces the router, and one timer renews them all. Mappings are leased, so a crash leaves no port open
+ * for longer than `LEASE_S`.
  */
-import type { Gateway } from '@achingbrain/nat-port-mapper'
+import { randomInt } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { discoverRouters, type WanConnection } from './upnp-discovery.ts'
 
-/** How long a router may take to answer, ms. Most do within one. */
-const FIND_MS = 5_000
-const OPEN_MS = 5_000
-const CLOSE_MS = 2_000
+/** Timeouts for discovery and for requests, ms. Most routers answer within a second. */
+const DISCOVER_MS = 5_000
+const MAP_MS = 5_000
+const UNMAP_MS = 2_000
+const LEASE_S = 3_600
+/** Short enough that a mapping survives two failed renewals. */
+export const RENEW_MS = 15 * 60_000
+/** External ports tried on a router that cannot choose a free one itself. */
+const PORT_TRIES = 4
+/** The dynamic port range of RFC 6335. */
+const DYNAMIC_PORTS = [49_152, 65_536] as const
+/** A SOAP response is a few hundred bytes. */
+const RESPONSE_BYTES_MAX = 64 * 1024
+/** UPnP error ConflictInMappingEntry: the external port belongs to another host. */
+const CONFLICT = 718
 
 export interface PortMappings {
-  /** The ports at the router that lead here. */
+  /** The router's external ports that are forwarded to this node. */
   ports: readonly number[]
   close(): Promise<void>
 }
 
-/** Opens these ports at the first router that lets itself be asked. Undefined if none does. */
+interface Mapping {
+  readonly host: string
+  readonly internal: number
+  readonly external: number
+}
+
+/** Maps these TCP ports on the first router that allows it. Returns undefined if none does. */
 export async function mapPorts(ports: readonly number[]): Promise<PortMappings | undefined> {
-  // Loaded when it is needed, because most nodes never ask.
-  const { upnpNat } = await import('@achingbrain/nat-port-mapper')
-  const found = upnpNat({ description: 'cairn' }).findGateways({ signal: AbortSignal.timeout(FIND_MS) })
-  for await (const gateway of found) {
-    const opened = await openAt(gateway, ports)
-    if (opened.length > 0) return { ports: opened, close: () => leave(gateway) }
-    await leave(gateway)
+  for await (const router of discoverRouters(AbortSignal.timeout(DISCOVER_MS))) {
+    const mappings = await mapPortsOn(router, ports)
+    if (mappings !== undefined) return mappings
   }
   return undefined
 }
 
-/** Closes what was opened. A router that does not answer closes it after an hour. */
-function leave(gateway: Gateway): Promise<void> {
-  return gateway.stop({ signal: AbortSignal.timeout(CLOSE_MS) }).catch(() => undefined)
-}
-
-async function openAt(gateway: Gateway, ports: readonly number[]): Promise<number[]> {
-  const opened: number[] = []
-  for (const port of ports) {
-    try {
-      const signal = AbortSignal.timeout(OPEN_MS)
-      for await (const { externalPort } of gateway.mapAll(port, { protocol: 'tcp', signal })) {
-        opened.push(externalPort)
-      }
-    } catch {
-      // it refuses, as many are told to
+export async function mapPortsOn(
+  router: WanConnection,
+  ports: readonly number[]
+): Promise<PortMappings | undefined> {
+  // Many routers are configured to refuse. The caller learns of it from the ports that are missing.
+  const results = await Promise.allSettled(ports.map((port) => map(router, port)))
+  const mappings = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+  if (mappings.length === 0) return undefined
+  let renewing: Promise<unknown> = Promise.resolve()
+  const timer = setInterval(() => {
+    // A failed renewal is repeated in the next round. If the lease does expire, peers report it.
+    renewing = renewing.then(() =>
+      Promise.allSettled(mappings.map((one) => add(router, 'AddPortMapping', one)))
+    )
+  }, RENEW_MS)
+  timer.unref()
+  return {
+    ports: mappings.map(({ external }) => external),
+    async close() {
+      clearInterval(timer)
+      await renewing
+      // A router that does not answer drops the mapping when its lease expires.
+      await Promise.allSettled(mappings.map((one) => soap(router, 'DeletePortMapping', keyOf(one), UNMAP_MS)))
     }
   }
-  return opened
+}
+
+async function map(router: WanConnection, internal: number): Promise<Mapping> {
+  let mapping = { host: await addressFacing(router.controlUrl), internal, external: internal }
+  if (router.type.endsWith(':2')) {
+    const external = numberIn(await add(router, 'AddAnyPortMapping', mapping), 'NewReservedPort')
+    if (external === undefined) throw new Error('the router did not name the port that it mapped')
+    return { ...mapping, external }
+  }
+  for (let tries = 1; ; tries++) {
+    try {
+      await add(router, 'AddPortMapping', mapping)
+      return mapping
+    } catch (error) {
+      if ((error as Error).cause !== CONFLICT || tries === PORT_TRIES) throw error
+      mapping = { ...mapping, external: randomInt(...DYNAMIC_PORTS) }
+    }
+  }
+}
+
+/** The arguments that identify a mapping. */
+function keyOf({ external }: Mapping) {
+  return { NewRemoteHost: '', NewExternalPort: external, NewProtocol: 'TCP' }
+}
+
+function add(router: WanConnection, action: string, mapping: Mapping): Promise<string> {
+  const args = {
+    ...keyOf(mapping),
+    NewInternalPort: mapping.internal,
+    NewInternalClient: mapping.host,
+    NewEnabled: 1,
+    NewPortMappingDescription: 'cairn',
+    NewLeaseDuration: LEASE_S
+  }
+  return soap(router, action, args, MAP_MS)
+}
+
+/** Calls an action and returns the response body. @throws Error whose `cause` is the UPnP error code */
+async function soap(
+  { type, controlUrl }: WanConnection,
+  action: string,
+  args: Record<string, string | number>,
+  timeoutMs: number
+): Promise<string> {
+  const fields = Object.entries(args).map(([name, value]) => `<${name}>${value}</${name}>`)
+  const response = await fetch(controlUrl, {
+    method: 'POST',
+    redirect: 'error',
+    signal: AbortSignal.timeout(timeoutMs),
+    headers: { 'Content-Type': 'text/xml; charset="utf-8"', SOAPAction: `"${type}#${action}"` },
+    body:
+      '<?xml version="1.0"?><s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/" ' +
+      's:encodingStyle="http://schemas.xmlsoap.org/soap/encoding/">' +
+      `<s:Body><u:${action} xmlns:u="${type}">${fields.join('')}</u:${action}></s:Body></s:Envelope>`
+  })
+  let body = ''
+  for await (const chunk of response.body ?? []) {
+    body += Buffer.from(chunk).toString('latin1')
+    if (body.length > RESPONSE_BYTES_MAX) throw new Error(`the router's response to ${action} is too long`)
+  }
+  if (!response.ok) throw new Error(`the router refused ${action}`, { cause: numberIn(body, 'errorCode') })
+  return body
+}
+
+function numberIn(xml: string, element: string): number | undefined {
+  const digits = new RegExp(`[<:]${element}(?:\\s[^<>]*)?>\\s*(\\d{1,5})\\s*<`).exec(xml)?.[1]
+  return digits === undefined ? undefined : Number(digits)
+}
+
+/** The local address of the route to a host. Connecting a UDP socket sends no packet. */
+async function addressFacing({ hostname, port }: URL): Promise<string> {
+  const socket = createSocket('udp4')
+  try {
+    socket.connect(Number(port || 80), hostname)
+    await once(socket, 'connect')
+    return socket.address().address
+  } finally {
+    socket.close()
+  }
 }
