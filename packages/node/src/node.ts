@@ -23,6 +23,7 @@ import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
 import { asCairnError } from './base/errors.ts'
 import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
+import { tuneV8 } from './base/v8-tuning.ts'
 import { VERSION } from './base/version.ts'
 import { bulkServer } from './blocks/block-server.ts'
 import { isOutOfSpace } from './blocks/slot-summaries.ts'
@@ -85,6 +86,7 @@ export async function createNodeWith(given: NodeOptions, ways: Ways): Promise<Ca
   checkArrays()
   const options = checkOptions(given, Object.keys(DEFAULTS))
   checkConfig(options.config)
+  if (options.tuneV8 === true) tuneV8()
   const ending = createShutdown()
   try {
     const home = await openHome(await pathOf(options.home, ending))

@@ -93,10 +93,9 @@ export interface RunOptions {
 export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Promise<number> {
   const startedMs = performance.now()
   setYoung(YOUNG_BYTES)
-  const { createNode, optimizeLater, serveNode } = await import('./node-imports.ts')
-  optimizeLater()
+  const { createNode, serveNode } = await import('./node-imports.ts')
   if (plan.anew !== true) await refuseUnmounted(plan.home)
-  const node = await createNode(nodeOptions(plan))
+  const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
   const ended = Promise.withResolvers<string>()
   try {
     const served = await servePlanned(node, plan, serveNode, () => ended.resolve('asked to stop'))

@@ -41,4 +41,9 @@ export interface NodeOptions {
   secrets?: readonly Uint8Array[] | (() => Promise<readonly Uint8Array[]>) | undefined
   /** Settings of the core by name, such as `repairDelayMs`. */
   config?: Record<string, number> | undefined
+  /**
+   * Lets the node change V8 flags and force minor garbage collections, which saves CPU time and memory in a
+   * dedicated process. It affects the whole process and cannot be undone. Off by default.
+   */
+  tuneV8?: boolean | undefined
 }

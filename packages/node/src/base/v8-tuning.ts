@@ -1,16 +1,24 @@
-/** How soon V8 makes fast code of what a node runs. */
+/** Opt-in V8 tuning for a process that is dedicated to a node. Nothing here runs unless the host asks. */
 import { setFlagsFromString } from 'node:v8'
+import { enableV8Tuning } from '@cairn/blocks'
 
 /**
- * Calls of a function before it is optimized: four times what V8 waits for. The first put of thousands of
- * small blocks runs most of a node's code some thousand times. To optimize all of that took two fifths of
- * the processor's time, and the put was over before it paid.
+ * Calls before V8 optimizes a function: four times its default. The first put of thousands of small blocks
+ * runs most of the node's code a few thousand times. Optimizing all of it took 40% of the CPU time, and the
+ * put ended before that paid off.
  */
-const CALLS_LEAST = 12_000
-/** Versions of V8 that know the option. Others would complain. */
-const KNOWN = /^1[23]\./
+const CALLS_BEFORE_OPTIMIZING = 12_000
+/** V8 versions that have the flag. Others would print a warning. */
+const SUPPORTED_V8 = /^1[23]\./
 
-/** For a process that is a node and nothing else. */
+/** Raises V8's optimization threshold for the whole process. */
 export function optimizeLater(): void {
-  if (KNOWN.test(process.versions.v8)) setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_LEAST}`)
+  if (!SUPPORTED_V8.test(process.versions.v8)) return
+  setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_OPTIMIZING}`)
+}
+
+/** Implements `NodeOptions.tuneV8`. */
+export function tuneV8(): void {
+  enableV8Tuning()
+  optimizeLater()
 }

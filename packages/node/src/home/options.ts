@@ -54,7 +54,8 @@ const options = z.strictObject({
   zone: label.optional(),
   name: label.optional(),
   secrets: z.union([z.array(secret), z.custom<() => Promise<Uint8Array[]>>(isFunction)]).optional(),
-  config: z.record(z.string(), z.number()).optional()
+  config: z.record(z.string(), z.number()).optional(),
+  tuneV8: z.boolean().optional()
 }) satisfies z.ZodType<NodeOptions>
 
 /**
