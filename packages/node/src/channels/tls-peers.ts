@@ -3,7 +3,7 @@
  * does not work (NAT, a closed port, a member without it), the caller uses a libp2p stream, and the failure
  * is remembered for a while. Tickets are only given on admitted connections.
  */
-import { CairnError, decode, encode, isError, type PeerId } from '@cairn/core'
+import { CairnError, createLru, decode, encode, isError, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
 import {
@@ -87,8 +87,8 @@ interface State extends SecureOptions {
   tickets: Tickets
   listener: SecureListener | undefined
   /** Until when a peer is not dialled, and not asked to dial. */
-  blocked: Map<PeerId, Blocked>
-  mute: Map<PeerId, Blocked>
+  blocked: Lru<PeerId, Blocked>
+  mute: Lru<PeerId, Blocked>
   /** Channels that this node dialled. */
   dialled: Map<ByteChannel, PeerId>
   /** Of these, the ones that the peer has asked for. */
@@ -101,8 +101,8 @@ export function createSecure(options: SecureOptions): Secure {
     ...options,
     tickets: createTickets(),
     listener: undefined,
-    blocked: new Map(),
-    mute: new Map(),
+    blocked: createLru({ max: BLOCKED_MAX }),
+    mute: createLru({ max: BLOCKED_MAX }),
     dialled: new Map(),
     called: new Map(),
     closing: new AbortController()
@@ -132,13 +132,12 @@ export function createSecure(options: SecureOptions): Secure {
   }
 }
 
-function block(map: Map<PeerId, Blocked>, peer: PeerId): void {
+function block(map: Lru<PeerId, Blocked>, peer: PeerId): void {
   const forMs = Math.min(BLOCKED_MS_MAX, 2 * (map.get(peer)?.forMs ?? BLOCKED_MS / 2))
   map.set(peer, { untilMs: performance.now() + forMs, forMs })
-  if (map.size > BLOCKED_MAX) map.delete(map.keys().next().value as PeerId)
 }
 
-function isBlocked(map: Map<PeerId, Blocked>, peer: PeerId): boolean {
+function isBlocked(map: Lru<PeerId, Blocked>, peer: PeerId): boolean {
   return (map.get(peer)?.untilMs ?? 0) > performance.now()
 }
 

@@ -5,7 +5,7 @@
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import { digest } from '@cairn/blocks'
-import { CairnError, type Crypto, type PeerId } from '@cairn/core'
+import { CairnError, type Crypto, createLru, type PeerId } from '@cairn/core'
 import {
   generateKeyPair,
   privateKeyFromProtobuf,
@@ -26,8 +26,8 @@ const PARSED_KEYS_MAX = 10_000
 const GOOD_SIGNATURES_MAX = 20_000
 
 /** Shared by the nodes of a process: all of them hear the same members say the same. */
-const parsed = new Map<PeerId, KeyObject>()
-const good = new Set<string>()
+const parsed = createLru<PeerId, KeyObject>({ max: PARSED_KEYS_MAX })
+const good = createLru<string, true>({ max: GOOD_SIGNATURES_MAX })
 
 export interface Identity {
   readonly id: PeerId
@@ -91,14 +91,12 @@ export function verifier(): Pick<Crypto, 'sha256' | 'verify'> {
         .update(signature)
         .update(bytes)
       const name = what.digest('base64')
-      if (good.has(name)) return true
+      if (good.get(name)) return true
       const key = parsed.get(peer) ?? publicKeyOf(peer)
       if (key === undefined) return false
       parsed.set(peer, key)
-      if (parsed.size > PARSED_KEYS_MAX) parsed.delete(parsed.keys().next().value as PeerId)
       if (!verify(null, bytes, key, signature)) return false
-      good.add(name)
-      if (good.size > GOOD_SIGNATURES_MAX) good.delete(good.keys().next().value as string)
+      good.set(name, true)
       return true
     }
   }

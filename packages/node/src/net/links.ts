@@ -9,7 +9,7 @@ import { perHost } from '../channels/host-limit.ts'
 import type { Role } from './admission.ts'
 import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
 import { answerHello, awaitHello, roleOf } from './handshake.ts'
-import { countOf, type LinkOptions, refusedBy, type State, setAddresses } from './peers.ts'
+import { countOf, createRefusals, type LinkOptions, refusedBy, type State, setAddresses } from './peers.ts'
 
 export const HELLO_MS = 5_000
 
@@ -61,7 +61,7 @@ export function createLinks(options: LinkOptions): Links {
     dials: new Map(),
     admitted: new WeakMap(),
     greetings: new WeakMap(),
-    refusals: new Map(),
+    refusals: createRefusals(),
     strangers: new Map(),
     ofHost: perHost(STRANGERS_OF_HOST_MAX),
     closed: false

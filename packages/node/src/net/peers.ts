@@ -2,7 +2,7 @@
  * What is known of the connections to other members. Peers that were refused are remembered, so that two
  * networks on one LAN do not keep meeting.
  */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, createLru, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { readAddress, withoutPeer } from '../channels/address.ts'
@@ -61,7 +61,7 @@ export interface State extends LinkOptions {
   admitted: WeakMap<Connection, Admitted>
   /** Hellos that were begun, by either side: each connection has one. */
   greetings: WeakMap<Connection, Promise<Admitted>>
-  refusals: Map<PeerId, { error: CairnError; untilMs: number }>
+  refusals: Lru<PeerId, CairnError>
   /** Inbound connections that have said no hello yet. */
   strangers: Map<Connection, () => void>
   ofHost: PerHost
@@ -96,18 +96,17 @@ export function setAddresses(state: State, id: PeerId, addresses: readonly strin
 }
 
 export function refuse(state: State, who: PeerId, error: CairnError): void {
-  const { refusals } = state
   state.on.rejected(who, error)
   if (!LASTING.includes(error.code)) return
-  refusals.set(who, { error, untilMs: performance.now() + REFUSED_MS })
-  if (refusals.size > REFUSED_MAX) refusals.delete(refusals.keys().next().value as PeerId)
+  state.refusals.set(who, error)
 }
 
 export function refusedBy({ refusals }: State, id: PeerId): CairnError | undefined {
-  const refusal = refusals.get(id)
-  if (refusal === undefined || refusal.untilMs > performance.now()) return refusal?.error
-  refusals.delete(id)
-  return undefined
+  return refusals.get(id)
+}
+
+export function createRefusals(): State['refusals'] {
+  return createLru({ max: REFUSED_MAX, ttl: { ms: REFUSED_MS, nowMs: () => performance.now() } })
 }
 
 const LASTING: readonly string[] = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_MESSAGE']
