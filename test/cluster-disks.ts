@@ -162,7 +162,7 @@ disks(
 
 /** Whether a node told that another process uses its identity, whatever it then did. */
 const toldOfTwin = ({ said }: Node): boolean =>
-  said.some((one) => /copy of this home|uses this node's identity/.test(JSON.stringify(one)))
+  said.some((one) => /copy of this (home|data directory)|uses this node's identity/.test(JSON.stringify(one)))
 
 disks(
   'a copied home started beside the original: one of the two is left out and told why, and nothing is lost',

@@ -159,7 +159,7 @@ start("behind, somebody's folder is refused, and a log of his own in it stays", 
     for (const name of ['letter.txt', 'node.log']) await writeFile(join(folder, 'share', name), 'dear')
     const { exit: code, stderr } = await run('share', 'start', '-d', '--port', '0')
     assert.is(code, EXIT.usage, stderr)
-    assert.match(stderr, 'is no home of a node, and has other things in it: letter.txt')
+    assert.match(stderr, 'is not a Cairn data directory, and is not empty: letter.txt')
     assert.is(await readFile(join(folder, 'share', 'node.log'), 'utf8'), 'dear')
   })
 })

@@ -84,9 +84,13 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     invite() {
       const addresses = knownPeers(shell)
       if (addresses.length > 0) return formatInvite(addresses, network)
-      throw new CairnError('UNREACHABLE', 'strangers know no address of this network yet: none could join', {
-        hint: 'cairn doctor says how others see this node · for one in a house: --local'
-      })
+      throw new CairnError(
+        'UNREACHABLE',
+        'this network has no public address yet, so nobody could join with an invite',
+        {
+          hint: 'cairn doctor shows whether this node is reachable · for a network on a LAN: --local'
+        }
+      )
     },
     announceHttp(http) {
       if (transport.isAmongStrangers()) return
@@ -166,8 +170,8 @@ function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
   } catch {
     return
   }
-  throw new CairnError('BAD_NAME', `a CID is no name: ${cid} leads to one content for good`, {
-    hint: 'choose a name that can point to something else tomorrow'
+  throw new CairnError('BAD_NAME', `${cid} is a CID and cannot be used as a name`, {
+    hint: 'choose a name that does not look like a CID'
   })
 }
 
@@ -247,9 +251,9 @@ function toldMembers(shell: Shell): Member[] {
 async function forget(shell: Shell, id: PeerId): Promise<void> {
   const member = toldMembers(shell).find((one) => one.id === id)
   if (member === undefined)
-    throw new CairnError('NOT_FOUND', `no member has the id ${id}`, { hint: 'cairn peers shows them' })
+    throw new CairnError('NOT_FOUND', `no node has the id ${id}`, { hint: 'cairn peers lists the nodes' })
   if (member.state !== 'dead' && member.state !== 'left') {
-    throw new CairnError('BAD_REQUEST', `${shell.nameOf(id)} is here: only a dead member can be forgotten`, {
+    throw new CairnError('BAD_REQUEST', `${shell.nameOf(id)} is online; only a dead node can be forgotten`, {
       hint: 'stop it first'
     })
   }
@@ -325,7 +329,7 @@ function unmet({ core: { membership }, nameOf }: Shell): Member[] {
 function signerOf(shell: Shell, owner: PeerId): Pick<Claimer, 'id' | 'crypto'> {
   if (owner === shell.id) return shell
   if (shell.claimer.shared && owner === shell.claimer.id) return shell.claimer
-  throw new CairnError('FORBIDDEN', `this node has not the key of ${owner}`, {
+  throw new CairnError('FORBIDDEN', `this node does not have the key of ${owner}`, {
     hint: 'sign with that key: cairn ref --key NAME'
   })
 }

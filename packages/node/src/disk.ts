@@ -14,7 +14,7 @@ import type { Shell } from './shell/shell.ts'
 
 /** The note for a home that has a network and no store. */
 const NEW_STORE =
-  'the store is empty, though this node ran before: what its disk held is fetched from the other members'
+  'the store is empty although this node has run before; its blocks will be fetched from the other nodes'
 
 interface DiskParts extends Pick<Shell, 'home' | 'log'> {
   settings: Settings
@@ -87,7 +87,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
 async function adoptCopy(store: DiskStore, notes: string[]): Promise<void> {
   await store.adopt()
   notes.push(
-    'the store was copied here or restored from a backup: it is compared with the other members and read ' +
-      'again; the original, if there still is one, must not run as well'
+    'the store was copied or restored from a backup; it will be scrubbed and synchronized with the other ' +
+      'nodes. Do not run the original as well'
   )
 }

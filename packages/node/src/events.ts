@@ -14,7 +14,7 @@ import type { TransportEvents } from './net/transport.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-const TWIN_HINT = 'does another process run with a copy of this home?'
+const TWIN_HINT = 'is another process running with a copy of this data directory?'
 /** A member that let this node in answers within a second. On a loaded machine it may take ten. */
 const SILENT_MS = 10_000
 
@@ -51,7 +51,8 @@ export function transportEvents(to: {
     },
     connected(peer) {
       // The others send their messages to the node that had this identity first. A second one hears nothing.
-      const warnOfTwin = (): void => log('warn', `${peer} lets this node in and says nothing: ${TWIN_HINT}`)
+      const warnOfTwin = (): void =>
+        log('warn', `${peer} accepts connections but sends nothing: ${TWIN_HINT}`)
       if (!heard) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()
       dispatch({ type: 'connected', peer })
     },

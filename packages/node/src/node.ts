@@ -112,7 +112,7 @@ function checkConfig(config: NodeOptions['config']): void {
     if (!isError(cause, 'RangeError')) throw cause
     throw new CairnError('BAD_CONFIG', `config: ${cause.message}`, {
       cause,
-      hint: 'leave it out: the defaults fit each other'
+      hint: 'omit the setting to use the default'
     })
   }
 }
@@ -211,7 +211,7 @@ function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
   ending.add(
     keepLending(lending, {
       save: home.saveLent,
-      failed: (cause) => log('warn', `what went to others was not noted: ${asCairnError(cause).message}`)
+      failed: (cause) => log('warn', `could not save the upload counters: ${asCairnError(cause).message}`)
     })
   )
   return lending

@@ -111,10 +111,7 @@ function keep(
     if (settings !== undefined) await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden })
   }
   return save().catch((error: unknown) => {
-    shell.log(
-      'warn',
-      `where the other members are could not be noted on disk: ${asCairnError(error).message}`
-    )
+    shell.log('warn', `could not save the addresses of other nodes: ${asCairnError(error).message}`)
   })
 }
 
@@ -125,10 +122,10 @@ async function checkCopy(shell: Shell, action: CoreAction & { type: 'check-copy'
     // this node found the damage itself, or never had the copy
     if ((await shell.store.stat(key)) === undefined) return
     const good = (await shell.store.get(key)) !== undefined
-    const found = good ? 'it is good when read again' : 'it is damaged, and fetched again'
+    const found = good ? 'the local copy is intact' : 'the local copy is damaged and will be fetched again'
     shell.log(
       'warn',
-      `${shell.nameOf(from)} was given a bad copy of ${cidOfKey(key, 'raw')} (${reason}): ${found}`
+      `${shell.nameOf(from)} received a bad copy of ${cidOfKey(key, 'raw')} (${reason}): ${found}`
     )
   } catch (error) {
     shell.log('error', `${cidOfKey(key, 'raw')} can't be read: ${asCairnError(error).message}`)

@@ -12,14 +12,14 @@ export interface RebuildOptions {
 export async function rebuildHome(path: string, { onProgress }: RebuildOptions = {}): Promise<Usage> {
   if ((await readHome(path)) === undefined) {
     throw new CairnError('NOT_FOUND', `no node was ever started in ${path}`, {
-      hint: 'name its home: --home DIR (of node K of a cluster: HOME/cluster/nK)'
+      hint: 'give its data directory: --home DIR (for node K of a cluster: HOME/cluster/nK)'
     })
   }
   const home = await open(path)
   try {
     const settings = await home.settings()
     if (settings === undefined) {
-      throw new CairnError('BAD_CONFIG', `${home.path} does not say how much its store may take`, {
+      throw new CairnError('BAD_CONFIG', `${home.path} has no capacity setting`, {
         hint: 'start the node once: cairn start --capacity SIZE'
       })
     }

@@ -69,7 +69,7 @@ export function runningShell({
   const asked: Shell['asked'] = new Map()
   const tasks = new Set<Promise<unknown>>()
   const stopped = (): CairnError =>
-    new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'ask another member, or start it again' })
+    new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'use another node, or restart this one' })
   const settled = async (): Promise<void> => void (await Promise.allSettled([...tasks]))
   const loop = startLoop(core, {
     perform: (action) => perform(there(), action),
@@ -134,7 +134,7 @@ export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.ne
   shell.damage.found(key, replicas)
   shell.dispatch({ type: 'lost', key, replicas })
   shell.changed()
-  const reason = 'the copy on this disk was damaged; it is fetched again'
+  const reason = 'the copy on this disk was damaged and will be fetched again'
   shell.events.emit({ type: 'block-lost', cid: cidOfKey(key, 'raw'), reason, atMs: Date.now() })
 }
 

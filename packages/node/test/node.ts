@@ -53,7 +53,7 @@ node(
     try {
       assert.equal([again.id, again.name, again.network], [id, 'shelf', network])
       assert.equal(again.addresses(), addresses)
-      assert.match(again.notes.join(), 'has a network already')
+      assert.match(again.notes.join(), 'already has a network')
       assert.not.match(again.notes.join(), 'capacity', 'it was decided before')
       assert.is(again.peers()[0]?.name, 'shelf')
     } finally {
@@ -176,7 +176,7 @@ node(
     const copy = await createNode({ ...at, listen: ['/ip4/127.0.0.1/tcp/0'] })
     try {
       const told = eventsOf(copy)
-      const warned = () => told.some((event) => event.type === 'log' && /copy of this home/.test(event.text))
+      const warned = () => told.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
       await until(warned, 'elsewhere it hears nothing, and says why')
       const { reason } = await copy.status()
       assert.match(reason, 'another process runs with a copy of this home')

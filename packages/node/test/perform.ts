@@ -63,7 +63,7 @@ perform(
     const lost = () => told.flatMap((event) => (event.type === 'block-lost' ? [keyOf(event.cid)] : []))
     await until(() => lost().length > 0, 'it is found and told of')
     await until(
-      () => reports().some((text) => text.includes('it is good when read again')),
+      () => reports().some((text) => text.includes('the local copy is intact')),
       'so is the other'
     )
     assert.equal(lost(), [keyOf(bad.cid)])

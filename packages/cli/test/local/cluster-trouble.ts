@@ -25,7 +25,7 @@ trouble('a node that does not start is named, and takes no other with it', async
     try {
       const started = await run('cluster', 'start', '3', '-d', '--json')
       assert.is(started.exit, 1, started.stdout + started.stderr)
-      assert.match(started.stderr, /node 2 did not start: \S+identity.key holds no key/)
+      assert.match(started.stderr, /node 2 did not start: \S+identity.key does not contain a key/)
       const [ready] = jsonLines(started.stdout)
       const ks = (nodes: unknown) => (nodes as { k: number }[]).map(({ k }) => k)
       assert.equal(ks(ready?.nodes), [1, 3])
@@ -47,7 +47,7 @@ trouble("somebody's folder is not taken for one", async () => {
     ]) {
       const { exit, stderr } = await cairn([...args, '--home', folder])
       assert.is(exit, EXIT.usage, stderr)
-      assert.match(stderr, 'has other things in it: letter.txt')
+      assert.match(stderr, 'is not empty: letter.txt')
     }
     assert.equal(await readdir(folder), ['letter.txt'])
   })

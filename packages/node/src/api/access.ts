@@ -1,36 +1,36 @@
-/** Who may use the HTTP interfaces of one node beside its owner: tokens with rights, and pages elsewhere. */
+/** Access control for a node's HTTP interfaces: scoped tokens and allowed CORS origins. */
 
 /**
- * What a token may do. `read`: read all that can be read without secrets. `put`: put files and pins.
- * `name:photos`: change what is under that name.
+ * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.
+ * `name:photos`: modify that name.
  */
 export type Right = 'read' | 'put' | `name:${string}`
 
 export interface AccessToken {
-  /** Names the token in lists, and when it is removed. It does not open anything. */
+  /** Identifies the token for listing and removal. It grants no access. */
   id: string
   may: readonly Right[]
   createdMs: number
-  /** When the token expires, ms since 1970. Without this it is good until it is removed. */
+  /** Expiry time, ms since the Unix epoch. If absent, the token is valid until it is removed. */
   expiresMs?: number
 }
 
-/** Tokens and origins are kept in the node's home, and good on that node alone. */
+/** Tokens and origins are stored in the data directory and are valid on this node only. */
 export interface Access {
   readonly tokens: {
     /**
-     * Makes a token. Its text is given once, because only its hash is kept.
-     * @throws BAD_REQUEST when there are too many
+     * Creates a token. Its text is returned only once, because only its hash is stored.
+     * @throws BAD_REQUEST if there are too many tokens
      */
     add(asked: { may: readonly Right[]; lifetimeMs?: number }): Promise<AccessToken & { token: string }>
-    /** The oldest first, with those that expired lately. */
+    /** Lists tokens, oldest first, including recently expired ones. */
     list(): AccessToken[]
     /** Returns false if there is no such token. */
     remove(id: string): Promise<boolean>
-    /** The token with this text, even if it has expired. Undefined if there is none. */
+    /** Looks up a token by its text, even if it has expired. */
     find(text: string): AccessToken | undefined
   }
-  /** Pages that may call, such as `https://app.example`. */
+  /** Web origins that may call the API, such as `https://app.example`. */
   readonly origins: {
     add(origin: string): Promise<void>
     list(): string[]

@@ -1,28 +1,28 @@
-/** Blocks that pass through a node, as an application, the gateway and tests see them. */
+/** Transfer counters and gauges of a node. */
 
 export interface Flow {
-  /** Bytes of puts that are in memory now, until the last transfer of each put is over. */
+  /** Bytes of puts held in memory. A put is held until its last transfer ends. */
   puttingBytes: number
-  /** Bytes that members pushed here and that are not yet on the disk. */
+  /** Bytes pushed by peers that are not yet on disk. */
   receivingBytes: number
-  /** Bytes that were read for members and that the system has not yet taken. */
+  /** Bytes read for peers that the operating system has not yet accepted for sending. */
   readingBytes: number
-  /** Bytes sent to members that fetched them, since the start. */
+  /** Total bytes served to peers that fetched them. */
   servedBytes: number
-  /** Bytes sent to members that are to hold them, since the start. */
+  /** Total bytes pushed to their holders. */
   pushedBytes: number
-  /** Bytes that members sent because this node is to hold them, since the start. */
+  /** Total bytes that peers pushed to this node as a holder. */
   receivedBytes: number
-  /** Bytes that members gave when this node asked for them, since the start. */
+  /** Total bytes fetched from peers. */
   fetchedBytes: number
-  /** Calls under way that push blocks to a member, or fetch some from one. */
+  /** Pushes and fetches in progress. */
   transfers: number
-  /** What repair has brought to this disk since the start. */
+  /** Total that repair has copied to this disk. */
   repaired: { blocks: number; bytes: number }
   /**
-   * Blocks asked of members for readers, since the start. `hedged`: asked of one more member, because the
-   * first was later than 19 of 20 are. `again`: asked of another, because the first was silent or did not
-   * have the block.
+   * Block requests sent to peers for readers. `hedged`: also sent to a second peer, because the first
+   * exceeded the 95th percentile of latency. `again`: retried on another peer, because the first did not
+   * answer or lacked the block.
    */
   asked: { first: number; hedged: number; again: number }
 }

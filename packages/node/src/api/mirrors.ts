@@ -1,25 +1,25 @@
-/** Mirrors as an application, the gateway and the command see them. */
+/** Public types for mirrors, the read replicas of refs. */
 import type { Promoted } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
 import type { RefView } from './refs.ts'
 
 export interface MirrorAsked {
-  /** How far behind the mirror may be, ms. 5 s by default. */
+  /** Maximum replication lag, ms. Default: 5 s. */
   lagMs?: number
   /**
-   * Mirrors the ref only while it is read much, and for this long after, ms. By default it always mirrors.
+   * Mirror the ref only while it is read heavily, and for this long afterwards, ms. Default: always mirror.
    */
   leaseMs?: number
 }
 
 export interface PromoteAsked {
-  /** The name of the new ref. By default that of the old one. */
+  /** The name of the new ref. Default: the name of the mirrored ref. */
   name?: string
-  /** The owner of the new ref, by default this node. Any other owner must sign the draft that comes back. */
+  /** The owner of the new ref. Default: this node. Any other owner must sign the returned draft. */
   owner?: PeerId
 }
 
 export type Promotion =
   | { type: 'promoted'; ref: RefView; from: Promoted }
-  /** The first record, for its owner to sign and put to the vote. After that the mirror can be removed. */
+  /** The first record, which its owner must sign and propose. The mirror can be removed after that. */
   | { type: 'draft'; body: Uint8Array; from: Promoted }

@@ -1,6 +1,4 @@
-/**
- * What an application, the gateway and the command see of a node: this interface and nothing behind it.
- */
+/** `CairnNode`, the public interface of a running node, used by applications, the gateway and the CLI. */
 import type {
   Ack,
   Block,
@@ -41,35 +39,35 @@ import type {
 } from './refs.ts'
 
 export interface PutOptions {
-  /** How many copies these blocks want. By default as many as the network says. */
+  /** Replication factor. Default: the network's. */
   replicas?: number
   ack?: Ack
-  /** Returns the holders' receipts, too. */
+  /** Also return the holders' receipts. */
   receipts?: boolean
   /**
-   * Called when the blocks' bytes are not used any more. Some members may still be sent them when the put is
-   * settled. Not called when the put is refused at once.
+   * Called when the blocks' buffers are no longer in use, which may be after the put has resolved. Not called
+   * if the put is rejected immediately.
    */
   onReleased?: () => void
   signal?: AbortSignal
 }
 
-/** A block to keep. Unless it was checked against its CID just now, the store does so. */
+/** A block to store. The store verifies it against its CID unless the caller just did and sets `verified`. */
 export interface PutBlock extends Block {
   verified?: true
 }
 
-/** An upload: blocks that are kept under one claim until `finish` makes a pin of them. */
+/** An upload: blocks retained under one claim until `finish` turns them into a pin. */
 export interface Upload {
-  /** 32 hexadecimal digits that the caller chooses. The same id continues the same upload. */
+  /** 32 hexadecimal digits chosen by the caller. Reusing an id resumes that upload. */
   readonly id: string
   /** Sends blocks to their holders, and resolves with receipts. @throws TOO_FEW_REPLICAS, FULL */
   put(blocks: readonly PutBlock[], options?: PutOptions): Promise<Outcome>
-  /** Claims blocks that may already be held, without sending them. Tells which ones must be sent. */
+  /** Claims blocks that may already be stored, without sending them. Reports which ones must be sent. */
   keep(cids: readonly CID[], options?: PutOptions): Promise<Outcome>
-  /** Ends an upload that is whole. A pin, named by the root, keeps its blocks. */
+  /** Completes the upload. A pin named after the root retains its blocks. */
   finish(root: CID, about: PinFacts): Promise<Pin>
-  /** Ends the upload without a pin. What nothing else keeps is let go of. */
+  /** Ends the upload without a pin. Blocks that nothing else retains are garbage collected. */
   end(): Promise<void>
 }
 
@@ -78,45 +76,45 @@ export interface PinFacts {
   replicas?: number
   bytes: number
   blocks: number
-  /** The record of the files' digests, which was uploaded with them. */
+  /** The record of the files' digests, uploaded together with them. */
   digests?: CID
 }
 
-/** Which pin of a root is meant. Each label is a pin of its own. */
+/** Selects among the pins of a root. Each label is a separate pin. */
 export interface PinMeant {
   name?: string
   all?: boolean
 }
 
-/** What to change of a pin. The rest stays, or is as the network has it. */
+/** Changes to a pin. Omitted fields keep their value, or take the network's default. */
 export interface PinAsked {
   /**
-   * The pin's label. Another label is another pin. Without one, the pin without a label is meant, or else the
-   * only one.
+   * The pin's label; each label is a separate pin. If omitted, selects the unlabelled pin, or else the only
+   * pin.
    */
   name?: string
   replicas?: number
-  /** How long it is kept, ms. 0 is for ever. */
+  /** Retention time, ms. 0 means forever. */
   lifetimeMs?: number
 }
 
 export interface StatusOptions {
   /**
-   * Answers as if the copies of these members were lost: `node:NAME`, `node:ID`, `zone:ZONE`. Spare copies
+   * Report as if the replicas on these nodes were lost: `node:NAME`, `node:ID`, `zone:ZONE`. Surplus replicas
    * then count for a DAG, but not for the network.
    */
   without?: readonly string[]
   /**
-   * Whether members are asked again and again while blocks are short, to tell what became of the forecast.
-   * False where nobody waits for that, as when a monitor asks.
+   * Keep polling peers while blocks are under-replicated, to compare the repair ETA with the outcome. Pass
+   * false if nobody is waiting for that, as in monitoring.
    */
   foretell?: boolean
 }
 
 export interface DagStatusOptions extends Pick<StatusOptions, 'without'> {
-  /** How many copies it wants, in case this node does not have its pin. */
+  /** The replication factor to assume if this node does not have the pin. */
   replicas?: number
-  /** In a bucket: only the objects whose keys begin with this. */
+  /** For a bucket: only objects whose keys have this prefix. */
   prefix?: string
   onProgress?: OnWork
   signal?: AbortSignal
@@ -132,9 +130,12 @@ export interface NetworkInfo {
   id: string
   open: boolean
   replicas: number
-  /** The key that every member has, so that any of them can update its names. Absent in an open network. */
+  /**
+   * The key shared by all nodes, which lets any of them update the network's names. Absent in an open
+   * network.
+   */
   owner?: PeerId
-  /** The rules of a network for strangers. Absent in any other. */
+  /** The admission rules of a permissionless network. Absent otherwise. */
   rules?: SeatRules
 }
 
@@ -153,53 +154,52 @@ export interface CairnNode {
   readonly home: string
   /** Bearer token of the HTTP API, also in `HOME/token` (0600). */
   readonly token: string
-  /** Tokens with fewer rights, and pages that may call. */
+  /** Scoped tokens and allowed origins. */
   readonly access: Access
   addresses(): string[]
-  /** One string that lets another machine join. Any member may invite. */
+  /** Returns an invite, the string with which another machine joins. Any node can issue one. */
   invite(): string
-  /** Tells the other members where the API is, so that `peers` can show it. */
+  /** Advertises the URL of the HTTP API to other nodes, so that `peers` can show it. */
   announceHttp(url: string): void
-  /** A client of this very node that needs no server: `put`, `get`, `refs` and all the rest. */
+  /** An in-process client of this node. It offers the whole client API and needs no server. */
   readonly client: Client
   upload(id: string): Upload
   readonly files: Files
-  /** Encrypts bytes so that only members can read them, or in an open network only this node. */
+  /** Encrypts bytes so that only nodes of this network can read them; in an open network, only this node. */
   seal(bytes: Uint8Array): Uint8Array
   /** @throws WRONG_SECRET */
   unseal(bytes: Uint8Array): Uint8Array
   pins(): Promise<Pin[]>
-  /** Keeps what is stored already, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
+  /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   pin(root: CID, asked?: PinAsked, options?: WorkOptions): Promise<Pin>
   /**
-   * Removes a pin, whichever member made it. In an open network only this node's own. Without a label, the
-   * pin without one goes, or else the only one.
-   * @throws NOT_FOUND, BAD_REQUEST when there are several labels and none was given
+   * Removes a pin created by any node; in an open network, only this node's pins. Without a label, removes
+   * the unlabelled pin, or else the only pin.
+   * @throws NOT_FOUND, or BAD_REQUEST if there are several labels and none was given
    */
   unpin(root: CID, which?: PinMeant, options?: Pick<WorkOptions, 'onProgress'>): Promise<void>
   /**
-   * A verified block, from this disk or another member's. With `lent` it is not copied: others may be given
-   * the same bytes, so they must not be changed, and long ones lie in shared memory, which `Blob` and
-   * `Response` refuse. With `ref`, the mirrors of that ref are asked, too. With `asItIs`, a copy on this disk
-   * is not verified, because the caller does that.
+   * Returns a verified block from this disk or a peer. With `lent` the bytes are not copied: they must not be
+   * modified, and large blocks are in shared memory, which `Blob` and `Response` reject. With `ref`, that
+   * ref's mirrors are queried too. With `asItIs`, a local replica is not verified, and the caller must verify
+   * it.
    * @throws NO_PROVIDER, BLOCK_CORRUPT, or the signal's reason
    */
   get(cid: CID, options?: GetBlockOptions): Promise<Uint8Array>
-  /** The sizes of those blocks that are on this disk, bytes. */
+  /** The size in bytes of each block that is on this disk. */
   sizes(cids: readonly CID[]): Promise<(number | undefined)[]>
-  /** What each name and pin keeps, for all owners. @throws TOO_LARGE */
+  /** The storage retained by each name and pin, for all owners. @throws TOO_LARGE */
   usage(options?: WorkOptions): Promise<UsageReport>
-  /** Refs: names whose content can change. */
+  /** Refs: mutable, replicated pointers to content. */
   readonly refs: {
     /**
-     * The acknowledged record, as a member that carries it knows it. With `latest`, a majority of the voters
-     * is asked.
+     * Returns the acknowledged record from one of the ref's replicas. With `latest`, reads from a quorum.
      * @throws TOO_FEW_REPLICAS
      */
     get(ref: { owner: PeerId; name: string }, options?: { latest?: boolean }): Promise<RefView | undefined>
     /**
-     * Updates a ref of this node's own key, or of the network's (`network.owner`). With `brought` it makes a
-     * new ref of blocks that are not stored yet, and `stored` tells what became of them.
+     * Updates a ref owned by this node or by the network (`network.owner`). With `brought`, creates a ref
+     * from inlined blocks that are not stored yet; `stored` reports their outcome.
      * @throws TOO_FEW_REPLICAS, REF_CONFLICT, REF_STALE, NOT_FOUND, FORBIDDEN
      */
     set(
@@ -208,84 +208,98 @@ export interface CairnNode {
       owner?: PeerId,
       options?: Pick<WorkOptions, 'onProgress'> & { brought?: BroughtBlocks | undefined }
     ): Promise<RefUpdate & { stored?: Outcome }>
-    /** The next record, not signed, for a caller that keeps the owner's key elsewhere. */
+    /** Returns the next record unsigned, for a caller that holds the owner's key elsewhere. */
     draft(want: RefAsked & { owner: PeerId; name: string }): Promise<RefDraft>
-    /** Puts a signed record to the vote. @throws BAD_MESSAGE, or BAD_REQUEST for a record of another name */
+    /**
+     * Proposes a signed record to the voters. @throws BAD_MESSAGE, or BAD_REQUEST for a record of another
+     * name
+     */
     propose(record: Uint8Array, name?: string, options?: Pick<WorkOptions, 'onProgress'>): Promise<RefOutcome>
-    /** All refs that the members carry, of one owner or of all. */
+    /** Lists the network's refs, for one owner or for all. */
     list(owner?: PeerId): Promise<RefRecordView[]>
-    /** How many refs' records are on this disk. */
+    /** The number of refs stored on this disk. */
     carried(): number
   }
-  /** Names of the whole network, as buckets of objects. */
+  /** The network's names, accessed as buckets of objects. */
   readonly buckets: NodeBuckets
-  /** @throws NOT_FOUND, BAD_REQUEST when `without` names members that are not known */
+  /** @throws NOT_FOUND, or BAD_REQUEST if `without` names unknown nodes */
   status(options?: StatusOptions): Promise<NodeStatus>
   statusOf(root: CID, options?: DagStatusOptions): Promise<DagStatus>
   /** Read replicas of refs, on this node. */
   readonly mirrors: {
-    /** Begins to mirror a ref, or changes its lag or lease. @throws BAD_REQUEST, FULL */
+    /** Starts mirroring a ref, or changes the mirror's lag or lease. @throws BAD_REQUEST, FULL */
     add(ref: { owner: PeerId; name: string }, asked?: MirrorAsked): Promise<Mirror>
     list(): Promise<Mirror[]>
-    /** Ends a mirror and its claims. What nothing else keeps goes. @throws NOT_FOUND */
+    /** Removes a mirror and its claims. Blocks that nothing else retains are collected. @throws NOT_FOUND */
     remove(ref: { owner: PeerId; name: string }): Promise<void>
     /**
-     * Makes a ref of the last whole root, on which this node alone votes. Its metadata tells what it came
-     * from. The mirror ends.
+     * Turns the last completely mirrored root into a ref whose only voter is this node, and removes the
+     * mirror. The ref's metadata records its origin.
      * @throws NOT_FOUND, BAD_REQUEST, BUSY
      */
     promote(ref: { owner: PeerId; name: string }, asked?: PromoteAsked): Promise<Promotion>
   }
-  /** Asks every holder of every block below the root for proof, now. @throws the signal's reason */
+  /**
+   * Challenges every holder of every block below the root for a storage proof. @throws the signal's reason
+   */
   proofOf(root: CID, options?: ProofOptions): Promise<ProofResult>
   peers(): PeerInfo[]
   /**
-   * Stops telling of a member that is gone for good, unless it comes back.
-   * @throws NOT_FOUND, BAD_REQUEST for one that is there
+   * Hides a node that is permanently lost, unless it returns.
+   * @throws NOT_FOUND, or BAD_REQUEST if the node is online
    */
   forget(id: PeerId): Promise<void>
   flow(): Flow
-  /** What is on this disk. */
+  /** Storage usage of this disk. */
   stored(): Usage
-  /** What this node gives to the others. */
+  /** Egress to other nodes, and its limits. */
   lending(): LendingStatus
-  /** Blocks that this node serves to no reader. Members that must hold them still get its copies. */
+  /** The blocklist: blocks that this node serves to no reader. It still replicates them to their holders. */
   readonly refused: {
     list(): CID[]
     /** @throws TOO_LARGE */
     add(cids: readonly CID[]): Promise<void>
     remove(cids: readonly CID[]): Promise<void>
   }
-  /** How other members see this node. Some of them dial it anew. */
+  /** Tests this node's reachability by having some peers dial it. */
   outlook(): Promise<Outlook>
   /**
-   * Reads all of this disk again now. Damaged copies are put aside, and their replacements are waited for, as
-   * long as any comes.
-   * @throws BUSY when a scrub is under way, or the signal's reason
+   * Verifies every block on this disk. Corrupt replicas are quarantined, and the call waits for replacements
+   * as long as they keep arriving.
+   * @throws BUSY if a scrub is running, or the signal's reason
    */
   scrub(options?: ScrubOptions): Promise<ScrubResult>
-  /** What this node holds that nobody claims any more. With `now`, it is collected without its grace time. */
+  /**
+   * Reports unclaimed blocks on this node. With `now`, collects them without waiting for the grace period.
+   */
   gc(options?: GcOptions): Promise<GcResult>
-  /** Has all living members read their disks again, and adds up. Members of an open network refuse. */
+  /** Scrubs every online node and sums the results. Nodes of an open network refuse. */
   scrubNetwork(options?: ScrubOptions): Promise<NetworkScrub>
-  /** All events from now on. At most 1,000 wait: then the oldest are dropped, and a log event counts them. */
+  /**
+   * Yields all events from now on. Beyond 1,000 queued events the oldest are dropped, and a log event reports
+   * how many.
+   */
   events(signal?: AbortSignal): AsyncIterable<NodeEvent>
   /**
-   * Leaves for good: says so, hands over what this node holds, and stops. Resolves when it has stopped. If
-   * the others can hold fewer copies than are wanted it stays, unless `force` is given. If the signal ends
-   * this, or nothing moves, the node goes on and hands over what it can. Then `leave` continues, and a
-   * restart makes it a full member again.
-   * @throws CairnError TOO_FEW_REPLICAS when it stays or when nothing was taken for `stallMs`, LAST_COPY when
-   * of some blocks no copy would be left
+   * Decommissions the node: announces its departure, hands over its replicas, and stops. Resolves once it has
+   * stopped. Without `force`, the node stays if the others cannot meet the replication factor. If the signal
+   * aborts or the handover stalls, the node keeps running and hands over what it can; calling `leave` again
+   * resumes, and a restart cancels the departure.
+   * @throws CairnError TOO_FEW_REPLICAS if it stays or made no progress for `stallMs`, LAST_COPY if some
+   * blocks would have no replica left
    */
   leave(options?: LeaveOptions): Promise<void>
   /**
-   * Stops the node within a limit. What is under way fails with UNREACHABLE. What was acknowledged is safe.
+   * Stops the node within a time limit. Pending operations fail with UNREACHABLE. Acknowledged writes are
+   * durable.
    */
   stop(): Promise<void>
-  /** Resolves when the node has ended, by `stop`, by `leave` or by itself. Then `error` says why. */
+  /**
+   * Resolves when the node has ended, through `stop`, `leave` or a failure. After a failure, `error` is its
+   * cause.
+   */
   readonly closed: Promise<{ error: CairnError | undefined }>
-  /** What was decided at the start that the owner should know, one plain sentence each. */
+  /** Startup notices for the operator, one sentence each. */
   readonly notes: readonly string[]
 }
 
@@ -307,11 +321,10 @@ export interface GcOptions extends WorkOptions {
 export interface LeaveOptions {
   onProgress?: (left: { blocks: number; bytes: number }) => void
   signal?: AbortSignal
-  /** The handover is given up when the others take nothing for this long, ms. A minute by default. */
+  /** Give up the handover after this long without progress, ms. Default: one minute. */
   stallMs?: number
   /**
-   * Leaves at once, hands nothing over, and does not mind how many copies are left. The others repair what it
-   * held, from copies elsewhere.
+   * Leave immediately without a handover, however few replicas remain. The other nodes repair from theirs.
    */
   force?: boolean
 }

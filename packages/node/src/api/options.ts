@@ -1,45 +1,45 @@
-/** What a node is started with. Only `home` is required, and a later start remembers the rest. */
+/** Options of `createNode`. Only `home` is required; a restart reuses the stored settings. */
 import type { SeatRules } from '@cairn/core'
 
 export interface NodeOptions {
-  /** The folder that keeps the node's identity, its settings and its blocks. `:memory:` is for tests. */
+  /** The data directory, which holds the node's identity, settings and blocks. `:memory:` is for tests. */
   home: string
   /**
-   * Makes a network with this many copies of each block. It is private unless it is `open`. With `rules`,
-   * such as `SEAT_RULES`, it is one for strangers.
+   * Creates a network with this replication factor. It is private unless `open` is set. With `rules`, such as
+   * `SEAT_RULES`, it is permissionless.
    */
   create?: { open: boolean; replicas?: number | undefined; rules?: SeatRules | undefined } | undefined
   /**
-   * Joins a network, by an invite or the address of a member. Of several any one is enough, and all must lead
-   * to one network.
+   * Joins a network by invite or node address. If several are given, one reachable entry suffices, and all
+   * must belong to the same network.
    */
   join?: string | readonly string[] | undefined
-  /** Finds members on the local network, and lets them find this node. */
+  /** Discovers and advertises nodes on the local network with multicast DNS. */
   mdns?: boolean | undefined
   /**
-   * For a network for strangers on this machine or in this house, as in a test: private addresses are
-   * dialled, and told to others. Without this, only addresses of the internet are.
+   * In a permissionless network, also dial and advertise private addresses, as for a test on one machine or
+   * LAN. Default: public addresses only.
    */
   local?: boolean | undefined
-  /** Multiaddrs where members reach this node. By default a free port of loopback. */
+  /** Multiaddrs to listen on for peers. Default: a free loopback port. */
   listen?: string[] | undefined
-  /** The port for blocks by TLS, beside that of `listen`. 0 lets the system choose one, false opens none. */
+  /** The TLS port for block transfers, in addition to `listen`. 0 picks a free port; false opens none. */
   bulkPort?: number | false | undefined
-  /** How many bytes of the disk the node may fill. By default half of what is free. */
+  /** Disk space that the node may use, bytes. Default: half of the free space. */
   capacity?: number | undefined
-  /** How many bytes other members get in an hour, and in a day. By default as many as they ask for. */
+  /** Limits on the bytes sent to other nodes per hour and per day. Default: unlimited. */
   lend?: { hourBytes?: number | undefined; dayBytes?: number | undefined } | undefined
-  /** What fails together with this node: a house, a rack. */
+  /** The node's failure domain, such as a building or a rack. */
   zone?: string | undefined
-  /** What people call the node. */
+  /** The node's display name. */
   name?: string | undefined
   /**
-   * Secrets of owners, 32 bytes each. The first encrypts new buckets, and each opens those that it encrypted.
-   * The node's own `client` has them, too. If this is a function, it is called until it gives some, and
-   * `client` gets none.
+   * Encryption keys of 32 bytes each. The first encrypts new buckets; each decrypts the buckets that it
+   * encrypted. The node's `client` receives them too. A function is called until it returns keys, and
+   * `client` then receives none.
    */
   secrets?: readonly Uint8Array[] | (() => Promise<readonly Uint8Array[]>) | undefined
-  /** Settings of the core by name, such as `repairDelayMs`. */
+  /** Core settings by name, such as `repairDelayMs`. */
   config?: Record<string, number> | undefined
   /**
    * Lets the node change V8 flags and force minor garbage collections, which saves CPU time and memory in a

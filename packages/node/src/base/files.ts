@@ -119,9 +119,13 @@ export async function keepPrivate(path: string, change?: Parameters<typeof setMo
     // Some file systems accept permissions and ignore them.
     return (await setMode(path, mode & 0o700, change)) && ((await stat(path)).mode & OTHERS) === 0
   } catch (cause) {
-    throw new CairnError('BAD_CONFIG', `other users can read ${path}, and its mode can't be changed`, {
-      cause,
-      hint: 'it belongs to somebody else: choose a folder of your own'
-    })
+    throw new CairnError(
+      'BAD_CONFIG',
+      `other users can read ${path}, and its permissions cannot be changed`,
+      {
+        cause,
+        hint: 'it belongs to another user; choose a directory that you own'
+      }
+    )
   }
 }

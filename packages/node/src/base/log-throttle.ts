@@ -10,7 +10,7 @@ export function throttleLog(say: (text: string) => void, nowMs: () => number): (
   let said = 0
   return (text) => {
     if (nowMs() - sinceMs >= PERIOD_MS) {
-      if (said > LINES_MAX) say(`${said - LINES_MAX} more such lines were left out`)
+      if (said > LINES_MAX) say(`${said - LINES_MAX} similar log lines were suppressed`)
       sinceMs = nowMs()
       said = 0
     }

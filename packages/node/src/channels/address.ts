@@ -58,13 +58,19 @@ function explain(cause: unknown): { words: string; hint: string } {
   )
   const any = (pattern: RegExp): boolean => names.some((name) => pattern.test(name))
   if (any(/dial self/i)) {
-    return { words: 'that is this node itself', hint: 'give the address of another member' }
+    return { words: 'that is this node itself', hint: 'give the address of another node' }
   }
   if (any(/UnexpectedPeer|does not match expected remote identity/)) {
-    return { words: 'another node answers there', hint: 'ask a member for a fresh invite: cairn invite' }
+    return {
+      words: 'another node answers there',
+      hint: 'get a new invite from a node of the network: cairn invite'
+    }
   }
   if (any(/ECONNREFUSED/)) {
-    return { words: 'nothing listens there', hint: 'check that the member runs, and its address and port' }
+    return {
+      words: 'nothing listens there',
+      hint: 'check that the node is running, and check its address and port'
+    }
   }
-  return { words: 'no answer', hint: 'check the address, the network between, and any firewall' }
+  return { words: 'no answer', hint: 'check the address, the network connection and any firewall' }
 }

@@ -86,7 +86,7 @@ export function makeChannel(
     incoming.fail()
   }
   const stalled = (): void =>
-    abort(new CairnError('TIMEOUT', `${peer} moved no byte for ${stallMs / 1000} s`))
+    abort(new CairnError('TIMEOUT', `the transfer with ${peer} stalled for ${stallMs / 1000} s`))
   const incoming = new ReadAhead({ stallMs, stalled, lost, wire: () => wire })
   const wire: Wire = wireOn({
     received: (piece) => incoming.received(piece),

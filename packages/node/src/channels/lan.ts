@@ -130,8 +130,12 @@ function peersIn(packet: Pick<ResponsePacket, 'answers' | 'additionals'>, from: 
 }
 
 function lanError(cause: Error): CairnError {
-  return new CairnError('UNREACHABLE', `can't ask for members here: ${errnoOf(cause) ?? cause.message}`, {
-    cause,
-    hint: 'give the address of a member instead: cairn start --join ADDRESS'
-  })
+  return new CairnError(
+    'UNREACHABLE',
+    `cannot search the local network for nodes: ${errnoOf(cause) ?? cause.message}`,
+    {
+      cause,
+      hint: 'give the address of a node instead: cairn start --join ADDRESS'
+    }
+  )
 }

@@ -154,7 +154,7 @@ export function listenError(cause: unknown, addresses: readonly string[]): Cairn
 export function checkListen(addresses: readonly string[]): void {
   const wrong = addresses.find((text) => readAddress(text) === undefined)
   if (wrong === undefined) return
-  throw new CairnError('BAD_CONFIG', `"${wrong}" is no address to listen on`, {
+  throw new CairnError('BAD_CONFIG', `"${wrong}" is not a valid listen address`, {
     hint: 'write it as /ip4/0.0.0.0/tcp/4400'
   })
 }

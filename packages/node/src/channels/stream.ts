@@ -28,7 +28,7 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
       return handedBytes - stream.writeBufferLength
     },
     async write(chunk, stallMs) {
-      if (stream.writeStatus !== 'writable') throw new Error('the stream takes no more')
+      if (stream.writeStatus !== 'writable') throw new Error('the stream is not writable')
       for (const part of chunk) handedBytes += part.length
       // copied, because the layers below do not say when they are done with the bytes
       stream.send(Uint8ArrayList.fromUint8Arrays(chunk.map((part) => new Uint8Array(part))))

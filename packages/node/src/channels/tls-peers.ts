@@ -182,7 +182,7 @@ async function beDialled(
   const { promise, resolve } = Promise.withResolvers<ByteChannel | undefined>()
   let waiting = true
   const take = (channel: ByteChannel): void =>
-    waiting ? resolve(channel) : channel.abort(new Error('it came too late'))
+    waiting ? resolve(channel) : channel.abort(new Error('the channel arrived after the timeout'))
   const ticket = tickets.issue(peer, performance.now(), take)
   if (ticket === undefined) return undefined
   const giveUp = (): void => resolve(undefined)
@@ -227,7 +227,8 @@ async function dialCaller(
   try {
     const ticket = decode(ticketCodec, (await frames.read({ signal })).subarray())
     const host = gate.mayDial(at) ? hostOf(at) : undefined
-    if (ticket === undefined || host === undefined) throw new Error('a call from nowhere')
+    if (ticket === undefined || host === undefined)
+      throw new Error('a callback request without a ticket or host')
     const about = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
     const channel = await connectChannel({ host, ...ticket }, about)
     keep(state, channel, peer)
@@ -253,7 +254,7 @@ async function giveTicket({ listener, tickets }: State, stream: Stream, peer: Pe
   }
 }
 
-const givenUp = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was given up`)
+const givenUp = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
 
 /** Undefined if the peer has no ticket to give now, or does not answer. Another way may still work. */
 async function askTicket(connection: Connection, signal: AbortSignal) {

@@ -95,5 +95,7 @@ function hashOf(text: string): string {
 }
 
 function tooMany(what: string, most: number): CairnError {
-  return new CairnError('BAD_REQUEST', `there are ${most} ${what}`, { hint: 'remove one that nobody uses' })
+  return new CairnError('BAD_REQUEST', `the limit of ${most} ${what} has been reached`, {
+    hint: 'remove an unused one'
+  })
 }

@@ -31,9 +31,13 @@ export function createRefused(
     async add(cids) {
       const next = new Map([...refused, ...mapOf(cids)])
       if (next.size > REFUSED_MAX) {
-        throw new CairnError('TOO_LARGE', `a node refuses at most ${REFUSED_MAX} blocks, not ${next.size}`, {
-          hint: 'refuse the root alone: without it nobody finds the rest'
-        })
+        throw new CairnError(
+          'TOO_LARGE',
+          `a node can refuse at most ${REFUSED_MAX} blocks, not ${next.size}`,
+          {
+            hint: 'refuse only the root; the other blocks cannot be found without it'
+          }
+        )
       }
       await change(next)
     },

@@ -43,11 +43,10 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
   return {
     refusal(nowMs) {
       const { sentInHour, sentInDay } = told(nowMs)
-      if (sentInDay >= dayBytes)
-        return 'it lends no more of the line: it sent as much in 24 h as its owner lets it'
+      if (sentInDay >= dayBytes) return 'the node has reached its upload limit for the last 24 h'
       if (sentInHour < hourBytes) return undefined
       const minutes = Math.ceil((HOUR_MS - (nowMs % HOUR_MS)) / MINUTE_MS)
-      return `it lends no more of the line in this hour: try again in ${minutes} min`
+      return `the node has reached its upload limit for this hour: try again in ${minutes} min`
     },
     sent(bytes, nowMs) {
       const hour = now(nowMs)

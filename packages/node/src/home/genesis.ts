@@ -79,8 +79,8 @@ export function genesisId(bytes: Uint8Array): string {
  */
 export function decodeGenesis(bytes: Uint8Array, id: string): Genesis {
   if (genesisId(bytes) !== id) {
-    throw new CairnError('WRONG_NETWORK', `a member tells rules that are not those of network ${id}`, {
-      hint: 'join through another member'
+    throw new CairnError('WRONG_NETWORK', `a node sent rules that do not match network ${id}`, {
+      hint: 'join through another node'
     })
   }
   const { salt, rules, ...rest } = decode(codec, bytes)

@@ -180,7 +180,7 @@ export async function refuseOther(home: string): Promise<void> {
   const others = names.filter((name) => !BEFORE_START.has(name) && !NOTES.test(name))
   if (others.length === 0) return
   const told = others.slice(0, 3).join(', ') + (others.length > 3 ? ', …' : '')
-  throw new CairnError('BAD_CONFIG', `${home} is no home of a node, and has other things in it: ${told}`, {
+  throw new CairnError('BAD_CONFIG', `${home} is not a Cairn data directory, and is not empty: ${told}`, {
     hint: `choose a new folder: ${join(home, 'cairn')}`
   })
 }
@@ -242,8 +242,8 @@ async function openToken(path: string): Promise<string> {
   await keepPrivate(path)
   const token = kept.toString().trim()
   if (token.length >= TOKEN_BYTES) return token
-  throw new CairnError('BAD_CONFIG', `${path} holds no token`, {
-    hint: 'delete the file; a start makes a new one'
+  throw new CairnError('BAD_CONFIG', `${path} does not contain a token`, {
+    hint: 'delete the file; the next start creates a new token'
   })
 }
 
@@ -275,7 +275,7 @@ async function readRecord<T>(home: string, name: string, form: z.ZodType<T>): Pr
   if (typeof said === 'number' && said > HOME_VERSION) {
     throw new CairnError(
       'NEWER_VERSION',
-      `${path} is of version ${said}; this cairn reads up to ${HOME_VERSION}`,
+      `${path} has format version ${said}; this cairn reads up to ${HOME_VERSION}`,
       {
         hint: 'run the newer cairn that wrote it'
       }

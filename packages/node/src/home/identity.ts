@@ -50,14 +50,14 @@ export async function openIdentity(path: string): Promise<Identity> {
 export async function readIdentity(path: string): Promise<Identity | undefined> {
   const bytes = await readIfExists(path)
   if (bytes === undefined) return undefined
-  const hint = 'restore the file from a backup; without it this node is another member'
+  const hint = 'restore the file from a backup; without it this node loses its identity'
   try {
     const key = privateKeyFromProtobuf(bytes)
     if (key.type === 'Ed25519') return identityOf(key)
   } catch (cause) {
-    throw new CairnError('BAD_CONFIG', `${path} holds no key`, { cause, hint })
+    throw new CairnError('BAD_CONFIG', `${path} does not contain a key`, { cause, hint })
   }
-  throw new CairnError('BAD_CONFIG', `${path} holds a key that is not Ed25519`, { hint })
+  throw new CairnError('BAD_CONFIG', `${path} contains a key that is not Ed25519`, { hint })
 }
 
 /** Node makes the public key: libp2p would, in JavaScript, in 70 ms. */

@@ -73,7 +73,7 @@ export async function lockHolder(home: string): Promise<number | undefined> {
 
 function locked(home: string, owner: Owner | undefined): CairnError {
   const who = owner === undefined ? 'another process' : `process ${owner.pid}`
-  return new CairnError('LOCKED', `${home} is in use: ${who} has it, here or in another container`, {
+  return new CairnError('LOCKED', `${home} is in use by ${who}, here or in another container`, {
     hint: 'stop that node first, or give this one another directory with --home'
   })
 }

@@ -101,11 +101,11 @@ function parseToken(token: string): Omit<Invite, 'addresses'> {
   if (bytes.toString('base64url') !== token || bytes.length <= CHECK_BYTES) throw bad('its end is cut off')
   const body = bytes.subarray(0, -CHECK_BYTES)
   if (!checkOf(body).equals(bytes.subarray(-CHECK_BYTES)))
-    throw bad('a character of its end is wrong or missing')
+    throw bad('its checksum does not match; a character is wrong or missing')
   const version = body[0] as number
   if (version !== INVITE_VERSION && version !== PUBLIC_INVITE_VERSION) {
     const known = `${INVITE_VERSION} and ${PUBLIC_INVITE_VERSION}`
-    throw new CairnError('WRONG_VERSION', `an invite of version ${version}; this node knows ${known}`, {
+    throw new CairnError('WRONG_VERSION', `the invite has version ${version}; this node supports ${known}`, {
       hint: 'update cairn on this machine'
     })
   }
@@ -126,7 +126,7 @@ function checkAddress(address: string): void {
     throw bad(`"${address.slice(0, 80)}" is not an address such as /ip4/192.0.2.1/tcp/4400/p2p/12D3…`)
   const peer = parts.findLast((part) => part.code === CODE_P2P)?.value
   if (peer === undefined || !isPeerId(peer))
-    throw bad(`"${address.slice(0, 80)}" names no member: /p2p/12D3… is missing`)
+    throw bad(`"${address.slice(0, 80)}" has no node id: /p2p/12D3… is missing`)
   if (!parts.some((part) => part.code === CODE_TCP)) throw bad(`"${address.slice(0, 80)}" has no TCP port`)
 }
 
@@ -140,6 +140,6 @@ function componentsOf(address: string) {
 
 function bad(why: string): CairnError {
   return new CairnError('BAD_INVITE', `not an invite: ${why}`, {
-    hint: 'copy the whole line that `cairn invite` prints on a member, in quotes'
+    hint: 'copy the whole line that `cairn invite` prints on a node of the network, in quotes'
   })
 }

@@ -83,9 +83,13 @@ export function checkOptions(given: unknown, configKeys: readonly string[]): Nod
  */
 export function checkArrays(arrays: typeof Uint8Array = Uint8Array): void {
   if (Object.getPrototypeOf(Buffer.prototype) === arrays.prototype) return
-  throw new CairnError('BAD_CONFIG', 'no node runs where Uint8Array is not that of Node, as in jsdom', {
-    hint: 'test it in the environment `node`; what needs a page can ask a node of another process by its url'
-  })
+  throw new CairnError(
+    'BAD_CONFIG',
+    'a node cannot run where the global Uint8Array has been replaced, as in jsdom',
+    {
+      hint: 'use the test environment `node`; tests that need a DOM can reach another process by url'
+    }
+  )
 }
 
 /** A misspelt key comes first: that another is missing is often the same mistake. */

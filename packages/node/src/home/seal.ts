@@ -41,7 +41,9 @@ export function sealerOf(network: Pick<Network, 'id' | 'secret'>, own: Pick<Iden
         const body = from.subarray(1 + NONCE_BYTES, -TAG_BYTES)
         return Buffer.concat([decipher.update(body), decipher.final()])
       } catch (cause) {
-        throw new CairnError('WRONG_SECRET', 'this was sealed in another network, or is damaged', { cause })
+        throw new CairnError('WRONG_SECRET', 'this was encrypted in another network, or is damaged', {
+          cause
+        })
       }
     }
   }

@@ -60,8 +60,8 @@ export function noteIgnored({ create }: NodeOptions, known: Network | undefined,
   const kind = known.genesis === undefined ? (known.open ? 'open' : 'private') : 'public'
   const is = `${kind}, ${counted(known.replicas, 'replica')}`
   notes.push(
-    `this home has a network already (${known.id}: ${is}), which stays as it is. ` +
-      'Another one begins in a home of its own: --home DIR'
+    `this data directory already has a network (${known.id}: ${is}), which is unchanged. ` +
+      'To create another, use a new data directory: --home DIR'
   )
 }
 

@@ -9,7 +9,7 @@ import { inProcessRoutes } from './routes.ts'
 export function clientInside(node: Omit<CairnNode, 'client'>, secrets: readonly Uint8Array[] = []): Client {
   const at: NodeAt = { url: node.name, token: undefined, avoidUntilMs: 0, hasAnswered: true }
   const json: Nodes['anyJson'] = (call) => inProcessRoutes(node, call)
-  const notServed = () => Promise.reject(new RangeError('a node in this process sends no bytes of HTTP'))
+  const notServed = () => Promise.reject(new RangeError('an in-process node does not send HTTP bodies'))
   const nodes: Nodes = {
     all: [at],
     ranked: () => [at],

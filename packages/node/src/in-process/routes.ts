@@ -33,8 +33,8 @@ export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> 
     return method === (call.method ?? 'GET') && fits
   })
   if (found === undefined) {
-    throw new CairnError('BAD_REQUEST', `a node that is not served has no ${words.join('/')}`, {
-      hint: 'serve it with serveNode, and ask by createClient({ url })'
+    throw new CairnError('BAD_REQUEST', `${words.join('/')} is not available on an in-process node`, {
+      hint: 'serve the node with serveNode, and connect with createClient({ url })'
     })
   }
   const { body = '{}', signal } = call

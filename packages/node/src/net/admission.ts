@@ -182,7 +182,7 @@ export async function hearHello(
   }
   if (facts.credentials.genesis !== undefined) {
     await line.say({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
-    throw new CairnError('WRONG_VERSION', `${facts.peer} does not know networks for strangers`)
+    throw new CairnError('WRONG_VERSION', `${facts.peer} does not support public networks`)
   }
   const { role, nonce: theirs } = opening
   const nonce = randomBytes(NONCE_BYTES)
@@ -265,7 +265,7 @@ function lineOf(stream: Stream, facts: HelloFacts): Line {
       const { hello } = decode(helloCodec, bytes)
       if (hello.type === 'refusal') throw refusalOf(hello, facts)
       if (hello.type === type) return hello as Extract<Hello, { type: typeof type }>
-      throw new CairnError('BAD_MESSAGE', `${peer} said "${hello.type}" where "${type}" belongs`)
+      throw new CairnError('BAD_MESSAGE', `${peer} sent "${hello.type}" where "${type}" was expected`)
     }
   }
 }
@@ -305,24 +305,20 @@ function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnError {
 }
 
 export function wrongNetwork(ours: string | undefined, theirs: string | undefined): CairnError {
-  const from = ours === undefined ? '' : `, this node of ${ours}`
-  return new CairnError('WRONG_NETWORK', `that is a member of network ${theirs ?? 'unknown'}${from}`, {
-    hint: 'join with an invite of the right network; one home belongs to one network'
+  const from = ours === undefined ? '' : `; this node belongs to ${ours}`
+  return new CairnError('WRONG_NETWORK', `that node belongs to network ${theirs ?? 'unknown'}${from}`, {
+    hint: 'join with an invite to the right network; a data directory belongs to one network'
   })
 }
 
 function wrongSecret(peer: PeerId): CairnError {
-  return new CairnError('WRONG_SECRET', `${peer} and this node do not hold the same secret`, {
-    hint: 'ask a member for a fresh invite: cairn invite'
+  return new CairnError('WRONG_SECRET', `${peer} and this node have different network secrets`, {
+    hint: 'get a new invite from a node of the network: cairn invite'
   })
 }
 
 function noSecret(peer: PeerId): CairnError {
-  return new CairnError(
-    'WRONG_SECRET',
-    `${peer} belongs to a private network: an address alone does not admit`,
-    {
-      hint: 'join with the whole line that `cairn invite` prints on a member'
-    }
-  )
+  return new CairnError('WRONG_SECRET', `${peer} belongs to a private network, which requires an invite`, {
+    hint: 'join with the whole line that `cairn invite` prints on a node of the network'
+  })
 }

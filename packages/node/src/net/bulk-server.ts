@@ -159,7 +159,7 @@ export async function serveBulk(
       else if (next.type === 'want' || next.type === 'pull' || next.type === 'ask') startWant(session, next)
       else if (next.type === 'credit') addCredit(session, next.id, next.bytes)
       else if (next.type === 'cancel') cancelWant(session, next.id)
-      else throw malformed(`"${next.type}" to the side that serves`)
+      else throw malformed(`unexpected "${next.type}" sent to the server`)
     }
   } finally {
     for (const id of [...session.wants.keys()]) cancelWant(session, id)
@@ -209,7 +209,7 @@ async function receive(session: Session, entries: OutEntry[], signs: boolean): P
 }
 
 function startWant(session: Session, { type, id, keys }: Message & { type: Want['type'] }): void {
-  if (session.wants.has(id)) throw malformed('a request number twice')
+  if (session.wants.has(id)) throw malformed('a duplicate request id')
   if (session.wants.size >= WANTS_MAX) throw malformed(`more than ${WANTS_MAX} requests at once`)
   const fresh = { sizes: [], asked: 0, reads: [], reading: 0, frame: [], frameBytes: 0, outstanding: 0 }
   const want: Want = { id, keys, type, ...fresh, wake: undefined, cancelled: false }
@@ -313,7 +313,7 @@ function memoryFor({ budgets }: Session, { type }: Want): Budget {
 function changed(session: Session, want: Want): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      const late = new CairnError('TIMEOUT', `${session.from} took nothing for ${CREDIT_WAIT_MS / 1000} s`)
+      const late = new CairnError('TIMEOUT', `${session.from} read nothing for ${CREDIT_WAIT_MS / 1000} s`)
       reject(late)
       session.channel.abort(late)
     }, CREDIT_WAIT_MS)

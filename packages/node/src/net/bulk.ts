@@ -237,7 +237,7 @@ function pushFrame(
       heardMs: performance.now(),
       hear(message) {
         if (message.type !== 'answer' || message.outcomes.length !== frame.entries.length) {
-          throw malformed('an answer that fits no push')
+          throw malformed('a response that matches no push')
         }
         const answer = answerOf(frame, message)
         settle(() => {
@@ -304,7 +304,7 @@ async function wantKeys(
               new CairnError('NO_PROVIDER', `${lane.peer} can't serve the blocks: ${message.reason}`)
             )
           }
-          if (message.type !== 'blocks') throw malformed('an answer that fits no request')
+          if (message.type !== 'blocks') throw malformed('a response that matches no request')
           const bytes = bytesOf(message.entries)
           under += bytes
           if (under > WANT_CREDIT_BYTES) throw malformed('more than the credit allows')

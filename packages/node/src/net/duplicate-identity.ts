@@ -38,6 +38,6 @@ export function watchForDuplicate(crypto: Pick<Crypto, 'verify'>): DuplicateWatc
 
 function twin({ id }: Member, addresses: readonly string[]): CairnError {
   return new CairnError('LOCKED', `another process uses this node's identity, at ${addresses.join(', ')}`, {
-    hint: `a home is one node (${id}): run it in one place, and start others with an empty home`
+    hint: `a data directory is one node (${id}): run it in one place, and start others with an empty one`
   })
 }

@@ -31,7 +31,10 @@ export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection
   strangers.set(connection, leave)
   const timer = setTimeout(() => {
     if (!strangers.has(connection)) return
-    on.rejected(idOf(connection), new CairnError('TIMEOUT', `${idOf(connection)} connected and said nothing`))
+    on.rejected(
+      idOf(connection),
+      new CairnError('TIMEOUT', `${idOf(connection)} connected but sent no handshake`)
+    )
     connection.abort(new Error('no hello'))
   }, helloMs)
   connection.addEventListener('close', () => {
@@ -104,7 +107,7 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
   const result = await greetBy(stream, role, facts)
   if (credentials.id !== undefined && credentials.id !== result.network.id) {
     // this node joined another network meanwhile
-    throw new CairnError('WRONG_NETWORK', `${facts.peer} is of another network`)
+    throw new CairnError('WRONG_NETWORK', `${facts.peer} belongs to another network`)
   }
   const isNew = credentials.genesis === undefined && result.network.genesis !== undefined
   const before = { ...credentials }
@@ -176,7 +179,7 @@ async function openHello(
     const id = idOf(connection)
     if (isError(cause, 'UnsupportedProtocolError')) {
       if (!hellos.includes(HELLO_PROTOCOL)) {
-        throw new CairnError('WRONG_NETWORK', `${id} is in no network for strangers`, { cause })
+        throw new CairnError('WRONG_NETWORK', `${id} is not in a public network`, { cause })
       }
       throw new CairnError(
         'WRONG_VERSION',

@@ -44,7 +44,7 @@ export async function probeIdentity(address: Multiaddr, limitMs: number): Promis
     return identityIn(await answerOn(socket), own)
   } catch (cause) {
     if (CairnError.is(cause) || !isAccepted) throw cause
-    throw new CairnError('TIMEOUT', `${address} accepts a connection, and does not say who it is`, { cause })
+    throw new CairnError('TIMEOUT', `${address} accepts connections but does not identify itself`, { cause })
   } finally {
     clearTimeout(timer)
     socket.destroy()
@@ -59,7 +59,8 @@ function answerOn(socket: Socket): Promise<Buffer> {
       come = Buffer.concat([come, piece])
       const start = AGREED.length + LENGTH_BYTES
       const agreed = come.subarray(0, AGREED.length)
-      if (!agreed.equals(AGREED.subarray(0, agreed.length))) reject(malformed('it speaks no Noise'))
+      if (!agreed.equals(AGREED.subarray(0, agreed.length)))
+        reject(malformed('the peer does not support Noise'))
       if (come.length < start) return
       const length = come.readUInt16BE(AGREED.length)
       if (length > ANSWER_BYTES_MAX) reject(malformed(`${length} bytes`))

@@ -64,13 +64,17 @@ export const joinNetwork = {
     const named = invites.filter(({ network }) => network !== undefined)
     const other = named.find(({ network }) => network !== named[0]?.network)
     if (other !== undefined) {
-      throw different({ message: `one invite is of ${named[0]?.network}, another of ${other.network}` })
+      throw different({ message: `one invite is for ${named[0]?.network}, another for ${other.network}` })
     }
     const { network, secret, isPublic } = named[0] ?? {}
     if (known !== undefined && network !== undefined && network !== known.id) {
-      throw new CairnError('WRONG_NETWORK', `this home is of network ${known.id}, the invite of ${network}`, {
-        hint: 'give the other network a home of its own with --home'
-      })
+      throw new CairnError(
+        'WRONG_NETWORK',
+        `this data directory belongs to network ${known.id}, but the invite is for ${network}`,
+        {
+          hint: 'give the other network its own data directory with --home'
+        }
+      )
     }
     const part = {
       ...(network === undefined ? {} : { id: network }),
@@ -167,8 +171,8 @@ function membersAt(addresses: readonly string[]): string[][] {
 }
 
 function different({ message }: { message: string }): CairnError {
-  return new CairnError('WRONG_NETWORK', `what was given leads to different networks: ${message}`, {
-    hint: 'find out which one you mean, and join by its invite alone'
+  return new CairnError('WRONG_NETWORK', `the invites and addresses lead to different networks: ${message}`, {
+    hint: 'choose one network, and join with only its invite'
   })
 }
 
@@ -197,7 +201,7 @@ function nobody(addresses: readonly string[], failure: CairnError | undefined): 
   if (addresses.length === 0) {
     return new CairnError('UNREACHABLE', `no open network was found on the local network${because}`, {
       cause: failure,
-      hint: 'give the address of a member: cairn join ADDRESS; `cairn invite` prints it there'
+      hint: 'give the address of a node: cairn join ADDRESS; `cairn invite` prints it there'
     })
   }
   if (failure?.hint !== undefined) return failure

@@ -107,9 +107,9 @@ async function listen(lane: Lane): Promise<void> {
   const { channel, pending } = lane
   for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
     if (ASKING.includes(next.type)) {
-      throw malformed(`"${next.type}" to the side that asks`)
+      throw malformed(`unexpected "${next.type}" sent to the client`)
     }
-    if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('an answer to nothing')
+    if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')
     const asked = pending.get(next.id)
     // The transfer was given up, so its blocks are dropped.
     if (asked === undefined && next.type === 'blocks') await channel.skip(bytesOf(next.entries))

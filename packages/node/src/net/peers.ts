@@ -123,9 +123,9 @@ export function notOutside(addresses: readonly Multiaddr[]): CairnError {
   const where = addresses.map(String).join(', ')
   return new CairnError(
     'FORBIDDEN',
-    `${where}: not dialled for a network of strangers, as it is no address of the internet`,
+    `${where}: not dialled, because a public network uses public addresses only`,
     {
-      hint: 'a network on this machine, or in this house: add --local'
+      hint: 'for a network on this machine or LAN, add --local'
     }
   )
 }

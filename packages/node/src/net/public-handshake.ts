@@ -109,7 +109,7 @@ function lineOf(stream: Stream, { peer, signal }: HelloFacts) {
       const bytes = (await transfer(peer, signal, () => frames.read({ signal }))).subarray()
       const version = decode(u16, bytes.subarray(0, 2))
       if (version === PUBLIC_VERSION) return decode(codec, bytes).hello
-      throw new CairnError('WRONG_VERSION', `${peer} says hello in version ${version} of it`, {
+      throw new CairnError('WRONG_VERSION', `${peer} uses handshake version ${version}`, {
         hint: `update cairn ${version > PUBLIC_VERSION ? 'on this machine' : 'on the other machine'}`
       })
     }
@@ -121,5 +121,5 @@ function notYet(peer: PeerId): CairnError {
 }
 
 function unexpected(peer: PeerId, { type }: PublicHello): CairnError {
-  return new CairnError('BAD_MESSAGE', `${peer} said "${type}" in the wrong place`)
+  return new CairnError('BAD_MESSAGE', `${peer} sent "${type}" out of order`)
 }

@@ -78,7 +78,7 @@ export function createRpc(options: {
         return answer.length === 0 ? undefined : answer
       } catch (cause) {
         stream.abort(cause as Error)
-        throw new CairnError('UNREACHABLE', `${peer} did not answer about ${subject}`, { cause })
+        throw new CairnError('UNREACHABLE', `${peer} did not answer the ${subject} request`, { cause })
       }
     },
     async answer(peer, stream) {
@@ -86,7 +86,7 @@ export function createRpc(options: {
       try {
         let asked: Uint8Array | undefined = await nextQuestion(line, AbortSignal.timeout(SEND_MS))
         while (asked !== undefined) {
-          if (answering >= ANSWERING_MAX) throw new Error('too many questions')
+          if (answering >= ANSWERING_MAX) throw new Error('too many concurrent requests')
           answering++
           await answerOne(peer, line, asked).finally(() => answering--)
           // As long as the connection lasts: there are few streams, and nothing is kept for one that waits.

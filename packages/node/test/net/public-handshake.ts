@@ -283,7 +283,7 @@ strangers(
       assert.is(again.stored().blocks, 1, 'and that its founder has a seat')
       await again.stop()
       const other = await createNode({ home: `${path}/${local}`, create: { open: true, rules: SEAT_RULES } })
-      assert.match(other.notes.join(), 'which stays as it is', 'other rules are not taken in silence')
+      assert.match(other.notes.join(), 'which is unchanged', 'other rules are not taken in silence')
       await other.stop()
     }
   })

@@ -47,7 +47,7 @@ pace('a log has twenty such lines a minute, and then how many were left out', ()
   assert.is(lines.length, 20)
   nowMs = 60_000
   say('later')
-  assert.equal(lines.slice(20), ['980 more such lines were left out', 'later'])
+  assert.equal(lines.slice(20), ['980 similar log lines were suppressed', 'later'])
 })
 
 pace.run()
