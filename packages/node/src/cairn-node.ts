@@ -1,4 +1,4 @@
-/** A running node as others see it: `CairnNode` over the shell. */
+/** The implementation of the public `CairnNode` interface on top of the node's subsystems. */
 
 import { keyOf, parseCid, type ScrubStatus } from '@cairn/blocks'
 import type { Client } from '@cairn/client'

@@ -1,4 +1,4 @@
-/** What a node opens of its disk at its start: the store, and what watches over it. */
+/** Startup of the node's block store and its damage reporting. */
 import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DiskStore, openStore } from '@cairn/store'
 import { registerReserve } from './base/disk-reserve.ts'

@@ -176,7 +176,8 @@ node(
     const copy = await createNode({ ...at, listen: ['/ip4/127.0.0.1/tcp/0'] })
     try {
       const told = eventsOf(copy)
-      const warned = () => told.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
+      const warned = () =>
+        told.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
       await until(warned, 'elsewhere it hears nothing, and says why')
       const { reason } = await copy.status()
       assert.match(reason, 'another process runs with a copy of this home')

@@ -62,10 +62,7 @@ perform(
     }
     const lost = () => told.flatMap((event) => (event.type === 'block-lost' ? [keyOf(event.cid)] : []))
     await until(() => lost().length > 0, 'it is found and told of')
-    await until(
-      () => reports().some((text) => text.includes('the local copy is intact')),
-      'so is the other'
-    )
+    await until(() => reports().some((text) => text.includes('the local copy is intact')), 'so is the other')
     assert.equal(lost(), [keyOf(bad.cid)])
     assert.is((await two.status()).scrub.lost, 1)
     await eventually(async () => (await two.status()).usage.blocks === 10, 'it has it again')

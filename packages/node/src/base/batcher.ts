@@ -1,7 +1,5 @@
 /**
- * Makes one piece of work of many calls. What is asked for one by one in a turn of the event loop (keys to
- * read, slots to list, blocks to store) is done together, because reading and syncing together is far
- * cheaper.
+ * Batching of calls made in one turn of the event loop, because reading and syncing together is far cheaper.
  */
 
 export interface Gathering {

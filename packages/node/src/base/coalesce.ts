@@ -1,7 +1,6 @@
 /**
- * One question for many callers that ask the same. An answer that is already on its way may be older than a
- * new call, so all who ask meanwhile share the next one. While several share each, the next question waits a
- * little: then more of them do.
+ * Request coalescing. A response in flight may predate a new call, so callers that arrive meanwhile share the
+ * next request. Under load that request is delayed briefly, so that more callers share it.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 

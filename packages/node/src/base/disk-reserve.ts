@@ -1,7 +1,6 @@
 /**
- * Room for a node's own notes on a full disk. To remove something a name has to be written first, and a start
- * takes a lock and notes where it listens: all of that is small. The store holds some room back, and gives it
- * up here.
+ * Disk reserve for small metadata writes. Deleting data and starting a node both need to write, even on a
+ * full disk, so the store holds space back and releases it here.
  */
 import { dirname, resolve } from 'node:path'
 import { diskError } from '@cairn/blocks/fs'

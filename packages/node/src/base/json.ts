@@ -1,4 +1,4 @@
-/** What the node says, as JSON: CIDs as text, bytes as hex, 64-bit numbers as text, absence left out. */
+/** JSON encoding of node results: CIDs and 64-bit numbers as text, bytes as hex, undefined omitted. */
 import { bytesIn, toHex } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 

@@ -1,4 +1,4 @@
-/** How long members take to answer a probe: from the ping to the ack with the same number. */
+/** Round-trip times of peers, measured from a ping to its ack. */
 import type { Message, PeerId } from '@cairn/core'
 
 export interface RoundTrips {

@@ -1,6 +1,6 @@
 /**
- * How a node ends. Everything that was opened is closed once, the last first, and with a limit for what could
- * hang. A part that fails to close does not keep the others open.
+ * Node shutdown. Closes each resource once, in reverse order and with a timeout. A failure to close one does
+ * not keep the others open.
  */
 import type { CairnError } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'

@@ -1,7 +1,6 @@
 /**
- * Which addresses a node of a network for strangers dials, and tells of itself: those of the internet, and no
- * others. Anybody there may claim to be reached at an address of this machine, of its home or of its data
- * centre, and the node must not become the hand that knocks there.
+ * Address filter for permissionless networks: only public addresses are dialled or advertised. Any peer can
+ * advertise a loopback, LAN or cloud-internal address, and dialling it would be request forgery.
  */
 import { CODE_IP4, CODE_IP6, CODE_P2P, CODE_TCP, type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import ipaddr from 'ipaddr.js'

@@ -1,6 +1,6 @@
 /**
- * What a channel has received. Bytes go straight into the buffer of a waiting reader. The rest is kept up to
- * a limit, at which the sender has to stop. Also notices when a reader waits for a stalled sender.
+ * Receive buffer of a channel, with backpressure and stall detection. Bytes go straight into a waiting
+ * reader's buffer; the rest is buffered up to a limit.
  */
 import { copyInto } from '@cairn/blocks'
 import type { CairnError } from '@cairn/core'

@@ -1,7 +1,4 @@
-/**
- * Yamux tells a sender after each message how much more it may send. For a stream of small messages that
- * doubles the writes and packets. Here such grants are added up, and go out together.
- */
+/** Batching of Yamux window updates. One update per message would double the packets of small messages. */
 import { bytesIn } from '@cairn/core'
 import type { StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 

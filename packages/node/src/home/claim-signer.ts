@@ -1,7 +1,6 @@
 /**
- * Whose key signs the claims of refs. In a private network it is the network's own, made of its secret,
- * because its members trust each other. So any member can let go of what a ref no longer needs, even if the
- * one that claimed it is gone for good. In an open network it is this node's key.
+ * The key that signs the claims of refs. A private network derives one shared key from the network secret, so
+ * any node can end a claim even if its creator is lost. In an open network it is this node's key.
  */
 import { hkdfSync } from 'node:crypto'
 import type { Crypto, PeerId } from '@cairn/core'

@@ -1,7 +1,4 @@
-/**
- * What this node sends to other members, by the hour, and how much its owner lets it: by the clock's hour,
- * and by the last 24 of them.
- */
+/** Egress accounting and limits: bytes sent to other nodes, per clock hour and over the last 24 hours. */
 const HOUR_MS = 3_600_000
 const MINUTE_MS = 60_000
 const DAY_HOURS = 24

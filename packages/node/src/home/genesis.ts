@@ -1,6 +1,6 @@
 /**
- * What a network for strangers was founded with: the number of copies, and the rules that all its members
- * follow. The network's id is the hash of it, so that nobody can be led into the network under other rules.
+ * The genesis record of a permissionless network: replication factor and admission rules. The network id is
+ * its hash, so nobody can be made to join under other rules.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import {

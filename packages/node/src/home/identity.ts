@@ -1,7 +1,7 @@
 /**
- * Who this node is: one Ed25519 key in `identity.key` (libp2p's protobuf, so that any libp2p tool reads
- * it), and the synchronous signatures (RFC 8032) that the core asks for. Other key types are refused:
- * verifying a giant RSA key is an attack (CVE-2023-39533).
+ * Node identity: an Ed25519 key in `identity.key` (libp2p's protobuf format), with synchronous signatures
+ * (RFC 8032) for the core. Other key types are rejected, because verifying a huge RSA key is a denial of
+ * service (CVE-2023-39533).
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import { digest } from '@cairn/blocks'

@@ -1,6 +1,6 @@
 /**
- * What `createNode` takes: checked strictly, since a misspelt key that is silently ignored is a setting
- * that the owner believes in. Defaults that depend on the machine (capacity) are decided once, here.
+ * Strict validation of `createNode` options, so that a misspelt key is never silently ignored, and the
+ * defaults that depend on the machine.
  */
 import { statfs } from 'node:fs/promises'
 import { SECRET_BYTES } from '@cairn/blocks'

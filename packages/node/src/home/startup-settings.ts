@@ -1,4 +1,4 @@
-/** With what a node starts: what it is asked now, else what its home has, else the defaults. */
+/** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError, counted, given } from '@cairn/core'
 import type { NodeOptions } from '../api/options.ts'

@@ -1,7 +1,6 @@
 /**
- * What this node claimed for each upload, one file an upload, so that those claims can end: when a ref keeps
- * the blocks in their place, or when nobody has gone on with the upload for long. Written beside the claims
- * and not synced: a power cut at that moment leaves some blocks claimed for nothing, and loses none.
+ * Journal of the claims made for each upload, one file per upload, so that they can be ended when a ref takes
+ * over or the upload is abandoned. It is not synced: a power cut may leak claims but loses no data.
  */
 import { open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * What the client library asks a node for, answered in this process: the same questions that the gateway
- * answers over HTTP, and the same JSON.
- */
+/** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
 import { parseCid } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
 import { CairnError, fromHex, fromRefName, given, type PeerId } from '@cairn/core'

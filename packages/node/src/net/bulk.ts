@@ -1,8 +1,7 @@
 /**
- * How blocks move between nodes: `sendBlocks` and `fetchBlocks`. Another transport could take their place.
- * Many blocks share a frame, and frames are answered in groups as they become durable. Credit limits what is
- * under way. Each peer has up to three lanes, for pushes, for readers and for repair, so that no request
- * waits behind megabytes that are less urgent.
+ * Client side of block transfer: `sendBlocks` and `fetchBlocks`, with credit-based flow control. Blocks share
+ * frames, which are acknowledged once durable. Pushes, reads and repair use separate lanes, to avoid
+ * head-of-line blocking.
  */
 import { type BlockKey, CairnError, type PeerId } from '@cairn/core'
 import {

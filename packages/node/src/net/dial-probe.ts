@@ -1,4 +1,4 @@
-/** Whether a peer can be dialled at some addresses, whatever connections there are. None comes of it. */
+/** Reachability probe: tests whether a peer can be dialled, without using or creating a connection. */
 import { CairnError } from '@cairn/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { peerOf } from '../channels/address.ts'

@@ -1,4 +1,4 @@
-/** Nothing is said on a connection before a hello admits it, whichever side dialled. */
+/** Handshake enforcement: no protocol runs on a connection, in either direction, until it is admitted. */
 import { CairnError, isError } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { believable, withoutPeer } from '../channels/address.ts'

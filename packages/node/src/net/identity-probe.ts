@@ -1,8 +1,6 @@
 /**
- * Who is at an address, by the first half of a handshake. In Noise (pattern XX, which libp2p uses) a peer
- * proves who it is with its first message. Whoever wants to know no more than that ends there: it says
- * nothing of itself, and no connection comes of it. That takes both sides a fraction of what a connection
- * does.
+ * Identity probe: half a Noise XX handshake, in which the peer proves its identity. The prober reveals
+ * nothing about itself, and it costs both sides a fraction of a connection.
  */
 import { createDecipheriv, createHash } from 'node:crypto'
 import { connect, type Socket } from 'node:net'

@@ -1,6 +1,6 @@
 /**
- * What is known of the connections to other members. Peers that were refused are remembered, so that two
- * networks on one LAN do not keep meeting.
+ * Connection state per peer. Rejections are cached, so that two networks on one LAN do not keep dialling each
+ * other.
  */
 import { CairnError, createLru, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'

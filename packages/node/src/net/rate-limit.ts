@@ -1,7 +1,4 @@
-/**
- * How fast control frames of one peer are read. A peer that sends more is not read for a while, so that it
- * has to wait, and what it sends meanwhile stays in its own memory.
- */
+/** Per-peer rate limit for control frames. Reading pauses, so the excess stays in the sender's memory. */
 import { setTimeout as wait } from 'node:timers/promises'
 
 /**

@@ -1,8 +1,7 @@
 /**
- * Questions between members whose answers take a while, on streams of an admitted control connection: one
- * message there and one back. The subject says who answers it. By `/cairn/question/2` a stream serves one
- * question after the other, since to open one takes a round trip and ten packets; by `/cairn/question/1`, as
- * older members have it, each question has its own.
+ * Request-response RPC between nodes on the control connection, dispatched by subject. `/cairn/question/2`
+ * reuses streams, since opening one costs a round trip; `/cairn/question/1`, for older nodes, opens one per
+ * request.
  */
 import { bytes, CairnError, decode, encode, isError, type PeerId, struct, text } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'

@@ -1,4 +1,4 @@
-/** How long others have to answer when a connection is made. */
+/** Scaling of dial and handshake timeouts. */
 import { type Config, DEFAULTS } from '@cairn/core'
 
 /** Two minutes for a dial. */

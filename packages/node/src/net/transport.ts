@@ -1,6 +1,6 @@
 /**
- * How a node talks to others: libp2p (TCP, Noise, Yamux) with every limit set, and on it the hello, control
- * frames and bulk. The only thing decided here is who may speak.
+ * Peer transport: libp2p (TCP, Noise, Yamux) carrying the handshake, control frames and block transfers. Its
+ * only decision is admission.
  */
 import { CairnError, type Looking, type PeerId } from '@cairn/core'
 import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/interface'

@@ -1,7 +1,6 @@
 /**
- * Where others can join: this node's own addresses, and in a network for strangers those of some other
- * members, each in another part of the internet, so that an invite outlives this node and what befalls one
- * provider.
+ * Bootstrap addresses for invites: this node's and, in a permissionless network, those of peers in different
+ * address ranges, so that an invite survives the loss of one node or provider.
  */
 import { type Member, members } from '@cairn/core'
 import { readAddress, withoutPeer } from '../channels/address.ts'

@@ -1,4 +1,4 @@
-/** What the parts of a running node share: the core, its loop, the disk, the network and the listeners. */
+/** The shared context of a running node: core, event loop, store, transport and subsystems. */
 import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import type { NodeEvent } from '../api/node.ts'

@@ -1,4 +1,4 @@
-/** What the parts of a node offer each other. */
+/** Interfaces between the node's subsystems. */
 
 import type { Ack, Mirror as MirrorView } from '@cairn/blocks'
 import type {
