@@ -140,7 +140,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
   }
 }
 
-/** Members that mirror the ref are asked like the holders, the nearest first. */
+/** Requests blocks for a reader. Mirrors of the ref are candidates like the holders, by latency. */
 function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
   noteServed(core.fetches.ration, nowMs)
   if (ref !== undefined) recordRead(core.refsTold, ref, keys.length, nowMs)

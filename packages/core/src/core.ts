@@ -111,13 +111,13 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   return actions
 }
 
-/** What is missing here, without what was let go of a moment ago because its owner is long gone. */
+/** Missing blocks, except those just deleted because their owner's lease expired. */
 function withoutExpired({ rounds }: Core, missing: Missing): Missing {
   if (rounds === undefined || rounds.lapses.dropped.size === 0) return missing
   return { ...missing, entries: missing.entries.filter((entry) => !isDropped(rounds.lapses, entry)) }
 }
 
-/** Begins the next comparison if it is due, and sets when the data is to be looked at next. */
+/** Starts an anti-entropy round if one is due, and updates the data deadline. */
 function compareTick(core: Core, dataMs: number): CompareAction[] {
   const { reconciler, holders, fetches } = core
   const actions = reconcileTick(reconciler, holders, (peer) => hasRepairRoom(fetches, peer), dataMs)
@@ -126,8 +126,8 @@ function compareTick(core: Core, dataMs: number): CompareAction[] {
 }
 
 /**
- * Which part of the data an event can change, and so what must be looked at. Most events are messages between
- * members, which change nothing, or comparisons that find no difference.
+ * The modules that an event can affect, and which must therefore run. Most events are gossip or anti-entropy
+ * rounds that find no difference.
  */
 function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' {
   if (event.type === 'tick' || event.type === 'served') return 'nothing'
@@ -141,8 +141,8 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
 }
 
 /**
- * The time by which the data waits: ours, without the time that this node was stalled or suspended. Answers
- * that came meanwhile are still in the queue, and would otherwise seem late.
+ * The clock for data timeouts: local time minus the time this node was stalled or suspended. Replies that
+ * arrived meanwhile are still queued, and would otherwise seem late.
  */
 function dataTime(core: Core, nowMs: number): number {
   // Members are probed all the time, so their deadline is never far away. One late event must not count
@@ -182,10 +182,9 @@ export function repairPausedFor(core: Core): { members: number; ms: number } | u
 }
 
 /**
- * Whether this member may leave for good. Asked before it says that it leaves, and again before it goes,
- * because others may leave at the same time.
- *
- * @param silent members that have not said, since this one began to leave, that they stay
+ * Whether this member may leave permanently. Checked before it announces that, and again before it goes,
+ * because others may be leaving too.
+ * @param silent members that have not confirmed, since this one began to leave, that they are staying
  */
 export function mayLeave(
   { reconciler, holders, membership }: Core,

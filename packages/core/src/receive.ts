@@ -34,7 +34,7 @@ import {
   type Message
 } from './wire.ts'
 
-/** Applies a message. What it costs us depends on its sender. */
+/** Applies a peer's message. */
 export function receive(
   core: Core,
   { from, message }: CoreEvent & { type: 'message' },
@@ -70,7 +70,7 @@ export function receive(
   return onCompareMessage(core.reconciler, core.holders, peer, message, dataMs)
 }
 
-/** Messages that give this member work that it did not ask for. */
+/** Unsolicited requests, which are rate-limited per sender. */
 const RATE_LIMITED: readonly Message['type'][] = [
   ...([
     'compare',

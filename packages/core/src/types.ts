@@ -48,7 +48,7 @@ export type CoreEvent =
   | { type: 'want'; keys: readonly BlockKey[]; replicas: number; ref?: string }
   /** No caller waits for it any more. */
   | { type: 'unwant'; key: BlockKey }
-  /** This node is serving somebody a read or a write. Need not be said for each. */
+  /** This node is serving a client. Need not be sent for every request. */
   | { type: 'served' }
   | { type: 'fetched'; transfer: number; key: BlockKey; outcome: FetchOutcome; reason?: string }
   | { type: 'fetch-ended'; transfer: number; reason: string | undefined }
@@ -60,7 +60,7 @@ export type CoreEvent =
   /** The store's lists for the slots that were asked for, in their order. */
   | { type: 'listed'; token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] }
   | { type: 'looked-up'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
-  /** A copy here was damaged and was put aside. */
+  /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }
   | SurveyEvent
   | SeatEvent
@@ -69,7 +69,7 @@ export type CoreEvent =
 
 export type CoreAction =
   | { type: 'send'; to: PeerId; message: Message }
-  /** Read our copy again, because this member got wrong bytes of us. If it is damaged, answer with `lost`. */
+  /** Verify our replica, because this member received wrong bytes from us. If corrupt, reply with `lost`. */
   | { type: 'check-copy'; key: BlockKey; from: PeerId; reason: string }
   | Exclude<
       | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | GcAction)
@@ -78,15 +78,15 @@ export type CoreAction =
     >
 
 export interface CoreOptions extends Omit<MembershipOptions, 'config' | 'isPublic' | 'isVouched'> {
-  /** 16 hexadecimal digits that no two runs share. Attempts to let copies go are numbered within it. */
+  /** A unique id of this run, 16 hexadecimal digits. Release attempts are numbered within it. */
   life: string
   config: Partial<Config>
   crypto: Crypto
   /** The network that refs are signed for, and what the disk kept of them. */
   refs?: RefOptions
-  /** By which rules strangers get a seat. Absent in a network in which every member counts. */
+  /** Admission rules of a public network. Absent if every member counts. */
   seats?: SeatRules
-  /** Whether this member makes the network now. Somebody must have the first seat. */
+  /** Whether this member is founding the network, and so takes the first seat. */
   founds?: boolean
 }
 
@@ -103,11 +103,11 @@ export interface Core {
   readonly refs: Refs
   readonly auditing: Auditing
   readonly mirrors: Mirrors
-  /** This member's part in giving seats to strangers. Undefined where every member counts. */
+  /** Seat admission. Undefined in a private network. */
   readonly rounds: Rounds | undefined
-  /** Who mirrors which refs, and how much each is read, as others have told. */
+  /** Known mirrors and read rates of refs. */
   readonly refsTold: MirrorDirectory
-  /** What we last reported of our slots, if some were short, and by which version of the holders. */
+  /** Cached replication report, if it showed under-replication, and the placement version it is for. */
   shortTold: { tally: Tally; atMs: number; view: number } | undefined
   /** Our own member as placement last saw it. */
   placed: Member
@@ -117,18 +117,18 @@ export interface Core {
   readonly bornMs: number
   /** When the last event was applied. */
   steppedMs: number
-  /** When the data is to be looked at next, in its own time, as was known at the last look. */
+  /** The next deadline of the data modules, on the data clock. */
   dataDueMs: number
-  /** The same without comparing, which is what most events are about. */
+  /** The same without anti-entropy, which most events concern. */
   restDueMs: number
-  /** The version of the holders when all of the data was last looked at. */
+  /** The placement version at the last full pass over the data modules. */
   passVersion: number
   /** The incarnation of each living member. Another one means that it may have restarted. */
   readonly lives: Map<PeerId, number>
-  /** How many questions each member has asked in the present second. */
+  /** Requests received from each member in the current second. */
   readonly asked: Map<PeerId, number>
   askedSecond: number
 }
 
-/** What a part of the core answers an event with. `core.ts` carries out what concerns other parts. */
+/** A module's output. `core.ts` routes the effects that are meant for other modules. */
 export type Effect = CoreAction | CompareAction | MirrorAction

@@ -20,7 +20,7 @@ import type { Core, CoreAction, CoreEvent } from './types.ts'
 /** How long after a start this node waits for members that it knows only by address, ms: as a join takes. */
 const JOIN_WAIT_MS = 30_000
 
-/** What votes on refs rest on. */
+/** The view for ref consensus. */
 export function refScene({ holders, membership, bornMs }: Core, nowMs: number): RefScene {
   const young = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
   return { holders, nowMs, young, apart: young && livingMembers(holders).length < 2 }
@@ -35,7 +35,7 @@ export function membersKnown(core: Core, nowMs: number): number {
   return refScene(core, nowMs).young ? Number.POSITIVE_INFINITY : living.length + dead.length
 }
 
-/** What mirrors ask of the refs. */
+/** The view for mirrors. */
 export function mirrorScene({ refs, refsTold, self }: Core, nowMs: number): MirrorScene {
   return {
     bestOf: (id) => knownRef(refs.table, id)?.entry.best?.record,
@@ -53,8 +53,8 @@ export function viewOf({ holders, membership }: Core, nowMs: number) {
 }
 
 /**
- * While something is short, this member's report is given again for this long, ms. Making one takes 130 ms
- * for 65,536 slots that differ, and during a repair everybody asks.
+ * Cache lifetime of a report of under-replication, ms. Computing one takes 130 ms for 65,536 differing slots,
+ * and during a repair every node asks.
  */
 const TALLY_CACHE_MS = 1_000
 
@@ -64,7 +64,7 @@ function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): T
   if (without.length > 0) return tally(core, { nowMs, without: new Set(without) })
   if (shortTold?.view === holders.version && nowMs < shortTold.atMs + TALLY_CACHE_MS) return shortTold.tally
   const own = tally(core, { nowMs })
-  // Only if something is short: an old report without that could make data look safe that is not.
+  // Never cache a healthy report: a stale one could show unsafe data as safe.
   core.shortTold = own.short.length > 0 ? { tally: own, atMs: nowMs, view: holders.version } : undefined
   return own
 }
@@ -79,7 +79,7 @@ export function surveyScene(core: Core, nowMs: number): SurveyScene {
   }
 }
 
-/** What a witness looks at. Who answered none of many audits may hold nothing at all. */
+/** The view for witnesses. A member that ignored many audits may hold nothing at all. */
 export function seatScene({ holders, membership, auditing, reconciler }: Core): SeatScene {
   return {
     holders,
@@ -102,7 +102,7 @@ export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | un
   return rounds && Math.round(ownLeaseMs(rounds, steppedMs - stalledMs))
 }
 
-/** Has the seats kept beside the members' addresses, so that a network that was off as a whole goes on. */
+/** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
   { rounds, self }: Core,
   action: CoreAction & { type: 'keep' },
@@ -118,7 +118,7 @@ export function withSeats(
   return { ...action, members }
 }
 
-/** Takes the seats that were kept, and returns the other members. */
+/** Restores the persisted seats, and returns the members to dial. */
 export function restorePersisted(
   { rounds, self }: Core,
   { members }: CoreEvent & { type: 'remember' },

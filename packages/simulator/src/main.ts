@@ -113,7 +113,7 @@ function formatOutcome({ seed, hash, broken, lost, acknowledged, repaired, atMs 
   return `seed ${seed}  ${hash}  ${Math.round(atMs / 60_000)} min  ${counts}  ${verdict}`
 }
 
-/** Tells how to repeat a failure, and the few steps that cause it. */
+/** Prints the replay command and the shrunk steps of a failure. */
 function explain(values: Values, settings: Settings, scenario: Scenario): void {
   const { nodes, minutes } = settings
   const size = `--nodes ${nodes} --minutes ${minutes}${settings.whole ? ' --whole' : ''}`
@@ -155,10 +155,10 @@ async function playSeeds(values: Values, settings: Settings, scenarios: Iterator
   return failed.length + losses
 }
 
-/** However few seeds CI plays, so many may be needed to find a planted bug. */
+/** Seeds that may be needed to find a mutant, however few CI runs otherwise. */
 const MUTANT_SEEDS = 500
 
-/** @returns how many planted bugs were not found, and how many seeds break without one */
+/** @returns the number of surviving mutants plus seeds that fail without one */
 async function playMutants(values: Values, settings: Settings): Promise<number> {
   let [done, missed] = [0, 0]
   const unsound = new Set<number>()

@@ -15,8 +15,8 @@ import type { Claimed, ClaimSyncMessage } from './messages.ts'
 import { peerOf, type Reconciler } from './state.ts'
 
 /**
- * What came of taking one block's claims. `revived`: the block is not here, and a claim on it is live.
- * `partly`: there may be more claims than were taken.
+ * The result of merging one block's claims. `revived`: the block is absent and has a live claim. `partly`:
+ * more claims may remain.
  */
 export type TakeOutcome = 'taken' | 'partly' | 'revived' | 'failed'
 
@@ -46,11 +46,11 @@ export interface ClaimSync {
   /** Blocks whose claims are to be asked for, by member, with the digest of their claims there. */
   readonly waiting: Map<PeerId, Map<BlockKey, string>>
   readonly taking: Map<number, { from: PeerId; blocks: Map<BlockKey, string> }>
-  /** All that is in these two. What several members have alike is asked of the first that says so. */
+  /** Union of the two above. Claims that several peers report are fetched from the first. */
   readonly pending: Map<BlockKey, string>
   /** Of these, for blocks that are unknown here: how long ago their claims ended, ms. */
   readonly endedForMs: Map<BlockKey, number>
-  /** Messages in which others said that they know of more claims, while the disk is asked about them. */
+  /** `more-claims` notices that are waiting for a store lookup. */
   readonly told: Map<number, { from: PeerId; blocks: Claimed[] }>
   nextTransfer: number
   nextToken: number
@@ -61,7 +61,7 @@ export function createClaimSync(): ClaimSync {
   return { ...maps, endedForMs: new Map(), told: new Map(), nextTransfer: 1, nextToken: 1 }
 }
 
-/** Notes that a member has claims that are not here. If there are too many, comparing finds the rest. */
+/** Queues a fetch of a peer's claims. If the queue is full, anti-entropy finds the rest again. */
 export function claimsDiffer(
   state: ClaimSync,
   from: PeerId,
@@ -167,7 +167,7 @@ export function onNoticeLookedUp(
   claimsDiffer(state, from, news)
 }
 
-/** Tells a member that we know of claims that it does not have. */
+/** Notifies a peer that we have claims it lacks. */
 export function notifyNewerClaims(
   to: PeerId,
   known: readonly { key: BlockKey; claims: readonly Register[] }[],

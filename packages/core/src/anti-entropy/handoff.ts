@@ -12,7 +12,7 @@ import type { CompareAction } from './messages.ts'
 import { areActing, wantsList } from './round.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** Notes that a place has spare copies. Returns false if that was known and nothing there has changed. */
+/** Records surplus replicas at a place. Returns false if nothing changed. */
 export function noteSurplus({ strays }: Reconciler, place: Place, fingerprint: string): boolean {
   if (strays.get(place)?.fingerprint === fingerprint) return false
   strays.set(place, { fingerprint, settled: new Map() })
@@ -33,9 +33,8 @@ export function unsettle({ strays }: Reconciler, id: PeerId): void {
 const SETTLED_MS = 300_000
 
 /**
- * The spare copies that are to be offered to this member, one of their holders. They are offered in sweeps
- * over all places, so that what the member can't take does not hold up the rest. The more offers it takes
- * nothing of, the longer the wait until the next.
+ * The surplus places to offer to one of their holders. Offers sweep over all places, so that those it cannot
+ * accept do not block the rest, and back off while it accepts nothing.
  */
 export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = state.config
@@ -63,7 +62,7 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   return offer
 }
 
-/** Another member offers spare copies. We list those that we must hold and have not. */
+/** Handles an offer of surplus replicas: lists the places that we must hold and lack. */
 export function onOffer(
   state: Reconciler,
   holders: Holders,

@@ -57,7 +57,7 @@ function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
   for (const [group, { length }] of byGroup.entries()) if (length > 0) peer.outdated.add(group)
 }
 
-/** Works out a group's hash for all members for which it is out of date. So each place is read once. */
+/** Recomputes a group's hash for all peers that need it, reading each place once. */
 function rehashGroup(state: DigestState, holders: Holders, group: number): void {
   const places = state.byGroup[group] as SlotSummary[]
   state.placesRead += places.length
@@ -185,8 +185,8 @@ export function areValidSpans(spans: readonly Span[]): boolean {
 }
 
 /**
- * All that we share in the spans, as far as it fits one message. If it does not fit, the spans are cut at the
- * end of a slot. So a slot within the told spans that is not listed has nothing in it.
+ * The shared summaries in the spans, as far as they fit one message. Spans are cut at a slot boundary, so a
+ * slot that is inside the returned spans and not listed is empty.
  */
 export function summariesIn(
   held: Held,
@@ -204,7 +204,7 @@ export function summariesIn(
   })
 }
 
-/** What lies in the spans, in the order of slots, as far as it fits. */
+/** The items in the spans, in slot order, as far as they fit. */
 export function fitting<T extends { slot: number }>(
   spans: readonly Span[],
   most: number,

@@ -73,7 +73,7 @@ export interface ListScene extends Held {
   readonly peers: ReadonlyMap<PeerId, Peer>
 }
 
-/** Asks for as many listings as there is room for. `mayAsk`: repair can take note of what they find. */
+/** Requests as many listings as the limits allow. `mayAsk`: the repair queue has space for the results. */
 export function askListings(
   { listings, mine }: ListScene,
   peer: Peer,
@@ -113,7 +113,7 @@ export function askListings(
   }
 }
 
-/** Our own keys were read. Asks for the keys of these slots except for those. */
+/** Requests the keys of these slots, with marks of our own keys so that the peer omits them. */
 function requestDelta({ to, slots }: { to: PeerId; slots: readonly Asked[] }, nonce: number, lists: Lists) {
   const messages: Asked[][] = []
   let bytes = Number.POSITIVE_INFINITY
@@ -209,7 +209,7 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
   })
 }
 
-/** Leaves out the keys that the asker has. If it has nothing that we lack, we need not ask for its keys. */
+/** Omits the keys that the requester has. If it has none that we lack, we need not list its slot. */
 function withoutPeerKeys(
   { peers }: ListScene,
   { to, nonce }: { to: PeerId; nonce: number },
@@ -301,7 +301,7 @@ function isInOrder({ slot, after, entries, next }: Page): boolean {
   return slotOf(next) === slot && (last === undefined || next >= last) && next !== after
 }
 
-/** The store has answered `look-up`. Repair hears of what is missing, and the next pages are asked for. */
+/** Handles the reply to `look-up`: reports missing blocks to repair and requests the next pages. */
 export function onLookedUp(
   listings: Listings,
   peerOf: (id: PeerId) => Peer | undefined,

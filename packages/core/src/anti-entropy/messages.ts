@@ -134,7 +134,7 @@ export type CompareAction =
     }
   /** See which of these the store has; answer with `looked-up`. */
   | { type: 'look-up'; token: number; keys: BlockKey[] }
-  /** This member has blocks that are missing here. Repair decides about them. */
+  /** A claim synchronisation notice. */
   | { type: 'send'; to: PeerId; message: ClaimSyncMessage }
   /** This member has other claims on these blocks than we have. */
   | { type: 'differing'; from: PeerId; blocks: Claimed[] }

@@ -16,7 +16,7 @@ const FRESH_MS = 3_000
  */
 const PASS_MS = 8 * 5 * 1_000 * REST_MS_PER_PLACE
 
-/** By when the other holders have summed up what came to them together with ours. */
+/** The time within which other holders summarise a write that reached them together with us, ms. */
 function propagationMs({ mine }: Reconciler): number {
   return FRESH_MS + Math.floor(2 * REST_MS_PER_PLACE * mine.size)
 }
@@ -30,9 +30,12 @@ export function isFresh(state: Reconciler, place: Place, nowMs: number): boolean
   return fresh?.view === state.viewVersion && nowMs < fresh.sinceMs + graceMs(state)
 }
 
-/** Blocks came to a place. One that they come to again and again is compared in between, or is short. */
+/**
+ * Records a write to a place. Repeated writes extend the grace period only if anti-entropy confirmed the
+ * place in between.
+ */
 export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: number, nowMs: number): void {
-  // They are summed up a while after they came, and may have been sent to the one that is gone.
+  // Summaries lag behind writes, so these blocks may have been sent to the member that was just lost.
   if (nowMs < state.lostMs + propagationMs(state)) return
   const place = placeOf(value)
   const fresh = state.fresh.get(place)
@@ -46,7 +49,7 @@ export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: n
   } else if (fresh !== undefined) fresh.lastMs = nowMs
 }
 
-/** A holder has just said that it has so many blocks at a place, and not the same as we. */
+/** Records a holder's differing block count for a place. */
 export function notePeerCount(state: Reconciler, place: Place, blocks: number, nowMs: number): void {
   const fresh = state.fresh.get(place)
   // If it has more, it is the one that reports the place.

@@ -87,10 +87,7 @@ export function onSummaries(
   }
 }
 
-/**
- * A place changed here. Until it is compared again, we do not know whether a member has what is new in it,
- * unless the member said that it has exactly this.
- */
+/** Marks a changed place as unconfirmed for a peer, unless the peer reported exactly this fingerprint. */
 function noteChanged(state: Reconciler, peer: Peer, place: Place, fingerprint: string): void {
   peer.round?.touched.add(place)
   peer.answering?.touched.add(place)
@@ -124,7 +121,7 @@ function bumpVersion(state: Reconciler): void {
   state.nextTurnMs = Math.min(state.nextTurnMs, state.lastTurnMs + state.config.compareIntervalMs)
 }
 
-/** Finds out whether this member must hold a place, and with whom it shares it. */
+/** Updates whether this member is a holder of a place, and which peers share it. */
 function updateOwnership(state: Reconciler, holders: Holders, place: Place, value: SlotSummary): void {
   const acting = actingHolders(holders, value.slot, value.replicas)
   const before = state.knownActing.get(place)
@@ -166,8 +163,8 @@ export function onView(state: Reconciler, holders: Holders): void {
 }
 
 /**
- * A member may have restarted: its connection closed, or its incarnation is another one. Its disk may be a
- * different one, too. So what it said about its blocks no longer counts, and it is compared with next.
+ * Discards a peer's reports and schedules it next, because it may have restarted, possibly with a different
+ * disk: its connection closed or its incarnation changed.
  */
 export function reconcileRestart(state: Reconciler, id: PeerId): void {
   const peer = state.peers.get(id)
@@ -181,7 +178,7 @@ export function reconcileRestart(state: Reconciler, id: PeerId): void {
   bumpVersion(state)
 }
 
-/** A member died or left: what it said about its blocks no longer counts. */
+/** Discards the reports of a member that died or left. */
 export function reconcileForget(state: Reconciler, id: PeerId): void {
   const peer = state.peers.get(id)
   if (peer === undefined) return
@@ -190,7 +187,7 @@ export function reconcileForget(state: Reconciler, id: PeerId): void {
   unsettle(state, id)
 }
 
-/** Begins the next comparison if it is due, and asks for as many listings as there is room for. */
+/** Starts a round if one is due, and requests as many listings as the limits allow. */
 export function reconcileTick(
   state: Reconciler,
   holders: Holders,
@@ -303,7 +300,7 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
   endRound(state, peer)
 }
 
-/** The member still has what it had when it told us all differences. We ask again for what is missing. */
+/** The peer is unchanged since it reported all differences, so request the missing blocks again. */
 function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): void {
   for (const [place, value] of [...peer.differing]) {
     notePeerCount(state, place, value?.blocks ?? 0, nowMs)

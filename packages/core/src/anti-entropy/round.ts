@@ -33,8 +33,8 @@ const KNOWN_MS = 30_000
 /** A member with more blocks in a slot waits this long for the other to ask, ms. Above a round. A guess. */
 const MORE_MS = 1_000
 /**
- * After a block that was held here is no longer claimed, the others have this long, ms, to hear of that, too.
- * Then what they still have is listed. A loaded machine tells of its changes two seconds late.
+ * Time for a tombstone to reach the other holders before their extra blocks are listed, ms. A loaded machine
+ * reports its changes two seconds late.
  */
 const ENDING_MS = 3_000
 
@@ -162,7 +162,7 @@ function emptySummary(place: Place): SlotSummary {
   return { ...fromPlace(place), fingerprint: NO_FINGERPRINT, blocks: 0, bytes: 0 }
 }
 
-/** Moves the cursor behind what was looked into, and notes whether all differences were seen. */
+/** Advances the cursor past the examined spans, and records whether all differences were seen. */
 function advanceCursor(
   peer: Peer,
   round: NonNullable<Peer['round']>,
@@ -237,9 +237,8 @@ function compareOne(scene: RoundScene, theirs: SlotSummary): void {
 }
 
 /**
- * Lists what the other member may have that is missing here, unless that was done a moment ago. If we have
- * more blocks than the other, we wait: most likely it lacks some, asks for them, and tells us with that
- * whether it has others.
+ * Queues a listing of a slot in which we may lack blocks, unless it was listed recently. If we have more
+ * blocks than the peer, we wait: it probably lacks some, and its request will show whether it has others.
  */
 export function queueMissing({ state, holders, peer, nowMs }: RoundScene, theirs: SlotSummary): void {
   const place = placeOf(theirs)

@@ -21,10 +21,9 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
 }
 
 /**
- * For how long, ms, comparing rests for each place that it has read. Reading one costs a hundredth of that,
- * and what follows where it differs, here and at the other, ten times as much as reading. So members with
- * 100,000 small blocks that change all the time leave most of their time to who writes them. One with a
- * thousand doesn't notice.
+ * Pause per place read, ms. Reading one costs a hundredth of that, and handling a difference on both sides
+ * ten times as much as reading. So a member with 100,000 constantly changing blocks leaves most of its time
+ * to writers, and one with a thousand is unaffected.
  */
 export const REST_MS_PER_PLACE = 0.1
 
@@ -48,7 +47,7 @@ export function turnMs(
   return Math.max(config.compareChangedMs, (partners * config.compareIntervalMs) / DIFFERING_WEIGHT)
 }
 
-/** The member to compare with now: one that a last copy waits for, else the one that has waited longest. */
+/** The next peer: one that a last replica is waiting for, else the one that has waited longest. */
 export function nextPeer(
   state: Pick<Reconciler, 'config' | 'version'>,
   partners: readonly Peer[],

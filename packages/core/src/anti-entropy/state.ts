@@ -8,7 +8,7 @@ import type { SlotSummary } from '../claims/fingerprint.ts'
 import { type Place, placeOf } from '../placement/place.ts'
 import { type Asked, GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type Span } from './messages.ts'
 
-/** What this member holds, by place, and for each group of slots in their order. */
+/** Local slot summaries, by place and by group in slot order. */
 export interface Held {
   readonly mine: Map<Place, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
@@ -18,7 +18,7 @@ export interface Held {
 
 export interface Peer {
   readonly id: PeerId
-  /** Whether it must hold something that we hold, or has found that we must hold something of its own. */
+  /** Whether the peer shares any slot with us, in its view or ours. */
   shares: boolean
   /** Shared places that differ, and what the other has there; undefined if that is nothing, or unknown. */
   readonly differing: Map<Place, SlotSummary | undefined>
@@ -33,12 +33,12 @@ export interface Peer {
   round: Round | undefined
   /** The round that the other began: its root, what we wait for, and what changed here since. */
   answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Place> } | undefined
-  /** Its root when it last told us all differences, and until when we rely on that. */
+  /** The peer's root when it last reported all differences, and when that knowledge expires. */
   known: { root: string; untilMs: number } | undefined
   /** A look through all differences while both roots stay the same: its start, and how often it wrapped. */
   sweep: { mine: string; theirs: string; from: number; wraps: number } | undefined
   comparedMs: number
-  /** It is a new holder of a slot of which we may have the only copy, and was not compared with since. */
+  /** The peer is a new holder of a slot whose only replica may be ours, and no round has run since. */
   isLastHope: boolean
   /** The version of our data at the last agreement. */
   agreedVersion: number
@@ -146,9 +146,9 @@ export interface Reconciler extends Held {
   readonly sha256: Crypto['sha256']
   readonly peers: Map<PeerId, Peer>
   readonly listings: Listings
-  /** Places of which this member has spare copies. */
+  /** Places with surplus replicas here. */
   readonly strays: Map<Place, SurplusPlace>
-  /** Places that were whole until something new came, the oldest first. */
+  /** In-sync places with recent writes, oldest first. */
   readonly fresh: Map<Place, Fresh>
   /** When a member last died or left. */
   lostMs: number

@@ -130,7 +130,7 @@ function receiveAudit(auditing: Auditing, from: PeerId, message: AuditMessage, v
   }
 }
 
-/** The store has answered a question of this room. */
+/** Handles the store's reply to a request of this module. */
 export function onAuditStore(auditing: Auditing, said: FromStore, view: View): AuditAction[] {
   const { holding, faults } = auditing
   return [...onStoreAnswer(holding.questions, said, view), ...onStoreAnswer(faults.checks, said, view)]
@@ -149,7 +149,7 @@ export function auditDeadline({ audits, holding, faults }: Auditing): number {
   return Math.min(auditsDeadline(audits), holding.retractMs, faultsDeadline(faults))
 }
 
-/** A member came, and is told of the known faults. Or it is gone. */
+/** Sends the known faults to a member that joined, or forgets one that is gone. */
 export function auditMember(auditing: Auditing, peer: PeerId, living: boolean): AuditAction[] {
   if (living) return resendFaults(auditing.faults, peer)
   faultsForget(auditing.faults, peer)

@@ -52,7 +52,7 @@ interface Watched {
   untilMs: number
 }
 
-/** What a member told us itself: how long its run lasts, and which statements it took back. */
+/** A prover's current run and retractions, as it reported them to us directly. */
 interface Attester {
   life: number
   upMs: number
@@ -96,7 +96,7 @@ export function createFaults(self: PeerId, network: string, crypto: Crypto, toke
   return { self, network, crypto, ...maps, cases: [], checks: createStoreRequests(tokens) }
 }
 
-/** What is known of the teller's present run. What it said in an earlier run is void. */
+/** The record of a prover's current run. Statements from earlier runs are void. */
 function attesterOf(
   faults: Faults,
   peer: PeerId,
@@ -251,8 +251,8 @@ function noteFault(
 }
 
 /**
- * Tells all living members. The finder does so, and each member that believes it does once more. The accused
- * is told too, because all members must agree on which members stand in for it.
+ * Broadcasts a fault. The finder does so, and each member that accepts it does so once more. The accused
+ * receives it too, because all must agree on its stand-ins.
  */
 function broadcastFault(faults: Faults, { holders }: View, accused: PeerId): AuditAction[] {
   const fault = faults.found.get(accused)
@@ -265,10 +265,10 @@ function broadcastFault(faults: Faults, { holders }: View, accused: PeerId): Aud
   })
 }
 
-/** How many members one member tells of a fault. Those tell others. */
+/** Fanout of a fault broadcast. */
 const BROADCAST_MAX = 64
 
-/** Tells a member of all known faults: it may have been away. */
+/** Sends all known faults to a member that may have been offline. */
 export function resendFaults(faults: Faults, to: PeerId): AuditAction[] {
   return [...faults.found.values()].map(({ accusation }) => {
     return { type: 'send', to, message: { type: 'accuse', signed: accusation } }
@@ -286,7 +286,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   if (accuser === self || accused === accuser || found.has(accused)) return []
   if (!view.lives(accused) || !view.lives(accuser)) return []
   if (kind === 'asked-for-it') {
-    // Among strangers one member's word is worth nothing: the panel of the accused audits it itself.
+    // In a public network an unproven accusation counts for nothing: the accused's panel audits it.
     if (view.holders.seating !== undefined) return []
     const hold = readHold(accusation.evidence, network, crypto)
     if (hold.holder !== accused || !hold.keys.includes(key)) return []

@@ -38,7 +38,7 @@ export type AuditMessage = Tagged<typeof AUDIT_MESSAGES>
 
 export type AuditMessageOf<K extends AuditMessage['type']> = Extract<AuditMessage, { type: K }>
 
-/** What a member did that no honest member does. */
+/** Evidence that a member lied. */
 export interface Fault {
   kind: FaultKind
   key: BlockKey

@@ -21,10 +21,10 @@ import { POSSESSION_KEYS_MAX, type Range, signHold, signProof } from './statemen
 /** How late a request of ours may reach another member, ms: a fetch ends after 120 s without a byte. */
 export const ASKED_MS = 300_000
 const ASKED_MAX = 16_384
-/** How long we remember what we signed, ms. Longer than those who were told do (`WATCH_MS`). */
+/** How long we remember our own statements, ms. Longer than their recipients do (`WATCH_MS`). */
 export const STATED_MS = 900_000
 const STATED_MAX = 8_192
-/** Blocks that were lost or let go of. We sign for none of them until it is stored again. */
+/** Remembered lost or deleted blocks. None is attested until it is stored again. */
 const GONE_MAX = 16_384
 /** A retraction is sent this often, for this long, ms. Longer than it takes to judge. */
 const RETRACT_EVERY_MS = 2_000
@@ -53,7 +53,7 @@ export interface Prover {
   /** Until then we sign for nothing: we asked for more blocks than we remember. */
   unsureUntilMs: number
   readonly gone: Set<BlockKey>
-  /** What is taken back and not acknowledged yet, by member, and until when each is sent again. */
+  /** Unacknowledged retractions by member, and until when each is resent. */
   readonly retractions: Map<PeerId, { keys: Map<BlockKey, number>; untilMs: number }>
   /** Retractions sent, by token, until they are acknowledged. */
   readonly sent: Map<number, { to: PeerId; keys: BlockKey[] }>
@@ -130,8 +130,8 @@ export function onChallenge(
 }
 
 /**
- * Called before blocks are asked of a member. What we signed for among them is taken back from that member
- * first. Nobody else needs to hear of it: each member judges only the requests that it gets itself.
+ * Called before blocks are requested from a member: retracts our statements about them first. Only that
+ * member needs the retraction, because each judges only the requests that it receives.
  */
 export function noteAsked(
   holding: Prover,
@@ -158,7 +158,7 @@ export function noteAsked(
   return sendRetractions(holding, nowMs)
 }
 
-/** These blocks were lost or let go of. We sign for none of them until it is stored again. */
+/** Records lost or deleted blocks. None is attested until it is stored again. */
 export function noteGone(holding: Prover, keys: readonly BlockKey[], nowMs: number): void {
   for (const key of keys) holding.gone.add(key)
   if (holding.gone.size <= GONE_MAX) return

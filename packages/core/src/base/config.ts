@@ -5,84 +5,81 @@
 
 export const DATA_DEFAULTS = {
   /**
-   * When a member has not answered for this long, and others have, the next member in the order is asked to
-   * stand in. So a member that stops delays a put by less than a second. Above the turn of a busy event loop
-   * with a sync.
+   * Minimum silence from a holder, while others respond, before the next member stands in for it. A stopped
+   * node thus delays a put by under a second. Longer than a busy event loop turn with a sync.
    */
   standInLeastMs: 400,
-  /** When a member has not answered for this long, another is always asked. Above a group commit's p99. */
+  /** Silence from a holder after which a stand-in is used in any case. Above a group commit's p99. */
   standInAfterMs: 1_500,
-  /** If no other member is left, one whose transfer broke off is tried again after this, then twice this. */
+  /** Initial backoff before a broken transfer is retried when no other member is left; doubles each time. */
   resendAfterMs: 1_000,
-  /** A put without its receipts fails after this, and names the blocks that are short. */
+  /** Timeout of a put. The error names the blocks that lack receipts. */
   putTimeoutMs: 60_000,
-  /** When a member that is asked for a read has sent nothing for this long, the next member is asked, too. */
+  /** Silence from a member after which a read also asks the next one. */
   hedgeAfterMs: 400,
   /**
-   * The least time that repair waits for a silent member before it asks another one, too. `pace.ts` says how
-   * long it waits. Above a group commit on a stalled disk. The longest wait is half of `fetchTimeoutMs`.
+   * Minimum wait before a repair also asks another source. The actual wait is adaptive (`rto.ts`), up to half
+   * of `fetchTimeoutMs`. Above a group commit on a stalled disk.
    */
   repairHedgeMs: 2_000,
-  /** A read that no member has answered fails after this. */
+  /** Timeout of a read. */
   readTimeoutMs: 30_000,
   /**
    * A fetch without progress is cancelled after this. The transport notices a stall much earlier; this
    * catches what it misses. 2 MiB at 256 kbit/s take 66 s.
    */
   fetchTimeoutMs: 120_000,
-  /** A missing block may still be on its way from whoever puts it. Repair fetches it only after this. */
+  /** Delay before repair fetches a missing block, which the writer may still be sending. */
   settleMs: 2_000,
-  /** Between two rounds of comparing, with whatever member. */
+  /** Minimum interval between anti-entropy rounds, over all peers. */
   compareIntervalMs: 250,
-  /** A member that has not seen our latest changes is compared with at least this often. */
+  /** Anti-entropy interval for a peer that has not seen our latest changes. */
   compareChangedMs: 1_000,
   /**
-   * Every member that shares slots with us is compared with at least this often if it differs. One that
-   * agreed is among many compared with less often (`turns.ts`).
+   * Anti-entropy interval for an idle peer. In a large network, in-sync peers wait longer (`scheduler.ts`).
    */
   compareIdleMs: 5_000,
-  /** A comparison without an answer is given up after this. */
+  /** Timeout of an anti-entropy round. */
   compareTimeoutMs: 5_000,
-  /** A block that could not be fetched is tried again after this, then after twice this, and so on, … */
+  /** Initial backoff after a failed repair fetch; doubles each time. */
   retryMs: 1_000,
-  /** … but at least this often. */
+  /** Maximum backoff after a failed repair fetch. */
   retryMaxMs: 30_000,
   /**
-   * How long a spare copy is kept. A member that was away is likely to go away again, and each time a spare
-   * copy saves a repair (Carbonite, NSDI 2006, keeps them for ever). A year, counted from the start of this
-   * process.
+   * Retention of a surplus replica: a year, counted from process start. A node that was offline once tends to
+   * go offline again, and the replica saves a repair each time (Carbonite, NSDI 2006, keeps them for ever).
    */
   releaseAfterMs: 31_536_000_000,
-  /** How long a spare copy is kept where room is short. A guess: four repair delays. */
+  /** Retention of a surplus replica when free space is short. An estimate: four repair delays. */
   releaseShortMs: 60_000,
-  /** Between attempts to let copies go, of `releaseKeys` at most: the budget of deleting. A guess. */
+  /** Interval between release attempts of up to `releaseKeys` replicas: the deletion rate. An estimate. */
   releaseIntervalMs: 1_000,
-  /** An attempt without enough promises ends after this. Other members may have to read all copies first. */
+  /** Timeout of a release attempt. The holders may have to verify all replicas before they promise. */
   releaseTimeoutMs: 20_000,
-  /** After a copy was not promised, its slot is left alone for this long. */
+  /** Backoff for a slot after a release attempt got too few promises. */
   releaseRetryMs: 30_000,
-  /** Between audits. Each takes the next of the members that share slots with us: see `rounds.ts`. */
+  /** Interval between audits. Each audits the next member that shares slots with this one. */
   auditIntervalMs: 300_000,
   /**
-   * How long an unclaimed block is kept, so that a mistaken `rm` can be undone. Counted from when this
-   * process first saw that the block is unclaimed.
+   * Grace period before an unclaimed block is collected, so that a mistaken `rm` can be undone. Counted from
+   * when this process first found it unclaimed.
    */
   collectGraceMs: 600_000,
-  /** An upload that nobody has continued for this long is over, and its claims end. A guess. */
+  /** Idle time after which an upload is abandoned and its claims end. An estimate. */
   uploadIdleMs: 86_400_000,
-  /** The same while the node that took it is full, so that a put that was too large makes room for others. */
+  /** The same while the receiving node is full, so that an oversized put frees its space sooner. */
   uploadIdleFullMs: 3_600_000,
-  /** Between looks for unclaimed blocks, and between rounds that ask holders about them. A guess. */
+  /** Interval between garbage collection sweeps and rounds. An estimate. */
   collectIntervalMs: 2_000,
-  /** Between such rounds while a person waits. Four questions a round stay below `questionsPerSecond`. */
+  /** Interval between rounds during `gc --now`. Four queries a round stay below `questionsPerSecond`. */
   collectHurryMs: 250,
-  /** A round without all answers ends after this. */
+  /** Timeout of a garbage collection round. */
   collectTimeoutMs: 10_000,
-  /** Holders are told again of collected blocks after this, then twice this …, until the holders change. */
+  /** Initial interval between tombstone broadcasts; doubles until the holders change. */
   collectedTellMs: 3_600_000,
   /**
-   * How long ended claims are remembered: as long as an absent member is (`forgetMs`), and a day more for
-   * messages that were on their way.
+   * Tombstone lifetime: `forgetMs` plus a day for messages in flight. A node that was offline for longer
+   * brings deleted blocks back.
    */
   keepEndedMs: 8 * 24 * 3_600_000
 }
@@ -92,18 +89,18 @@ export type DataConfig = Readonly<typeof DATA_DEFAULTS>
 export const DEFAULTS = {
   ...DATA_DEFAULTS,
 
-  /** Copies of every block. Three survive two losses inside one repair window. */
+  /** Replication factor. Three replicas survive two losses within one repair window. */
   replicas: 3,
-  /** A block that lacks one copy waits this long, so that a restart causes no copying. */
+  /** Delay before a dead member's blocks are re-replicated, so that a restart moves no data. */
   repairDelayMs: 15_000,
 
-  /** Between probes of one random member (SWIM's protocol period; memberlist's LAN value). */
+  /** Interval between probes (SWIM's protocol period; memberlist's LAN value). */
   probeIntervalMs: 1_000,
-  /** How long a direct ack may take before others are asked to probe. Above the p99 between sites. */
+  /** Wait for a direct ack before probing indirectly. Above the p99 between sites. */
   probeTimeoutMs: 400,
-  /** Members that are asked to probe for us (SWIM's k; §3.1 shows that 3 suffice). */
+  /** Number of indirect probes (SWIM's k; §3.1 shows that 3 suffice). */
   indirectProbes: 3,
-  /** A member that is slow itself probes up to this many times less often (Lifeguard §4.1: S = 8). */
+  /** Maximum factor by which a slow member reduces its probe rate (Lifeguard §4.1: S = 8). */
   healthFactorMax: 8,
 
   /**
@@ -122,33 +119,32 @@ export const DEFAULTS = {
 
   /** A rumour is sent with `ceil(rumourFactor * log2(members + 1))` messages (SWIM's lambda, §4.1). */
   rumourFactor: 3,
-  /** Fresh rumours are also sent on their own, this often, … (memberlist: 200 ms) */
+  /** Interval at which new rumours are pushed in messages of their own (memberlist: 200 ms). */
   newsIntervalMs: 250,
-  /** … to this many random members (memberlist: 3). */
+  /** Fanout of that push (memberlist: 3). */
   newsPeers: 3,
 
   /**
-   * Between exchanges of differing tables that a member starts: `exchangeIntervalMs * max(1,
-   * log10(members))`. A guess: at 10,000 members, where there is always some difference, 3 kB in 4 s.
+   * Interval between member table syncs, multiplied by `max(1, log10(members))`. An estimate: 3 kB in 4 s at
+   * 10,000 members, where tables always differ somewhere.
    */
   exchangeIntervalMs: 1_000,
   /** Between attempts to reach a random dead member, so that a healed partition rejoins. A guess. */
   retryDeadMs: 5_000,
-  /** A dead member is forgotten after this. If it comes back, it is a new one. */
+  /** Time after which a dead member is forgotten. If it returns later, it is a new member. */
   forgetMs: 7 * 24 * 3_600_000,
-  /** If a timer fires later than this, this node was stalled, and the silence of others proves nothing. */
+  /** Timer delay from which this node counts as stalled, so that others' silence proves nothing. */
   gapMs: 1_000,
 
-  /** Before a joiner dials an address again; doubles up to `joinRetryMaxMs`. */
+  /** Initial backoff between dials of a join address; doubles up to `joinRetryMaxMs`. */
   joinRetryMs: 1_000,
   joinRetryMaxMs: 60_000,
   /**
-   * A member that misses another for this long asks for it on the local network, since its address may have
-   * changed, and repeats that this often. Longer than all machines need to restart after a power cut. A
-   * guess.
+   * Absence of a member after which local discovery starts, in case its address changed; also the discovery
+   * interval. An estimate: longer than all machines need to restart after a power cut.
    */
   lookAfterMs: 60_000,
-  /** Between two writes of the members' addresses to disk. */
+  /** Interval between writes of the member list to disk. */
   keepIntervalMs: 30_000
 }
 

@@ -116,18 +116,18 @@ export function errorsOf(error: unknown): readonly unknown[] {
 }
 
 export interface CairnErrorOptions extends ErrorOptions {
-  /** What the reader can do next, as one plain sentence or a command. */
+  /** The next step for the reader, as one sentence or a command. */
   hint?: string
 }
 
 /**
- * The only error Cairn throws on purpose: something the outside world did, which a caller may handle.
- * Branch on `code`; messages may change. A bug in the caller is a TypeError or RangeError instead.
+ * The only error that Cairn throws deliberately: an external failure that a caller may handle. Branch on
+ * `code`; messages may change.
  */
 export class CairnError extends Error {
   override readonly name = 'CairnError'
   readonly code: ErrorCode
-  /** What a program can do next. */
+  /** The next step, with commands translated to library calls. */
   readonly hint: string | undefined
   readonly #typed: string | undefined
 
@@ -138,7 +138,7 @@ export class CairnError extends Error {
     this.#typed = options.hint
   }
 
-  /** The hint for a person at a shell, who has commands where a program has calls. */
+  /** The next step, as CLI commands. */
   get shellHint(): string | undefined {
     return this.#typed
   }
@@ -178,8 +178,8 @@ export class CairnError extends Error {
 }
 
 /**
- * The reason for cancelling what was asked for ahead, or twice. Made once, because making an error takes as
- * long as reading a small block.
+ * Abort reason for a prefetch or hedged request. Shared, because constructing an error costs as much as
+ * reading a small block.
  */
 export const NOT_WANTED = new CairnError('TIMEOUT', 'no longer wanted')
 

@@ -3,10 +3,10 @@
  * that catches the error gets the equivalent call of the client or the embedded node.
  */
 
-/** One argument of a command, as hints have it: a CID, a name, or a word for one. Spaces are in quotes. */
+/** One command argument in a hint: a CID, a name or a placeholder. Quoted if it contains spaces. */
 const ARG = "'?((?<=')[^'\\n]+|[^\\s`,;:']+)'?"
 
-/** Longer commands first: of several that fit, the first is taken. */
+/** The first match wins, so longer commands come first. */
 const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn start --join ADDRESS', 'createNode({ home, join: ADDRESS })'],
   ['cairn join ADDRESS', 'createNode({ home, join: ADDRESS })'],
@@ -43,7 +43,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn cat NAME/KEY', "client.get('NAME/KEY')"],
   ['cairn cat', 'client.get(CID)'],
   ['--expect @SHA256SUMS', 'expect: { sums }'],
-  // an option of the command is one of the call
+  // a CLI flag becomes the option of the same name
   ['--([a-z]+)', '`$1`']
 ]
 
@@ -51,7 +51,7 @@ const PATTERNS = CALLS.map(
   ([command, call]) => [new RegExp(`\`?(?<![\\w-])${command}(?![\\w-])\`?`, 'g'), call] as const
 )
 
-/** The hint for a program. One without a command is the same for both. */
+/** Translates a hint's CLI commands to library calls. */
 export function hintAsCall(hint: string): string {
   if (!/\bcairn |--/.test(hint)) return hint
   return PATTERNS.reduce((text, [command, call]) => text.replace(command, call), hint)

@@ -6,9 +6,9 @@
 export const LIFETIME_MAX_MS = 36_500 * 86_400_000
 
 export const DATA_LIMITS = {
-  /** Members after the first N that are considered as stand-ins. */
+  /** Members beyond the first N that may stand in. */
   standIns: 8,
-  /** How often one put tries broken transfers again: for some 15 s, by when dead members are known. */
+  /** Retries of a put's broken transfers: about 15 s, by which time failures are detected. */
   resends: 4,
   /** Members that a read asks for a block before it gives up: the holders, and members after them. */
   readBreadth: 32,
@@ -16,18 +16,18 @@ export const DATA_LIMITS = {
   fetchKeys: 64,
   /** Blocks that one member is asked for at a time, at 2 MiB each at most. */
   fetchWindow: 64,
-  /** Blocks and bytes that repair may have under way in all. Reads are not counted. */
+  /** Blocks and bytes in flight for all repairs. Reads are not counted. */
   repairWindow: 512,
   repairWindowBytes: 16 * 1024 * 1024,
-  /** The same while people are served: one large block, or small ones that share a sync (`ration.ts`). */
+  /** The same while serving clients: one large block, or small ones that share a sync. */
   busyWindowBytes: 1024 * 1024,
-  /** How many wants one look passes over because the members that have the block are busy. */
+  /** Repairs that one scheduler pass may skip because their sources are busy. */
   repairsPassed: 64,
   /** Missing blocks remembered; the next comparison finds the rest again. */
   repairQueue: 8_192,
-  /** Of these, how many one member may tell of: one that invents blocks can't crowd out the others. */
+  /** Share of the repair queue per reporting member, so that invented blocks cannot crowd out others. */
   repairQueuePerSource: 4_096,
-  /** How often repair asks everybody for a missing block. After that, comparing finds it again. */
+  /** Attempts to fetch a missing block before it is left for anti-entropy to find again. */
   repairAttempts: 6,
   /** Slots in one message of a comparison, and in one offer: at 35 bytes each at most, under 64 KiB. */
   slotsPerMessage: 1_800,
@@ -37,8 +37,8 @@ export const DATA_LIMITS = {
   /** Marks in one message: at 7 bytes each, under 64 KiB. */
   marksPerMessage: 8_192,
   /**
-   * In a network of at most this many members, all are compared with each other, whatever they share. So many
-   * are neighbours, and connected anyway (`membership/neighbours.ts`).
+   * Up to this network size, all members run anti-entropy with each other, whatever they share. They are all
+   * neighbours and connected anyway (`membership/neighbours.ts`).
    */
   compareAll: 32,
   /** Places that are remembered of one member in each of its lists. Twice the number of slots. */
@@ -59,16 +59,16 @@ export const DATA_LIMITS = {
   /** Pages in one message, and keys on all of them: at most 166 and 80 bytes each, under 64 KiB. */
   pagesPerMessage: 128,
   keysPerMessage: 512,
-  /** Keys that are told in answer to one message, some 200 kB. The asker asks again for the rest. */
+  /** Keys returned for one list request, about 200 kB. The requester asks again for the rest. */
   keysTold: 4_096,
   /** Requests for keys that the store is reading: of all members, of any one. Further ones are dropped. */
   listsServed: 64,
   listsServedPerMember: 4,
   /** Pages of one listing: a million keys. No honest member has a slot with more. */
   pagesPerListing: 4_096,
-  /** Questions that are answered to one member in a second. An honest member begins some eight. */
+  /** Requests served per member and second. An honest member sends about eight. */
   questionsPerSecond: 32,
-  /** Copies in one attempt to let copies go, and slots that are searched for them. */
+  /** Replicas in one release attempt, and slots searched for them. */
   releaseKeys: 64,
   /** Estimated bytes of one request to keep copies, which must fit a message. */
   releaseBytes: 48 * 1024,
@@ -77,11 +77,11 @@ export const DATA_LIMITS = {
   /** Requests of others whose copies are being verified here: in all, and of any one member. */
   releaseChecks: 16,
   releaseChecksPerMember: 4,
-  /** Blocks that one round of collecting is about. */
+  /** Blocks in one garbage collection round. */
   collectAsked: 4_096,
-  /** How many of them one member is asked about, which is also what one message holds. */
+  /** Of these, blocks queried per member, which is also the size of one batch. */
   collectMany: 1_024,
-  /** The same for members that don't understand such a message, and what one of theirs holds. */
+  /** The same for members without batch support, and the size of one message to them. */
   collectPerMember: 128,
   collectKeys: 32,
   /** Blocks with ended claims: on one page of the disk's answer, and remembered. */
@@ -90,18 +90,18 @@ export const DATA_LIMITS = {
   /** Blocks whose claims are to be asked of one member: waiting, and in one request. */
   claimsQueue: 8_192,
   claimsKeys: 128,
-  /** Blocks in one message that tells of claims: 74 bytes each at most. */
+  /** Blocks in one `more-claims` message, at most 74 bytes each. */
   claimedTold: 256,
   /** Such messages that wait for the disk: in all, and of any one member. */
   claimsTold: 64,
   claimsToldPerMember: 8,
   /** Keys of one inquiry. */
   inquiryKeys: 512,
-  /** Members that a question may suppose to be lost. Their ids fit a message. */
+  /** Members that a what-if query may assume lost. Their ids must fit one message. */
   lossMembers: 256
 } as const
 
-/** What one member may say about itself, and how many are remembered. Beyond it a message is malformed. */
+/** Limits on member metadata and on the member table. A message that exceeds them is malformed. */
 export const MEMBER_LIMITS = {
   peerIdChars: 64,
   addresses: 8,
@@ -122,7 +122,7 @@ export const GOSSIP_LIMITS = {
   messageBytes: 16 * 1024,
   /** Bytes of rumours in one message, which then fits one Ethernet packet. */
   rumourBytes: 1_200,
-  /** Rumours that wait to be told. The most often told are dropped first. */
+  /** Queued rumours. The most often sent are dropped first. */
   rumours: 4_096,
   /** Probes of ours that wait for an answer at one time. */
   probes: 16,
@@ -137,10 +137,10 @@ export const GOSSIP_LIMITS = {
   /** Members listed in one summary, at 8 bytes each, and asked for on one page, at 5. */
   summaryItems: 1_500,
   wants: 512,
-  /** Addresses and peers that we try to join through: in all, and those that one stranger told of. */
+  /** Join candidates: in total, and reported by one untrusted member. */
   candidates: 1_024,
   candidatesToldByOne: 32,
-  /** Probes begun in a second because strangers accuse members. */
+  /** Probes per second triggered by untrusted accusations. */
   accusedPerSecond: 32,
   /** Dials begun by one tick. */
   dials: 8,

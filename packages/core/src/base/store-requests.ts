@@ -6,7 +6,7 @@ export interface Tokens {
   next: number
 }
 
-/** Questions under way. Each has a function of the answer, and of the scene when the answer comes. */
+/** Pending requests. Each continuation gets the reply and the view at the time it arrives. */
 export interface StoreRequests<Answer, Scene, Action> {
   readonly tokens: Tokens
   readonly open: Map<number, (answer: Answer, scene: Scene) => Action[]>
@@ -18,7 +18,7 @@ export function createStoreRequests<A, S, X>(tokens = createTokens()): StoreRequ
   return { tokens, open: new Map() }
 }
 
-/** @param question makes the question of its number */
+/** @param question builds the request from its token */
 export function requestFromStore<A, S, X>(
   { tokens, open }: StoreRequests<A, S, X>,
   question: (token: number) => X,
@@ -29,7 +29,7 @@ export function requestFromStore<A, S, X>(
   return [question(token)]
 }
 
-/** Does nothing if another part asked the question, or if it was answered already. */
+/** Ignores a reply to another module's request, and a duplicate. */
 export function onStoreAnswer<A extends { token: number }, S, X>(
   { open }: StoreRequests<A, S, X>,
   answer: A,

@@ -35,7 +35,7 @@ import {
   verifyPacked
 } from '../base/merkle.ts'
 
-/** The largest N. A copy more would protect from nothing that these do not protect from. */
+/** The maximum replication factor. More replicas would add no practical protection. */
 export const REPLICAS_MAX = 32
 /** Keys of one slot in one part; a slot with more gets several parts. */
 export const PART_KEYS_MAX = 32
@@ -76,7 +76,7 @@ const leaf = struct({ slot: u16, keys: list(blockKeyCodec, PART_KEYS_MAX) })
 /** A part begins with the header and its signature, which are the same in all parts of a change. */
 const own = struct({ index: varint, path, leaf })
 
-/** What an owner says of a set of blocks. */
+/** An owner's statement about a set of blocks. */
 export interface Change {
   network: string
   owner: PeerId
@@ -100,7 +100,7 @@ export interface HeldClaim {
   proof: Uint8Array
 }
 
-/** What two members compare of a claim: all that decides, without the proof. */
+/** The part of a claim that members compare: everything except the proof. */
 export type Register = Pick<HeldClaim, 'claimant' | 'sequence' | 'live'>
 
 /** Length of a claimant as `claimantOf` gives it. */
@@ -288,7 +288,9 @@ function startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
   return true
 }
 
-/** Whether a claim replaces another of the same claimant: the higher sequence wins, at a tie the end. */
+/**
+ * Whether a claim replaces another of the same claimant: the higher sequence wins, at a tie the tombstone.
+ */
 export function outranks(
   next: Pick<HeldClaim, 'sequence' | 'live'>,
   known: Pick<HeldClaim, 'sequence' | 'live'>
@@ -301,8 +303,8 @@ export function outranks(
 const MIRROR_KIND = toHex(Uint8Array.of(CLAIMANT_KINDS.indexOf('mirror')))
 
 /**
- * Whether a claim is a mirror's. Such a claim keeps the block only on the member that made it. No other
- * member is told of it, and the copy counts neither for a promise nor towards N.
+ * Whether a claim is a mirror's. It protects the block only on the member that made it, is never replicated,
+ * and counts neither for a promise nor towards N.
  */
 export function isMirrorClaim({ claimant }: Pick<HeldClaim, 'claimant'>): boolean {
   return claimant.length === 2 * CLAIMANT_BYTES && claimant.startsWith(MIRROR_KIND)

@@ -81,7 +81,7 @@ const SILENT_MAX = 3
 /** Between empty questions to a member that does not answer them, ms: it logs that it can't read them. */
 const PROBE_MS = 600_000
 
-/** A member has said something that older ones can't say. */
+/** Records that a peer supports batches. */
 export function noteBatchSupport({ by, triedMs }: Batching, id: PeerId): void {
   by.set(id, 0)
   triedMs.delete(id)

@@ -99,7 +99,7 @@ export interface Collector extends RoundState {
   /** When they go even if some have not answered. */
   readyUntilMs: number
   nextRoundMs: number
-  /** A person waits for room, so rounds follow each other quickly as long as they free something. */
+  /** `gc --now` is running, so rounds follow quickly as long as they free something. */
   isHurried: boolean
   hasGained: boolean
   nextToken: number
@@ -114,7 +114,7 @@ export function createCollector(self: PeerId, life: string, config: DataConfig):
   return { self, life, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
 }
 
-/** A person wants room now: unclaimed blocks get no grace time. `isStuck`: that freed nothing before. */
+/** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
 export function hurry(state: Collector, isStuck = false): void {
   hurrySweep(state.sweep, isStuck)
   state.isHurried = true
@@ -189,7 +189,7 @@ export function onEnded(
   return outlived.length === 0 ? told : [{ type: 'forget-claims', copies: outlived }, ...told]
 }
 
-/** Asks or tells each member in as few messages as it understands. */
+/** Sends each peer its queries in as few messages as its version allows. */
 function sendQueries(
   state: Collector,
   byPeer: ReadonlyMap<PeerId, readonly QueriedCopy[]>,
@@ -297,8 +297,8 @@ function copiesOf({ copies, forS }: MessageOf<'ended'>): QueriedCopy[] {
 }
 
 /**
- * Of the blocks that a member asks about, those that have ended here, too, with the same claims, as the disk
- * listed them. Notes that this member agrees: it need not be asked about them.
+ * The queried blocks that are unclaimed here with the same tombstones, by the last sweep. The query also
+ * counts as the sender's agreement, so we need not ask it.
  */
 function matchingTombstones(
   { sweep, config }: Collector,
@@ -315,7 +315,7 @@ function matchingTombstones(
   return new Set(alike.map(({ key }) => key))
 }
 
-/** A member that only tells expects no answer. One that asks gets an answer, even if it names no block. */
+/** A broadcast gets no reply. A query always gets one, even if it names no block. */
 function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] {
   const { life, round } = message
   if (round === NO_ROUND) return []
@@ -326,7 +326,10 @@ function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] 
   return [{ type: 'send', to, message: { type: 'ended-same', life, round, ...same } }]
 }
 
-/** What has a majority waits until all have answered, for `collectHurryMs` at most: one write of the disk. */
+/**
+ * Counts an agreement. Blocks with a quorum wait for the remaining replies, at most `collectHurryMs`, so that
+ * one disk write deletes them all.
+ */
 function onAgreed(
   state: Collector,
   from: PeerId,
@@ -351,8 +354,7 @@ function onAgreed(
 }
 
 /**
- * The disk has told what is known here of the blocks that another member asked about. We agree where the
- * claims are the same, and exchange them where they differ.
+ * Handles the store lookup for a peer's query: agrees where the claims match, and merges where they differ.
  */
 export function onQueryLookedUp(
   state: Collector,

@@ -59,7 +59,7 @@ import {
 } from './surplus.ts'
 import type { EndedCopy } from './tombstones.ts'
 
-/** What the disk answers, and what a person asks for. */
+/** Store replies and operator requests. */
 export type GcEvent =
   /** What `list-copies`, `verify-copies` and `let-go` asked for. */
   | { type: 'copies'; token: number; copies: readonly Copy[] }
@@ -85,11 +85,11 @@ export type GcEvent =
     }
   | { type: 'collected'; keys: readonly BlockKey[] }
   /**
-   * A person wants room now: unclaimed blocks are collected and spare copies are let go of without delay.
-   * `isStuck`: that was said before, and nothing more goes.
+   * `gc --now`: collect unclaimed blocks and release surplus replicas without delay. `isStuck`: an earlier
+   * request has stopped making progress.
    */
   | { type: 'collect-now'; isStuck?: boolean }
-  /** Whether the disk has little room left. */
+  /** Whether free space is short. */
   | { type: 'room'; isShort: boolean }
 
 export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
@@ -203,7 +203,7 @@ export function onDiffering({ claiming }: Gc, from: PeerId, blocks: readonly Cla
   claimsDiffer(claiming, from, blocks)
 }
 
-/** These blocks are needed or being changed: no attempt to let them go or collect them goes on. */
+/** Cancels any pending release or collection of blocks that are needed or being changed. */
 export function cancelDeletion({ strays, collecting }: Gc, keys: readonly BlockKey[]): void {
   for (const key of keys) {
     cancel(strays.releases, key)
@@ -211,7 +211,7 @@ export function cancelDeletion({ strays, collecting }: Gc, keys: readonly BlockK
   }
 }
 
-/** A copy was damaged and put aside. */
+/** A replica was quarantined as corrupt. */
 export function onLost({ strays }: Gc, key: BlockKey): void {
   unverify(strays.releases, key)
 }

@@ -152,8 +152,8 @@ export function inMessages<C extends Copy>(
 }
 
 /**
- * Another member wants to let copies go. If we are both letting go of the same one, the member that `yields`
- * (the earlier in the slot's order) cancels its attempt and may promise. The other does not answer.
+ * Handles a release request. If both members are releasing the same block, the one that `yields` (earlier in
+ * the preference list) cancels its attempt and may promise. The other does not reply.
  */
 export function onRelease(
   state: Releases,
@@ -234,7 +234,7 @@ export function onGone(state: Releases, keys: readonly BlockKey[]): void {
   for (const key of keys) close(state, key)
 }
 
-/** Cancels the attempt to let a copy go, unless the copy is being deleted already. */
+/** Cancels the release of a replica, unless deletion has begun. */
 export function cancel(state: Releases, key: BlockKey): void {
   if (state.copies.get(key)?.going === false) close(state, key)
 }

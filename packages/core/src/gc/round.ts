@@ -49,10 +49,9 @@ export interface Round {
 }
 
 /**
- * Chooses the blocks of the next round, and notes them in `asked`. Those that others should ask about, or for
- * which there is no room, are passed over. A round passes over as many as it may be about: so what it costs
- * does not grow with the blocks that wait. They keep their turn, since the others are about to ask about
- * them, unless they leave a round next to nothing to do.
+ * Selects the blocks of the next round into `asked`. It skips blocks that another holder should query or that
+ * exceed a peer's limit, but at most one round's worth, so the cost does not grow with the backlog. Skipped
+ * blocks keep their position unless they leave the round almost empty.
  */
 export function selectRound(state: RoundState, network: Network, nowMs: number): Round {
   const round: Round = { questions: new Map(), full: new Set(), alone: [] }

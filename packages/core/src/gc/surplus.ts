@@ -36,7 +36,7 @@ import {
   type Releases
 } from './release.ts'
 
-/** How often spare copies are looked at during the time for which they are kept. Each look goes over all. */
+/** Full scans of the surplus replicas per retention period. */
 const SCANS_PER_RETENTION = 64
 
 export type SurplusAction =
@@ -100,8 +100,7 @@ export function surplusTick(state: Surplus, around: GcContext, nowMs: number): S
   if (isAtWork || !holders.standing.get(releases.self)?.living) return []
   const places = readyPlaces(state, around, nowMs)
   if (places.length === 0) {
-    // Copies that only wait for their holders' word go soon. Those that are kept for long are looked at less
-    // often.
+    // Replicas that only await confirmation are rechecked soon; those in retention, less often.
     const lookMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
     state.nextTurnMs = nowMs + Math.max(config.releaseIntervalMs, lookMs)
     return []
@@ -116,7 +115,7 @@ export function surplusDeadline({ releases, sinceMs, nextTurnMs }: Surplus, { st
   return Math.min(attemptsDeadline(releases), turnMs)
 }
 
-/** A person wants room: the spare copies that there are now are let go of as soon as possible. */
+/** `gc --now`: releases the current surplus replicas as soon as possible. */
 export function hurrySurplus(state: Surplus, { strays }: Reconciler, nowMs: number): void {
   for (const place of strays.keys()) state.sinceMs.set(place, Number.NEGATIVE_INFINITY)
   scanSoon(state, nowMs)

@@ -48,11 +48,11 @@ export interface Sweep {
   since: number
   /** The version on the first page of this sweep. The next sweep asks for what changed since. */
   version: number | undefined
-  /** There was no room to remember some blocks. */
+  /** Some blocks were dropped because the table was full. */
   missed: boolean
   /** When all slots are looked into again, for blocks that the disk could not delete. */
   allDueMs: number
-  /** How many sweeps give no grace time, because a person asked for room. */
+  /** Remaining sweeps that skip the grace period, for `gc --now`. */
   hurried: number
   nextMs: number
   /** Those of the block that was noted last. */
@@ -75,9 +75,8 @@ export function createSweep(): Sweep {
 }
 
 /**
- * A person wants room now: the next sweep gives no grace time, nor does one that is under way.
- *
- * @param isStuck that was said before and freed nothing, so the sweep looks into all slots
+ * `gc --now`: the current and the next sweep skip the grace period.
+ * @param isStuck the previous request freed nothing, so all slots are scanned
  */
 export function hurrySweep(sweep: Sweep, isStuck: boolean): void {
   const isBetween = sweep.fromSlot === 0 && sweep.listing === undefined
@@ -87,7 +86,7 @@ export function hurrySweep(sweep: Sweep, isStuck: boolean): void {
   for (const one of sweep.known.values()) one.sinceMs = Number.NEGATIVE_INFINITY
 }
 
-/** Whether to ask for the next page. If there was no room for some blocks, half of it must be free. */
+/** Whether to request the next page. After an overflow, the table must first be half empty. */
 export function isPageDue(
   sweep: Sweep,
   { collectIntervalMs, collectGraceMs }: Pick<DataConfig, 'collectIntervalMs' | 'collectGraceMs'>,

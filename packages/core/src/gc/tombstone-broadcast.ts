@@ -9,20 +9,17 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { type EndedCopy, isTombstoneExpired, type SyncContext } from './tombstones.ts'
 
-/**
- * While members come and go all the time, as on overloaded machines, all is told again after this many
- * intervals at the soonest. A guess.
- */
+/** Minimum number of intervals between full broadcasts under constant churn. An estimate. */
 const AGAIN_INTERVALS = 30
 
 export interface Broadcast {
   /** The number of the listing under way. */
   listing: number | undefined
   fromSlot: number
-  /** Blocks that were listed and are still to be told. */
+  /** Listed blocks that are still to be broadcast. */
   queue: EndedCopy[]
   nextMs: number
-  /** When all was last told. */
+  /** When the last full broadcast ended. */
   toldMs: number
   viewVersion: number
   /** How often all were listed since the holders last changed. */
@@ -34,7 +31,7 @@ export function createBroadcast(): Broadcast {
   return { listing: undefined, fromSlot: 0, queue: [], ...times, viewVersion: -1, rounds: 0 }
 }
 
-/** Whether to tell of blocks now, or to list those to tell of. */
+/** Whether to send the next tombstones or list the next page. */
 export function isBroadcastDue(
   telling: Broadcast,
   holders: Holders,
@@ -61,8 +58,8 @@ export interface CollectedFound {
 }
 
 /**
- * Whether this round tells, or only looks for claims to drop. There is a round every `collectedTellMs`, and
- * rounds 0, 1, 2, 4, 8 … tell.
+ * Whether this round broadcasts or only expires tombstones. Rounds are `collectedTellMs` apart, and rounds 0,
+ * 1, 2, 4, 8 … broadcast.
  */
 function isBroadcastRound(round: number): boolean {
   return (round & (round - 1)) === 0
@@ -86,7 +83,7 @@ export function noteCollected(
   return outlived
 }
 
-/** The next blocks to tell each holder of. It need not answer: it then knows that their claims have ended. */
+/** The next tombstones for each holder. No reply is expected. */
 export function nextBroadcast(
   telling: Broadcast,
   { holders, self, config }: { holders: Holders; self: PeerId; config: DataConfig },

@@ -23,7 +23,7 @@ export interface SyncContext {
   reconciler: Reconciler
 }
 
-/** Whether the claims can be dropped. If this member must not hold the slot, no other asks it about them. */
+/** Whether the tombstones can be dropped. A member that is not a holder need not wait for anti-entropy. */
 export function isTombstoneExpired(
   { key, replicas, forMs }: EndedCopy,
   { holders, reconciler }: SyncContext,

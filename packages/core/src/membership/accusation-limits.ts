@@ -20,8 +20,8 @@ export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
 }
 
 /**
- * Whether what others say about ourselves needs an answer: an earlier life's signed words that are newer than
- * ours, or an accusation of our present incarnation, which is the only one that others may believe.
+ * Whether a rumour about us needs a refutation: a newer signed record from an earlier run, or an accusation
+ * of the current incarnation, the only kind that others may act on.
  */
 export function mustRefute(state: Membership, said: Standing | LivingMember, nowMs: number): boolean {
   if (said.state === 'alive' || said.state === 'leaving') return hasSigned(said as LivingMember, state.crypto)

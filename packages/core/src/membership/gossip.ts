@@ -32,7 +32,7 @@ export function lowerLocalHealth(state: Membership): void {
   state.health = Math.min(state.config.healthFactorMax - 1, state.health + 1)
 }
 
-/** The rumours for a message to `to`: first what it must know about itself, then those told least often. */
+/** The rumours to piggyback on a message to `to`: the least-sent ones, and any about `to` itself. */
 export function piggyback(state: Membership, to: PeerId, introduce = false): Rumour[] {
   const { rumours, config } = state
   const times = retransmitLimit(livingCount(state), config.rumourFactor)
@@ -44,7 +44,7 @@ export function piggyback(state: Membership, to: PeerId, introduce = false): Rum
   return news
 }
 
-/** What is said about a member that it must refute or know. Each message to it has this. */
+/** The rumour that a member must refute or learn about itself. Every message to it carries this. */
 export function aboutPeer(state: Membership, id: PeerId): Rumour | undefined {
   const known = state.table.known.get(id)
   if (known === undefined) return undefined
@@ -76,7 +76,7 @@ export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, now
   }
 }
 
-/** Takes what a member says of itself, told by `from`. Returns false if nothing is new. */
+/** Applies a member's metadata, received from `from`. Returns false if nothing is new. */
 export function applyFacts(state: Membership, member: LivingMember, from: PeerId, nowMs: number): boolean {
   if (member.id === state.self) {
     refute(state, member, nowMs)
@@ -85,8 +85,8 @@ export function applyFacts(state: Membership, member: LivingMember, from: PeerId
   const known = state.table.known.get(member.id)
   const isStranger =
     state.isPublic && known === undefined && from !== member.id && !state.isVouched(member.id)
-  // Its neighbours look if it exists. Who has just joined can't tell yet whose neighbour it is, and will soon
-  // compare tables: else it would dial all that it hears of.
+  // Its neighbours verify that it exists. A member that has just joined cannot yet compute its neighbours and
+  // will soon sync tables; otherwise it would dial every member it hears of.
   const size = Math.max(livingCount(state), state.exchange.size)
   const hasJustJoined = state.exchange.size === 0 && isSmall(state)
   if (isStranger && (hasJustJoined || !isNeighbour(state, member.id, size))) return false
@@ -104,8 +104,8 @@ export function applyFacts(state: Membership, member: LivingMember, from: PeerId
 }
 
 /**
- * A restarted member may have forgotten its incarnation, and speak with one that is older than others know.
- * Told so, it takes a higher one.
+ * A restarted member may have lost its incarnation and use an outdated one. Sending it our record makes it
+ * take a higher one.
  */
 function correct(state: Membership, said: LivingMember): void {
   const known = state.table.known.get(said.id)?.member
@@ -115,7 +115,7 @@ function correct(state: Membership, said: LivingMember): void {
   send(state, said.id, { type: 'news', rumours: [{ type: 'facts', member: known as LivingMember }] })
 }
 
-/** Takes an accusation by a stranger. It only counts beside our own, and else has the accused probed. */
+/** Applies an untrusted accusation. It confirms our own suspicion, or else only triggers a probe. */
 export function onUntrustedAccusation(
   state: Membership,
   { id, incarnation }: { id: PeerId; incarnation: number },
@@ -193,7 +193,7 @@ export function depart(
 
 type Departure = Extract<Rumour, { type: 'left' }>
 
-/** Answers what is said about ourselves with a higher incarnation, unless it is outdated or right. */
+/** Refutes a rumour about this member with a higher incarnation, unless it is outdated or correct. */
 export function refute(state: Membership, said: Standing | LivingMember, nowMs: number): void {
   const own = ownMember(state)
   if (state.left || said.incarnation < own.incarnation) return
@@ -201,7 +201,7 @@ export function refute(state: Membership, said: Standing | LivingMember, nowMs: 
   const isSame = said.state === own.state && said.incarnation === own.incarnation
   if (inOurWords && isSame && sameFacts(own, said as LivingMember)) return
   if (state.isPublic && !mustRefute(state, said, nowMs)) return
-  // Half of the way leaves room for what this member will have to say of itself.
+  // Stopping at half of the range leaves incarnations for this member's own announcements.
   if (said.incarnation >= MEMBER_LIMITS.incarnation / 2) {
     state.out.push({
       type: 'log',
@@ -214,19 +214,19 @@ export function refute(state: Membership, said: Standing | LivingMember, nowMs: 
   announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)
 }
 
-/** Tells the others something new about ourselves. */
+/** Signs and gossips new metadata of this member. */
 export function announce(state: Membership, own: Member, nowMs: number): void {
   const member = signFacts(own, state.crypto)
   updateMember(state, member, nowMs)
   spread(state.rumours, { type: 'facts', member })
 }
 
-/** Puts a member into the table and tells the caller. */
+/** Updates the table and emits a `member` action. */
 export function updateMember(state: Membership, member: Member, nowMs: number, signature?: Uint8Array): void {
   const known = state.table.known.get(member.id)
   const before = known?.member
   put(state.table, member, before?.state === member.state ? (known?.sinceMs ?? nowMs) : nowMs, signature)
-  // Of who is gone, a stranger's table proves nothing, so there it is not compared.
+  // An untrusted table proves no death, so public networks exclude such entries from sync.
   const gone = state.isPublic && !isLiving(member.state) ? state.table.known.get(member.id) : undefined
   if (gone !== undefined) excludeFromSync(state.table, gone)
   state.out.push({ type: 'member', member, was: before?.state })
@@ -244,14 +244,14 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
 /** Changes come in groups. The members are written to disk this long after the first, ms. A guess. */
 const KEEP_AFTER_MS = 1_000
 
-/** Ends a suspicion, and stops telling of it. */
+/** Clears a suspicion and stops gossiping it. */
 function clearSuspicion(state: Membership, id: PeerId): void {
   const suspicion = state.suspicions.get(id)
   dropRumoursAbout(state.rumours, id, suspicion?.accusers ?? [])
   state.suspicions.delete(id)
 }
 
-/** Makes room for one more member, if need be by forgetting the one that is gone longest. */
+/** Ensures space for one more member, if necessary by evicting the one that has been dead longest. */
 export function ensureCapacity(state: Membership, id: PeerId): boolean {
   const { known, dead } = state.table
   if (known.has(id) || known.size < MEMBER_LIMITS.members) return true

@@ -30,7 +30,7 @@ export function createJoining(lookDueMs: number): Joining {
  */
 const JOINED_FACTOR = { address: 1, found: 10 }
 
-/** How often a member is dialled that only a stranger told of: for some 15 s. It may be invented. A guess. */
+/** Dial attempts for a member known only from an untrusted report, about 15 s. It may not exist. */
 const REPORTED_TRIES = 4
 
 /** Asks to join through these addresses. If they were asked for before, they are dialled now. */
@@ -50,7 +50,7 @@ export function rememberMembers(state: Membership, kept: readonly KeptMember[], 
   tryFound(state, kept, nowMs)
 }
 
-/** Members that are away without having left: dead ones, and those of the last run that are not known yet. */
+/** Offline members that have not left: dead ones, and those of the previous run not seen yet. */
 export function missedMembers({ table, joining }: Membership): KeptMember[] {
   const dead = table.dead.flatMap((id) => {
     const member = table.known.get(id)?.member
@@ -60,9 +60,8 @@ export function missedMembers({ table, joining }: Membership): KeptMember[] {
 }
 
 /**
- * Everybody that misses a member answers on the local network. Of the members that know each other only the
- * one with the lowest id asks. So a member that is alone asks, and a large network asks no more often than a
- * small one.
+ * Local discovery. Every member that misses another responds, but only the lowest id in each connected group
+ * queries. So an isolated member queries, and the query rate does not grow with the network.
  */
 export function tickDiscovery(state: Membership, nowMs: number): void {
   const { joining, table, config, self } = state
@@ -92,7 +91,7 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
 /** Of two strangers that hear of each other one dials first, so that there are not two connections, ms. */
 const DIAL_STAGGER_MS = 2_000
 
-/** Tries a member that a stranger told of. If it answers, it introduces itself. */
+/** Dials a member known only from an untrusted report. If it exists, it introduces itself. */
 export function tryReported(
   state: Membership,
   { id, addresses }: KeptMember,
@@ -142,8 +141,8 @@ export function tickJoining(state: Membership, nowMs: number): void {
 }
 
 /**
- * Between groups of dials, ms. A member that starts again remembers hundreds, and the first that lets it in
- * tells it of the others: they need not all be dialled. A guess; a quarter of it until somebody has.
+ * Interval between batches of dials, ms; a quarter of it until joined. A restarted member remembers hundreds,
+ * but learns the rest from the first that accepts it. An estimate.
  */
 const DIALS_GAP_MS = 1_000
 

@@ -21,7 +21,7 @@ function raised(state: Membership): Member {
   return { ...own, incarnation: own.incarnation + 1 }
 }
 
-/** A departure is told to this many members at once, to make up for messages that get lost. A guess. */
+/** Fanout of a departure, to make up for lost messages. An estimate. */
 const LEAVE_FANOUT = 16
 
 export function leaveNow(state: Membership, nowMs: number): void {

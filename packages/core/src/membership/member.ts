@@ -21,13 +21,13 @@ import {
 import { CairnError } from '../base/errors.ts'
 import { MEMBER_LIMITS as LIMITS } from '../base/limits.ts'
 
-/** What a member says about itself. Changes only with its incarnation. */
+/** A member's self-reported metadata. It changes only together with the incarnation. */
 export interface Facts {
   /** Multiaddrs under which it can be dialled. */
   addresses: string[]
   /** How many bytes it offers to hold. */
   capacity: number
-  /** What fails together with it, such as a rack. A member without one is a zone of its own. */
+  /** Its failure domain, such as a rack. A member without one is a zone of its own. */
   zone: string | undefined
   /** A name for people. Others may have the same. */
   name: string | undefined
@@ -45,11 +45,11 @@ export interface Member extends Facts {
   /** The member raises it whenever its facts change or it is suspected. */
   incarnation: number
   state: MemberState
-  /** Its signature under these facts (`signed-facts.ts`). Nodes up to commit 3422303 sign nothing. */
+  /** Its signature over the metadata (`signed-facts.ts`). The earliest 0.1.0 nodes do not sign. */
   signature?: Uint8Array
 }
 
-/** What decides between two reports about one member. */
+/** The fields that order two reports about a member. */
 export type Standing = Pick<Member, 'incarnation' | 'state'>
 
 /** Leaving outranks suspect, because the member itself says it. A suspicion goes on beside it. */
@@ -62,7 +62,7 @@ export function supersedes(next: Standing, known: Standing | undefined): boolean
   return RANK[next.state] > RANK[known.state]
 }
 
-/** Whether a member in this state takes part: it is probed, counted and told the news. */
+/** Whether a member in this state takes part: it is probed, counted and sent gossip. */
 export function isLiving(state: MemberState): boolean {
   return state !== 'dead' && state !== 'left'
 }
@@ -111,8 +111,8 @@ const FACTS = {
 const factsCodec: Codec<Facts> = struct(FACTS)
 
 /**
- * A signature travels as one more address, the last: 128 hexadecimal digits. Nodes up to commit 3422303 take
- * it for an address that they can't dial, and pass it on with the others.
+ * The signature is encoded as an extra last address of 128 hexadecimal digits. The earliest 0.1.0 nodes treat
+ * it as an address that they cannot dial, and forward it.
  */
 function withSignature<M extends Facts & { signature?: Uint8Array }>(plain: Codec<M>): Codec<M> {
   return {
@@ -140,7 +140,7 @@ export const unsignedCodec: Codec<LivingMember> = struct({
   state: oneOf(['alive', 'leaving']),
   ...FACTS
 })
-/** What a member says about itself. */
+/** A member's signed record. */
 export const livingCodec = withSignature(unsignedCodec)
 
 export type SettledMember = Member & { state: Exclude<MemberState, 'suspect'> }

@@ -13,16 +13,15 @@ import { mix, place } from './table.ts'
 const NEIGHBOURS = 32
 
 /**
- * A member that joins knows few at first. If each of these were its neighbour, it would connect to most
- * members before it knows how many there are. So it takes the word of others for the size, up to so many
- * times its own.
+ * A joining member knows few others, and would connect to most of the network before learning its size. So it
+ * trusts the size that peers report, up to this multiple of its own count.
  */
 const REPORTED_SIZE_FACTOR = 4
 
 type Own = Pick<Membership, 'table' | 'self'> & Partial<Pick<Membership, 'exchange'>>
 
 function sizeOf({ table: { living }, exchange }: Own): number {
-  const told = ((exchange?.size ?? 0) * 2) / 3 // what is told is a guess: there are so many at least
+  const told = ((exchange?.size ?? 0) * 2) / 3 // the reported size is an estimate; this is its lower bound
   return Math.max(living.length, Math.min(told, REPORTED_SIZE_FACTOR * living.length))
 }
 

@@ -23,8 +23,7 @@ export function persistMembers(state: Membership, nowMs: number): void {
   // itself for the whole network.
   if (kept.length > 0 && !isEarly) state.keptMs = nowMs
   state.keptOf = livingCount(state) - 1
-  // Members that are away are written down, too. Otherwise the last one to be switched off would remember
-  // nobody.
+  // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
   const members = [...kept, ...missedMembers(state)].slice(0, LIMITS.kept)
   const { incarnation, zone } = ownMember(state)
   state.out.push({ type: 'keep', incarnation, isHidden: zone === BEHIND_ROUTER, members })

@@ -169,8 +169,8 @@ const HELPED_MEMBERS = 100
 const HELPER_FACTOR = 3
 
 /**
- * How many members are asked to probe for us. Every false accusation is told to all members, so each would
- * hear of more as the network grows. With a few more helpers they stay as rare in the whole network.
+ * The number of indirect probes. Every false accusation is gossiped to all, so it grows with the network to
+ * keep the network-wide rate of false accusations constant.
  */
 function helpersFor({ indirectProbes }: Membership['config'], members: number): number {
   const more = Math.log(members / HELPED_MEMBERS) / Math.log(HELPER_FACTOR)
@@ -182,8 +182,8 @@ function probeIndirectly(state: Membership, probe: Probe): void {
   const { target, seq } = probe
   const fits = (id: PeerId) =>
     id !== state.self && id !== target && table.known.get(id)?.member.state !== 'suspect'
-  // Its neighbours, which are most likely connected to it. With those that are connected to us, too, nobody
-  // dials. Else many that are slow at once would be slower still.
+  // Prefer the target's neighbours that are also connected to us: then nobody has to dial, which would add
+  // load when many members are slow.
   const near = neighboursOf({ table, self: target })
   const count = helpersFor(config, livingCount(state))
   const both = drawSome(

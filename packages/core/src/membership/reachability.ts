@@ -28,7 +28,7 @@ const ANSWERS_MS = 20_000
 const PAUSE_MS = 12_000
 /** Between rounds once it is clear, ms. Routers and addresses seldom change. A guess. */
 const REST_MS = 600_000
-/** Rounds that must agree before a member says something else of itself, because its blocks move with it. */
+/** Consecutive rounds that must agree before the zone changes, because that moves blocks. */
 const ROUNDS = 2
 
 type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dialled' }>
@@ -84,15 +84,14 @@ function endRound(state: Membership, nowMs: number): void {
 }
 
 /**
- * Half are enough, because neighbours behind the same router can dial this member. To take it back, twice as
- * many must be able to as not: else a member that half can dial would change its mind, and move its blocks,
- * with whom it happens to ask.
+ * Half of the dial-backs failing is enough, because peers behind the same router succeed. Reverting needs
+ * twice as many successes as failures; without this hysteresis the zone would flap and move blocks.
  */
 function isHidden(yes: number, no: number, isBehind: boolean): boolean {
   return no > 0 && (isBehind ? yes < 2 * no : yes <= no)
 }
 
-/** Says the opposite of what this member has said of itself. */
+/** Switches between the member's own zone and `BEHIND_ROUTER`. */
 function toggleHidden(state: Membership, isBehind: boolean, nowMs: number): void {
   const own = ownMember(state)
   if (!isBehind) state.reach.ownZone = own.zone
@@ -109,9 +108,8 @@ export function noteConnected({ reach }: Membership, peer: PeerId, nowMs: number
 }
 
 /**
- * A member could not be dialled. Others that it is connected to can tell it. Those that this one is
- * connected to are asked first. If one that had to be dialled for it is not reached either, nobody is asked
- * for that: where all have too much to do, each failed dial would lead to three more.
+ * Asks neighbours of an undialable member to have it dial us, preferring connected ones. A failed dial to
+ * such a relay triggers no further request: under overload each failure would otherwise cause three more.
  */
 export function requestReverseDial(state: Membership, peer: PeerId): void {
   const { reach, connected, random } = state
@@ -152,7 +150,7 @@ export function dialledAnew(state: Membership, peer: PeerId, reached: boolean): 
   if (state.reach.dialling.delete(peer)) send(state, peer, { type: 'dialled', reached })
 }
 
-/** Nodes up to commit 3422303 sign nothing, and can't read these messages. */
+/** The earliest 0.1.0 nodes, recognisable by the missing signature, cannot read these messages. */
 function supportsDialBack({ table }: Membership, id: PeerId): boolean {
   const member = table.known.get(id)?.member
   return member?.signature !== undefined && isLiving(member.state)

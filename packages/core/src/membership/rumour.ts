@@ -36,7 +36,7 @@ interface Item {
   bytes: number
 }
 
-/** Rumours by how often they were told. Those told equally often are in order of age. */
+/** Rumours by transmission count, oldest first within each count. */
 export interface Rumours {
   levels: Map<string, Item>[]
   size: number
@@ -51,7 +51,7 @@ function keyOf(rumour: Rumour): string {
   return rumour.type === 'suspect' ? `${rumour.id} ${rumour.accuser}` : subjectOf(rumour)
 }
 
-/** Begins to tell a rumour, in place of an earlier one about the same. */
+/** Queues a rumour, replacing an earlier one with the same key. */
 export function spread(rumours: Rumours, rumour: Rumour): void {
   drop(rumours, keyOf(rumour))
   const first = rumours.levels[0] ?? new Map<string, Item>()
@@ -61,7 +61,7 @@ export function spread(rumours: Rumours, rumour: Rumour): void {
   if (rumours.size > GOSSIP_LIMITS.rumours) dropMostSent(rumours)
 }
 
-/** Stops telling anything of a member. */
+/** Drops all queued rumours about a member. */
 export function dropRumoursAbout(rumours: Rumours, id: PeerId, accusers: readonly PeerId[]): void {
   drop(rumours, id)
   for (const accuser of accusers) drop(rumours, `${id} ${accuser}`)
@@ -86,7 +86,7 @@ function dropMostSent(rumours: Rumours): void {
  */
 const FRESH_TIMES = 6
 
-/** Whether there is something that few were told of yet. */
+/** Whether any rumour has been sent only a few times. */
 export function hasFresh({ levels }: Rumours): boolean {
   for (let i = 0; i < FRESH_TIMES; i++) if ((levels[i]?.size ?? 0) > 0) return true
   return false
@@ -96,7 +96,7 @@ export function retransmitLimit(members: number, factor: number): number {
   return Math.ceil(factor * Math.log2(members + 1))
 }
 
-/** The rumours for one message: at most `bytes`, facts before accusations, each told `times` at most. */
+/** The rumours for one message: at most `bytes`, metadata first, each sent at most `times` overall. */
 export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
   const taken: Rumour[] = []
   const told: Sent[] = []

@@ -25,7 +25,7 @@ export function signFacts(member: Member, { sign }: Pick<Crypto, 'sign'>): Livin
   return { ...facts, signature: sign(factsStatement(facts)) }
 }
 
-/** Whether to take what a peer tells of another member, or of itself. */
+/** Whether to accept a member record received from a peer. */
 export function isAuthentic(state: Membership, member: SettledMember, from: PeerId, nowMs: number): boolean {
   const { id, signature } = member
   if (signature !== undefined) return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)
@@ -52,7 +52,7 @@ export function hasSigned(member: SettledMember, { verify }: Pick<Crypto, 'verif
   return signed.some((one) => verify(id, factsStatement({ ...member, state: one }), signature))
 }
 
-/** Counts a verification, which takes some 100 us. Whoever makes us do too many is not heard this second. */
+/** Rate-limits signature checks, about 100 us each. A sender over the limit is ignored for this second. */
 function mayVerify(state: Membership, from: PeerId, nowMs: number): boolean {
   const { checks } = state
   const second = Math.floor(nowMs / 1_000)

@@ -46,7 +46,7 @@ export interface Membership {
   readonly config: Config
   readonly random: Random
   readonly crypto: Pick<Crypto, 'sign' | 'verify'>
-  /** Whether strangers take part: then nobody's word about another member counts. */
+  /** Whether the network is permissionless, so that reports about other members are untrusted. */
   readonly isPublic: boolean
   /** Whether a public network's witnesses say that a member exists. Then it need not introduce itself. */
   readonly isVouched: (id: PeerId) => boolean
@@ -65,7 +65,7 @@ export interface Membership {
   readonly checks: { second: number; all: number; of: Map<PeerId, number> }
   /** Probes begun in the present second since others accused a member, and our last answer to accusations. */
   readonly heed: { second: number; probes: number; answeredMs: number }
-  /** Members of whom somebody told what they had not signed. They are asked when they answer a probe. */
+  /** Members with a pending unsigned report. We sync with each when it acks a probe. */
   readonly doubted: Set<PeerId>
   /** When the first suspicion may be due. */
   suspicionsDueMs: number
@@ -133,7 +133,7 @@ export function addToProbeRing(state: Membership, id: PeerId): void {
   ring.splice(next + pick(state.random, ring.length - next + 1), 0, id)
 }
 
-/** Has a member probed as soon as there is room. */
+/** Queues a member for an immediate probe. */
 export function probeSoon(state: Membership, id: PeerId): void {
   if (state.probing.urgent.size < GOSSIP_LIMITS.urgent) state.probing.urgent.add(id)
 }
@@ -160,7 +160,7 @@ export interface Reach {
 export interface Candidate {
   readonly peer: PeerId | undefined
   readonly addresses: readonly string[]
-  /** The stranger that told of it, in a public network. */
+  /** The untrusted member that reported it, in a public network. */
   readonly by: PeerId | undefined
   tries: number
   dueMs: number

@@ -82,18 +82,18 @@ export type MembershipEvent =
   | { type: 'leave' }
   /** This member stays after all. */
   | { type: 'stay' }
-  /** This member leaves for good now. The returned actions send its last words. */
+  /** This member leaves permanently now. The returned actions announce it. */
   | { type: 'left-now' }
 
 export interface MembershipOptions {
   id: PeerId
   facts: Facts
-  /** Higher than in the last run if that is known, else 0: the other members then tell which one was last. */
+  /** Higher than in the previous run if known, else 0; peers then report the last one. */
   incarnation: number
   config: Config
   random: Random
   crypto: Pick<Crypto, 'sign' | 'verify'>
-  /** Whether strangers take part. */
+  /** Whether the network is permissionless. */
   isPublic?: boolean
   /** Whom its witnesses vouch for there. Nobody unless given. */
   isVouched?: (id: PeerId) => boolean
@@ -242,7 +242,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
   }
 }
 
-/** What others told of them was not taken while they were strangers. */
+/** Gossip about these members was ignored until they were vouched for, so sync now. */
 function askForVouched(state: Membership): void {
   const [peer] = drawSome([...state.connected], 1, state.random, (id) => isAlive(state, id))
   if (peer !== undefined) syncNow(state, peer)
@@ -299,7 +299,7 @@ function greets({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): bool
   return rumours.some((rumour) => rumour.type === 'facts' && rumour.member.id === from)
 }
 
-/** A member that we think dead has spoken. It is told, so that it can refute that. */
+/** Notifies a member that we consider it dead, so that it can refute. */
 function notifyPresumedDead(state: Membership, peer: PeerId): void {
   const about = aboutPeer(state, peer)
   if (about !== undefined) send(state, peer, { type: 'news', rumours: [about] })
@@ -340,10 +340,7 @@ function pushRumours(state: Membership, nowMs: number): void {
   if (!hasFresh(state.rumours)) state.newsDueMs = Number.POSITIVE_INFINITY
 }
 
-/**
- * This node was stalled or suspended. That it heard nothing in that time is no evidence against others, so it
- * declares no member dead.
- */
+/** Recovers from a stall or suspend. Silence during that time is no evidence against other members. */
 function recoverFromStall(state: Membership, lateMs: number, nowMs: number): void {
   state.out.push({ type: 'log', text: `stalled for ${Math.round(lateMs)} ms: pending probes were discarded` })
   lowerLocalHealth(state)

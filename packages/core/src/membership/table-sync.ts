@@ -45,7 +45,7 @@ export function syncIfDifferent(state: Membership, peer: PeerId, theirs: Digest,
   begin(state, peer)
 }
 
-/** Compares tables with a member at once, because only its own entry of itself counts. */
+/** Syncs with a member at once, because only its own entry about itself is trusted. */
 export const syncNow = begin
 
 function begin(state: Membership, peer: PeerId): void {
@@ -111,7 +111,7 @@ export function onEntries(state: Membership, from: PeerId, message: Message<'ent
   else if (message.more && (before.a !== after.a || before.b !== after.b)) begin(state, from)
 }
 
-/** Who is gone is in no table that strangers compare. So whoever missed it is told, and looks itself. */
+/** Public tables omit departed members from their digests, so notify a peer that missed a departure. */
 function notifyDeparted(state: Membership, to: PeerId, entries: readonly TableEntry[]): void {
   const rumours = entries.flatMap(({ member }) => {
     const known = state.table.known.get(member.id)?.member

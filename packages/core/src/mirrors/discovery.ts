@@ -8,17 +8,17 @@ import { type Codec, hex, list, struct, type Tagged, tagged, text, varint } from
 import { SHA256_BYTES } from '../base/crypto.ts'
 import { MIRRORS_MAX, type Mirrors } from './mirrors.ts'
 
-/** How often a mirror tells of itself, and how long that counts, ms. One message may get lost. */
+/** A mirror's advertisement interval and its TTL, ms. The TTL tolerates a lost message. */
 export const ADVERTISE_MS = 10_000
 const MIRROR_TTL_MS = 35_000
-/** Over how long a reader counts what it read before it tells, and how long that counts, ms. */
+/** A reader's reporting interval and its TTL, ms. */
 export const HEAT_MS = 5_000
 const READS_TTL_MS = 15_000
 /** How many blocks read within `HEAT_MS` are worth a mirror: ten files, or 10 MiB, a second. A guess. */
 export const HOT_BLOCKS = 50
 /** Mirrors on demand of one ref. */
 const MIRRORS_MOST = 16
-/** What one reader tells counts for at most this many blocks, so that it can't call for many mirrors. */
+/** Cap on one reader's reported blocks, so that it cannot summon many mirrors. */
 const READER_BLOCKS_MAX = 4 * HOT_BLOCKS
 /** Refs that are remembered, and members for each, at 100 bytes each. Guesses. */
 const REFS_MAX = 4_096
@@ -47,17 +47,17 @@ export type MirrorMessage = Tagged<typeof MIRROR_MESSAGES>
 export type HeatMessage = Tagged<typeof HEAT_MESSAGES>
 type Sent = { type: 'send'; to: PeerId; message: MirrorMessage | HeatMessage }
 
-/** For each ref, members with a number of blocks and until when that counts. The ref told of last is last. */
+/** Per ref: members with a block count and an expiry. The most recently updated ref is last. */
 type ExpiringTable = Map<string, Map<PeerId, { blocks: number; untilMs: number }>>
 
 export interface MirrorDirectory {
   /** Members that mirror a ref. */
   readonly mirrors: ExpiringTable
-  /** What each reader of a ref told us. */
+  /** Reports by readers. */
   readonly readers: ExpiringTable
-  /** What carriers of a ref told us about all of its readers. */
+  /** Totals reported by the members that store the ref. */
   readonly carriers: ExpiringTable
-  /** Blocks that were read here since this member last told, by ref. */
+  /** Blocks read here since the last report, by ref. */
   readonly own: Map<string, number>
   tellMirrorsAtMs: number
   tellReadsAtMs: number
@@ -104,7 +104,7 @@ export interface DirectoryScene {
   nowMs: number
 }
 
-/** Tells the carriers of refs which of them this member mirrors, and how often it reads them. */
+/** Sends due advertisements and read reports to the members that store each ref. */
 export function directoryTick(told: MirrorDirectory, scene: DirectoryScene): Sent[] {
   return [...advertiseMirrors(told, scene), ...reportReads(told, scene)]
 }
@@ -190,7 +190,7 @@ export function onDirectoryMessage(
   }
 }
 
-/** Members that told lately that they mirror a ref. */
+/** Members with an unexpired advertisement for a ref. */
 export function mirrorsOf({ mirrors }: MirrorDirectory, ref: string, nowMs: number): PeerId[] {
   return read(mirrors, ref, nowMs).map(({ peer }) => peer)
 }
@@ -200,7 +200,7 @@ function readsOf({ readers }: MirrorDirectory, ref: string, nowMs: number): numb
   return read(readers, ref, nowMs).reduce((sum, { blocks }) => sum + blocks, 0)
 }
 
-/** A member asked for a ref. Tells it who mirrors the ref, this member included, and how often it is read. */
+/** Sends a ref's mirrors, including this member, and its read rate to a member that asked for the ref. */
 export function shareDirectory(
   told: MirrorDirectory,
   { byId }: Mirrors,

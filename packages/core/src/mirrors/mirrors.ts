@@ -125,7 +125,7 @@ export function createMirrors(): Mirrors {
   return { byId: new Map(), looks: new Map(), nextLook: POLL_IDS_FROM }
 }
 
-/** The question about a ref by which a mirror finds updates. */
+/** The ref read with which a mirror polls for updates. */
 export function pollRequest(mirrors: Mirrors, id: string) {
   const request = mirrors.nextLook++
   mirrors.looks.set(request, id)
@@ -242,7 +242,7 @@ export function onMirrorPolled(
   mirror.lookAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, mirror.lagMs / POLLS_PER_LAG))
 }
 
-/** A damaged copy was put aside. It may have been a mirror's, so each mirror checks its blocks again. */
+/** A corrupt replica was quarantined. It may have been a mirror's, so every mirror rechecks its blocks. */
 export function recheckMirrors({ byId }: Mirrors): void {
   for (const mirror of byId.values()) {
     if (mirror.phase === 'fetching') mirror.doubted = true

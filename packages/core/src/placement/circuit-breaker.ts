@@ -9,13 +9,13 @@ import type { PeerId } from '../base/block.ts'
 const MEMBERS_MIN = 10
 const CAPACITY_PART = 1 / 3
 const WINDOW_MS = 600_000
-/** The brake ends after this, ms, even if no member comes back. */
+/** The breaker closes after this, ms, even if no member returns. */
 const OPEN_MS = 600_000
 
 export interface CircuitBreaker {
   /** Members that died within the window and are not back, with the bytes that each offered. */
   readonly gone: Map<PeerId, { atMs: number; capacity: number }>
-  /** Until when the dead keep their places. -Infinity while the brake is off. */
+  /** Until when dead members keep their places. -Infinity while the breaker is closed. */
   untilMs: number
 }
 
@@ -35,7 +35,7 @@ export function noteGone(
   if (isMassLoss(brake, living)) brake.untilMs = nowMs + OPEN_MS
 }
 
-/** A member is back. Once enough are, the brake ends, and the rest is repaired as usual. */
+/** Records a return. Once enough members are back, the breaker closes and repair resumes. */
 export function noteBack(brake: CircuitBreaker, id: PeerId, living: number): void {
   if (!brake.gone.delete(id) || isMassLoss(brake, living)) return
   brake.untilMs = Number.NEGATIVE_INFINITY

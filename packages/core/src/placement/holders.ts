@@ -15,9 +15,9 @@ import { eldersFirst, type Seating, wouldHold } from './seating.ts'
 interface Standing {
   living: boolean
   full: boolean
-  /** When a dead member's place is given away, unless the brake is on. Undefined while it lives. */
+  /** When a dead member loses its place, unless the circuit breaker is open. Undefined while it is alive. */
   vacantAtMs: number | undefined
-  /** What counts of it, bytes. */
+  /** Its counted capacity, bytes. */
   capacity: number
 }
 
@@ -81,7 +81,7 @@ export function seatMembers(
   changed(holders)
 }
 
-/** Applies news of a member. Only here is decided what a member's state means for placement. */
+/** Applies a membership change. Only this function maps member states to placement. */
 export function placeMember(holders: Holders, member: Member, nowMs: number): void {
   const { placement, standing, repairDelayMs } = holders
   const { id, full } = member
@@ -141,7 +141,7 @@ function livingCapacity({ standing }: Holders): number {
   return sum
 }
 
-/** Gives away the places of members that have been dead for longer than the delay, unless the brake is on. */
+/** Removes members dead for longer than the repair delay, unless the circuit breaker is open. */
 export function vacatePlaces(holders: Holders, nowMs: number): void {
   if (nowMs < holders.brake.untilMs) return
   for (const [id, { vacantAtMs }] of holders.standing) {
@@ -206,7 +206,7 @@ export function livingMembers(holders: Holders): readonly PeerId[] {
   return holders.living
 }
 
-/** Whether a member must hold this slot's blocks of N copies, and has room to fetch what it lacks. */
+/** Whether a member is an acting holder of the slot and has free space to repair it. */
 export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number): boolean {
   const own = holders.standing.get(id)
   return own?.living === true && !own.full && actingHolders(holders, slot, n).includes(id)
@@ -266,7 +266,7 @@ function computeActing(
   return acting
 }
 
-/** The members that a new block can be sent to: living ones with room, N holders first and then stand-ins. */
+/** Write targets: live members with free space, the N holders first and then stand-ins. */
 export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] {
   const { placement } = holders
   if (placement.size === 0) return []
@@ -274,7 +274,7 @@ export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] 
   const able = (count: number) => placement.order(slot, count).filter((id) => mayTake(holders, id))
   const near = able(wanted)
   if (near.length >= n || placement.size <= wanted) return near
-  // The brake keeps the places of many that are gone, so the members that are left may be far down the order.
+  // The circuit breaker keeps many dead members in the list, so the live ones may be far down.
   return able(placement.size).slice(0, wanted)
 }
 

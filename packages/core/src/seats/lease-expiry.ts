@@ -31,7 +31,7 @@ const PAGE_SLOTS = 4_096
 const WALK_PART = 4
 /** Copies that one page may have. The next walk finds the others. */
 const PAGE_COPIES_MAX = 1_024
-/** Blocks that are remembered as let go of. With as many, no more go until the first are forgotten. */
+/** Remembered deletions. At the limit, deletion pauses until the oldest expire. */
 const DROPPED_MAX = 65_536
 /** For how many looks: the slowest holder begins one later, and then walks. */
 const DROPPED_LOOKS = 4
@@ -46,13 +46,13 @@ export interface LeaseExpiry {
   listing: number | undefined
   pageDueMs: number
   nextToken: number
-  /** Copies that were let go of, with the digest of their claims. The first to go comes first. */
+  /** Deleted replicas with the digest of their claims, oldest first. */
   readonly dropped: Map<BlockKey, { readonly claims: string; readonly untilMs: number }>
   /** Copies that the disk is deleting. */
   readonly going: Set<BlockKey>
 }
 
-/** What this room knows of the rest of a node. */
+/** This module's view of the rest of the node. */
 export interface ExpiryScene {
   readonly self: PeerId
   readonly holders: Holders
@@ -82,7 +82,7 @@ export function expiryTick(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: numbe
   return [...(isDue ? checkLeases(lapses, scene, nowMs) : []), ...scanNextPage(lapses, nowMs)]
 }
 
-/** Tells all others whose lease is over, and begins a walk over the disk unless one is under way. */
+/** Reports expired leases to all members, and starts a scan of the store unless one is running. */
 function checkLeases(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): SeatAction[] {
   const { leases, dropped } = lapses
   advanceLeases(leases, { isTogether: scene.isTogether() }, nowMs)
@@ -109,7 +109,7 @@ function scanNextPage(lapses: LeaseExpiry, nowMs: number): SeatAction[] {
   return [{ type: 'list-owned', token, fromSlot, slots: PAGE_SLOTS, by, limit: PAGE_COPIES_MAX }]
 }
 
-/** The disk has said who claims what. An owner that is not there and was not known to be away is so now. */
+/** Handles a page of block owners. An offline owner that was not tracked yet starts its lease now. */
 export function onOwned(
   lapses: LeaseExpiry,
   scene: ExpiryScene,
@@ -161,7 +161,7 @@ export function ownerIsBack({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs:
   ownerCame(leases, id)
 }
 
-/** Whether another member still has a copy of what was let go of here, under the same claims. */
+/** Whether a listed block was just deleted here under the same claims. */
 export function isDropped(
   { dropped }: LeaseExpiry,
   { key, claims }: { key: BlockKey; claims: string }

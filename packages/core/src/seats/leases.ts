@@ -47,7 +47,7 @@ export function checkIntervalMs({ rules }: Pick<Leases, 'rules'>): number {
   return rules.leaseLeastMs / CHECKS_PER_LEASE
 }
 
-/** How long what an owner put stays once it is away, ms. */
+/** The lease of an owner that took part for this long, ms. */
 export function leaseMs({ leaseLeastMs, leaseMostMs }: SeatRules, tookPartMs: number): number {
   return Math.min(leaseMostMs, Math.max(leaseLeastMs, tookPartMs))
 }
@@ -96,8 +96,8 @@ export function ownersAlone(leases: Leases, claiming: readonly PeerId[], nowMs: 
 }
 
 /**
- * Whose lease is over, as many as one message has. Those come first that blocks here wait for: of any
- * number of others all blocks may stay, since somebody who is there claims them, too.
+ * Expired leases to report, up to one message. Owners whose blocks can be deleted come first: the others may
+ * be numerous, and their blocks also have a live owner.
  */
 export function expiredToReport(leases: Leases, nowMs: number): PeerId[] {
   const over = allExpired(leases, nowMs)
@@ -113,9 +113,9 @@ export function expiredToReport(leases: Leases, nowMs: number): PeerId[] {
 }
 
 /**
- * Lets the time since the last look count, or not: a member that is cut off misses everybody. Owners are
- * forgotten once nothing of theirs has been here for a while. Until then they must not be, since another
- * holder may have counted less, and the copies go only when all say so.
+ * Advances the leases, except while this member is partitioned and would miss everyone. An owner is forgotten
+ * only after its blocks have been gone for a while, because another holder may have counted less time and
+ * deletion needs all of them to agree.
  */
 export function advanceLeases(leases: Leases, { isTogether }: { isTogether: boolean }, nowMs: number): void {
   const { away, said, ripe, rules, lookedMs } = leases

@@ -28,10 +28,7 @@ export interface SeatRules {
   readonly newcomerBytes: number
   /** Percent of a disk that the blocks of all members without a seat may take. */
   readonly newcomersPercent: number
-  /**
-   * What somebody put is let go of once its owner has been away for as long as it took part, but within these
-   * bounds, ms (`leases.ts`).
-   */
+  /** Bounds of a lease, ms. Within them it lasts as long as the owner took part (`leases.ts`). */
   readonly leaseLeastMs: number
   readonly leaseMostMs: number
 }
@@ -41,7 +38,7 @@ const DAY_MS = 86_400_000
 const MIB = 2 ** 20
 const GIB = 2 ** 30
 
-/** For a network that is to last: who came later than two weeks ago holds nothing that counts. */
+/** Production rules: a member's replicas count after two weeks. */
 export const SEAT_RULES: SeatRules = {
   ageingMs: 14 * DAY_MS,
   roundMs: DAY_MS,
@@ -56,7 +53,7 @@ export const SEAT_RULES: SeatRules = {
   leaseMostMs: 180 * DAY_MS
 }
 
-/** For a network to try things in: the same, in minutes. */
+/** Testnet rules: the same, with times in minutes. */
 export const TESTNET_RULES: SeatRules = {
   ...SEAT_RULES,
   ageingMs: 20 * MINUTE_MS,

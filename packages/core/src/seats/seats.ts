@@ -34,8 +34,8 @@ export interface Seats {
 type Lives = (id: PeerId) => boolean
 
 /**
- * A smaller panel takes no seat away. Otherwise the first stranger in a new network, who is the whole panel
- * of its founder, could have it to himself.
+ * A smaller panel cannot revoke a seat. Otherwise the first stranger in a new network, as the founder's whole
+ * panel, could take the network over.
  */
 const ACCUSERS_LEAST = 5
 
@@ -168,7 +168,7 @@ function judge(
   }
 }
 
-/** Others are looked at first now, so that members that were made up don't keep those that exist waiting. */
+/** Moves a candidate to the end of the queue, so that invented members do not block real ones. */
 function sendBack(met: Map<PeerId, Met>, id: PeerId): void {
   const known = met.get(id)
   if (known === undefined) return

@@ -22,7 +22,7 @@ export interface Rounds {
   readonly self: PeerId
   readonly random: Random
   readonly seats: Seats
-  /** What becomes of blocks whose owners are long gone. */
+  /** Deletion of blocks with expired leases. */
   readonly lapses: LeaseExpiry
   /** Undefined once this member knows who has a seat. */
   learning: Bootstrap | undefined
@@ -48,7 +48,7 @@ export interface Rounds {
   readonly reachMs: number
 }
 
-/** What this room knows of the rest of a node. */
+/** This module's view of the rest of the node. */
 export interface SeatScene {
   readonly holders: Holders
   readonly sha256: Crypto['sha256']

@@ -143,7 +143,7 @@ function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | 
   return known
 }
 
-/** Whether there is room for more missing blocks that this member tells of. */
+/** Whether the repair queue accepts more blocks reported by this member. */
 export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefined): boolean {
   if (wants.byKey.size >= LIMITS.repairQueue) return false
   return source === undefined || (loads.get(source)?.told ?? 0) < LIMITS.repairQueuePerSource
@@ -279,9 +279,9 @@ function bypassLate(fetches: Fetches, transfer: Transfer, nowMs: number): void {
   fetches.wakeMs = nowMs
 }
 
-/** Starts repairs, blocks with the fewest known copies first, as far as there is room. */
+/** Starts repairs within the window, blocks with the fewest known replicas first. */
 function assignRepairs(fetches: Fetches, holders: Holders, pass: Pass): void {
-  // Waits until there is room for several, because single blocks would each be a request.
+  // Wait for window space for a whole batch, to avoid one request per block.
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
   const { ration } = fetches
@@ -361,7 +361,7 @@ export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): Fetc
 /** A block of a transfer was answered, or never will be. Returns the want that waited for it, if any. */
 function release(fetches: Fetches, transfer: Transfer, key: BlockKey, nowMs: number): Want | undefined {
   releaseWindow(fetches, transfer, key)
-  fetches.wakeMs = nowMs // there is room now
+  fetches.wakeMs = nowMs // window space is free
   const known = fetches.wants.byKey.get(key)
   if (known?.pending.get(transfer.from) !== transfer) return undefined
   known.pending.delete(transfer.from)
@@ -377,7 +377,7 @@ function forget(fetches: Fetches, known: Want, found: boolean): FetchAction[] {
   for (const transfer of pending.values()) {
     if (isNeeded(fetches, transfer)) continue
     dropTransfer(fetches, transfer)
-    fetches.wakeMs = 0 // there is room now, so look at once
+    fetches.wakeMs = 0 // window space is free, so schedule at once
     actions.push({ type: 'cancel-fetch', transfer: transfer.id })
   }
   if (read) actions.push({ type: 'read-over', key, found, tried })

@@ -6,9 +6,7 @@
  */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 
-/**
- * People count as served for this long after a request, ms: others may serve what they read next. A guess.
- */
+/** The node counts as busy for this long after a client request, ms: its next reads may go elsewhere. */
 const BUSY_MS = 3_000
 /** The longest rest, ms. On a slow link a block takes a minute, and a rest of two would help nobody. */
 const REST_MS_MAX = 1_000
@@ -32,14 +30,14 @@ export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean 
   return nowMs < busyUntilMs
 }
 
-/** This node is serving somebody a read or a write. */
+/** Records a client read or write. */
 export function noteServed(ration: RepairThrottle, nowMs: number): void {
   // what was begun at full speed is no piece, so no rest follows
   if (!isBusy(ration, nowMs) && ration.sinceMs !== undefined) ration.sinceMs = nowMs
   ration.busyUntilMs = nowMs + BUSY_MS
 }
 
-/** Notes whether repair has anything under way. After a piece has ended, it rests. */
+/** Tracks repair batches, and starts a pause when one ends. */
 export function updateThrottle(ration: RepairThrottle, underWay: boolean, nowMs: number): void {
   if (underWay) {
     ration.sinceMs ??= nowMs
@@ -53,9 +51,8 @@ export function updateThrottle(ration: RepairThrottle, underWay: boolean, nowMs:
 }
 
 /**
- * How many bytes repair may have under way, if the next block has this many known copies. 0: none now. What
- * people read also counts as under way if it belongs on this disk. So a piece need not wait until nothing is
- * under way.
+ * The repair window in bytes for a block with this many known replicas; 0 during a pause. Client reads of
+ * blocks that belong here also occupy it, so a batch need not wait for an empty window.
  */
 export function windowFor(ration: RepairThrottle, copies: number, nowMs: number): number {
   if (copies <= 1 || !isBusy(ration, nowMs)) return LIMITS.repairWindowBytes

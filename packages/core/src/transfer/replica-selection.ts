@@ -59,7 +59,7 @@ function pastHolders({ self }: Asker, holders: Holders, known: Want, first: read
   return readOrder(holders, slotOf(known.key)).filter(fresh)
 }
 
-/** The nearest member that has room, or the first of several. Not sorted, as most looks find none. */
+/** The lowest-latency member with window space. Not sorted, because most calls find none. */
 function nearestFree(asker: Asker, known: Want, peers: readonly PeerId[]): PeerId | undefined {
   let nearest: PeerId | undefined
   let atMs = Number.POSITIVE_INFINITY

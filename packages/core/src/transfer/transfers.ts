@@ -38,7 +38,7 @@ export function createTransfers(): Transfers {
   return { transfers: new Map(), loads: new Map(), repairing: 0, repairingBytes: 0, nextTransfer: 1 }
 }
 
-/** Takes room for a block of a transfer that is about to begin, so that the next look for room counts it. */
+/** Reserves window space for a block before its transfer starts, so that scheduling accounts for it. */
 export function reserveWindow(
   state: Transfers,
   { from, purpose, bytes }: { from: PeerId; purpose: FetchPurpose; bytes: number },
@@ -54,7 +54,7 @@ export function reserveWindow(
   }
 }
 
-/** Begins a transfer of blocks that have taken their room. */
+/** Starts a transfer of blocks whose window space is reserved. */
 export function beginTransfer(
   state: Transfers,
   { from, purpose, keys }: Pick<Transfer, 'from' | 'purpose' | 'keys'>,
@@ -67,7 +67,7 @@ export function beginTransfer(
   return transfer
 }
 
-/** A block was answered, or never will be: its room is free. */
+/** Releases the window space of a block that was answered or abandoned. */
 export function releaseWindow(state: Transfers, transfer: Transfer, key: BlockKey): void {
   const bytes = transfer.keys.get(key) ?? 0
   transfer.keys.delete(key)
@@ -81,7 +81,7 @@ export function releaseWindow(state: Transfers, transfer: Transfer, key: BlockKe
   if (transfer.keys.size === 0) state.transfers.delete(transfer.id)
 }
 
-/** The transfer is late, so it takes no more room in the window for repair. */
+/** Removes a late transfer from the repair window. */
 export function leaveWindow(state: Transfers, transfer: Transfer): void {
   if (transfer.purpose === 'read' || transfer.late) return
   transfer.late = true

@@ -8,7 +8,7 @@ import { actingHolders, type Holders, isFullEverywhere, writeOrder } from '../pl
 /** How many receipts a put waits for: N, a majority of N, or one. */
 export type Ack = 'all' | 'quorum' | 'one'
 
-/** How a reason begins that says that there is no room. */
+/** Prefix of a failure reason that means no free space. */
 export const FULL_MARK = 'full: '
 
 /** What came of asking a member. One that broke off is asked again if no other is left. */
@@ -28,7 +28,7 @@ export interface BlockWrite {
   takersVersion: number
 }
 
-/** What a block is put for, as far as it decides who is asked. */
+/** The properties of a put that determine its targets. */
 export interface Purpose {
   ack: Ack
   /** Whether the claims end. */

@@ -7,12 +7,12 @@ import type { DataConfig } from '../base/config.ts'
 import { createRtoEstimator, type RtoEstimator, recordGap, rtoMs } from './rto.ts'
 
 /**
- * Where all members are slow, as those of a machine that has too much to do, a member has twice as long as
- * half of them take, but not longer than this, ms. Else each stands in for each, and has still more to do.
+ * When all members are slow, the timeout is this multiple of their median, up to the cap below, ms. Otherwise
+ * each would stand in for the others and add to the overload.
  */
 const SLOW_FACTOR = 2
 const SLOW_MOST_MS = 10_000
-/** How much of the longest time that a member took remains with each answer: the half after some seven. */
+/** Decay of a member's peak response time per reply: a half-life of about seven replies. */
 const SLOW_KEPT = 0.9
 
 /** A silent member is not asked again for this long, ms. By then one that has stopped is known to be dead. */
@@ -26,7 +26,7 @@ export interface WriteTimeouts {
   lastHeardMs: number
   /** How long members take to answer now. */
   readonly pace: RtoEstimator
-  /** The longest that each member lately took, ms, and what half of them keep within. */
+  /** Each member's recent peak response time, ms, and the median of these. */
   readonly slowMs: Map<PeerId, number>
   usualMs: number
   /** Members that others stand in for, since when. They are asked last until they answer. */

@@ -87,7 +87,7 @@ export function createWrites(self: PeerId, config: Writes['config']): Writes {
 export interface PutRequest {
   put: number
   ack: Ack
-  /** Claims end, which takes no room, so full holders are told, too. */
+  /** The put writes tombstones, which need no free space, so full holders receive it too. */
   ends?: boolean
   /** `bytes`: the bytes are sent to each holder. Without them members can only claim what they have. */
   entries: readonly { key: BlockKey; replicas: number; bytes?: boolean }[]

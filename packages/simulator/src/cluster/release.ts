@@ -33,7 +33,7 @@ export function performRelease(cluster: Cluster, node: number, action: Action): 
   }
 }
 
-/** Notes the messages about letting go, for the checks. */
+/** Records release messages for the invariant checks. */
 export function noteWords(
   { words, nowMs }: Cluster,
   node: number,
@@ -46,8 +46,8 @@ export function noteWords(
 }
 
 /**
- * Whether a node that promised to keep its copy has since let it go itself, on the promises of others. It may
- * do so: the last to ask finds N members that are not letting go.
+ * Whether a promiser has since released its own replica on others' promises. That is allowed: the last to ask
+ * finds N members that are not releasing.
  */
 export function wentSince(all: readonly LetGo[], { key, promised, promisedMs }: LetGo, i: number): boolean {
   const givenMs = promisedMs[i] ?? Number.POSITIVE_INFINITY

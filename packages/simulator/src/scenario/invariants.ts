@@ -36,7 +36,7 @@ const SPARE_MS = 420_000
 /** A block that was deleted as garbage during a fetch is asked for six times more, up to 30 s apart. */
 const GIVE_UP_MS = 180_000
 
-/** A run broke a promise. */
+/** An invariant violation. */
 export class Broken extends Error {
   override readonly name = 'Broken'
 }
@@ -50,7 +50,10 @@ export function alwaysHolds(world: World): void {
   const { cluster } = world
   must(world.wrong.length === 0, () => world.wrong[0] ?? '')
   const [accused] = cluster.faults
-  must(accused === undefined, () => `${accused?.by} says that ${accused?.of} lied: ${accused?.kind}`)
+  must(
+    accused === undefined,
+    () => `node ${accused?.by} convicted the honest node ${accused?.of}: ${accused?.kind}`
+  )
   for (const { node, key, isGood } of cluster.reads) {
     must(isGood, () => `${node} was given wrong bytes as ${key}`)
   }
@@ -61,7 +64,10 @@ export function alwaysHolds(world: World): void {
     if (record.settled === undefined) continue
     for (const { receipts, wanted, reason, key } of record.settled) {
       must(new Set(receipts).size === receipts.length, () => `two receipts of one member for ${key}`)
-      must(reason !== undefined || receipts.length >= wanted, () => `${key} is short and nobody says why`)
+      must(
+        reason !== undefined || receipts.length >= wanted,
+        () => `${key} has too few receipts and no reason`
+      )
     }
     if (world.ends.has(record)) continue
     for (const { key, receipts } of record.settled) {
@@ -95,14 +101,14 @@ function isChanged({ cluster, puts, looked }: World): boolean {
 function keepersHold(world: World, record: World['puts'][0]['record'], key: BlockKey): void {
   for (const node of keepersOf(world, record, key)) {
     const block = diskOf(world.cluster, node).blocks.get(key)
-    must(block !== undefined, () => `${node} answers for ${key}, lost nothing, and does not have it`)
+    must(block !== undefined, () => `node ${node} lost ${key} without a fault`)
     const claim = record.claims.get(key)
     const has = block?.claims.some(({ claimant }) => claimant === claim?.claimant)
-    must(has === true, () => `${node} answers for a claim on ${key} that it lacks`)
+    must(has === true, () => `node ${node} lost a claim on ${key} without a fault`)
   }
 }
 
-/** Judges the copies that were let go of since the last look. */
+/** Checks the replicas released since the last check. */
 function promisesHold(world: World): void {
   const { cluster, letGo } = world
   for (; letGo.judged < cluster.letGo.length; letGo.judged++) {
@@ -111,20 +117,20 @@ function promisesHold(world: World): void {
   }
 }
 
-/** What is wrong with the copies that were let go of so far. */
+/** Violations among all releases so far. */
 export function brokenPromises(world: World): string[] {
   return world.cluster.letGo.flatMap((gone) => brokenBy(world, gone))
 }
 
 /**
- * A copy may be let go of only on N promises of others. Whoever promised must still have its own copy, unless
- * a fault took it, or the node left, or let it go on later promises of others.
+ * A release needs N promises from others. Each promiser must still have its replica, unless a fault destroyed
+ * it, the node left, or it released the replica on later promises.
  */
 function brokenBy(world: World, gone: LetGo): string[] {
   const { cluster, taken, rotted, left } = world
   const { node, key, atMs, replicas, promised } = gone
   const others = new Set(promised.filter((other) => other !== node))
-  if (others.size < replicas) return [`${node} let ${key} go on the word of ${[...others]}`]
+  if (others.size < replicas) return [`node ${node} released ${key} with too few promises: ${[...others]}`]
   const broke = promised.filter((other, i) => {
     if (diskOf(cluster, other).blocks.get(key)?.corrupt === false || left.has(other)) return false
     const id = `${other} ${key}`
@@ -180,7 +186,7 @@ export function finallyHolds(world: World): void {
   surplusIsTrimmed(world, core)
   garbageIsCollected(world)
   quiesces(world, core)
-  must(deathsOf(world, core) === deaths, () => 'one that is up was buried though nothing was wrong')
+  must(deathsOf(world, core) === deaths, () => 'a live node was declared dead without a fault')
   alwaysHolds(world)
 }
 
@@ -297,7 +303,7 @@ function keepsSpares({ scenario }: World): boolean {
   return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SPARE_MS
 }
 
-/** Copies beyond N must be let go of. Where they are kept for long, that is when somebody needs the room. */
+/** Surplus replicas must be trimmed; with a long retention, on `gc --now`. */
 function surplusIsTrimmed(world: World, core: readonly number[]): void {
   const { cluster, scenario } = world
   if (keepsSpares(world)) for (const node of core) feed(cluster, node, { type: 'collect-now' })
@@ -307,7 +313,7 @@ function surplusIsTrimmed(world: World, core: readonly number[]): void {
   must(spare() === 0, () => `${spare()} blocks have more than ${wanted} copies, and keep them`)
 }
 
-/** What nobody wants any more must be deleted everywhere and for good, and nothing else with it. */
+/** Unclaimed blocks must be collected everywhere and permanently, and no others. */
 function garbageIsCollected(world: World): void {
   // the end of a claim may still be on its way
   const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
@@ -317,10 +323,10 @@ function garbageIsCollected(world: World): void {
   const after = heldKeys(world)
   must(
     before.every((key) => after.has(key)),
-    () => 'a block that somebody wants went as garbage'
+    () => 'a claimed block was garbage-collected'
   )
   const [undone] = undoneEnds(world)
-  must(undone === undefined, () => `${undone} was ended, and is wanted again`)
+  must(undone === undefined, () => `${undone} was resurrected after its tombstone`)
 }
 
 /** Every holder of a block must know every reason for which it is kept. */
@@ -328,7 +334,7 @@ function claimsAreEverywhere(world: World, core: readonly number[]): void {
   const { cluster } = world
   const differs = () => [...heldKeys(world)].filter((key) => !haveSameClaims(world, key, core))
   runUntil(cluster, 60_000, () => differs().length === 0, 1_000)
-  must(differs().length === 0, () => `${differs().length} blocks are kept for different reasons`)
+  must(differs().length === 0, () => `holders disagree on the claims of ${differs().length} blocks`)
 }
 
 function haveSameClaims(world: World, key: BlockKey, core: readonly number[]): boolean {
@@ -346,7 +352,7 @@ function haveSameClaims(world: World, key: BlockKey, core: readonly number[]): b
   return new Set(texts).size <= 1
 }
 
-/** Nothing may leak, and nobody may go on moving blocks or asking for lists. */
+/** The network must become quiescent: no leaks, no block transfers and no listings. */
 function quiesces(world: World, core: readonly number[]): void {
   const { cluster } = world
   runTo(cluster, cluster.nowMs + 70_000) // puts and silent transfers have ended by now

@@ -47,7 +47,7 @@ export interface World {
   readonly wrong: string[]
   /** The time at which everything has arrived that was sent on slow links before a calm. */
   carriedMs: number
-  /** The copies that were let go of, by key, with how many are listed here and how many were judged. */
+  /** Released replicas by key, with the numbers indexed and checked so far. */
   readonly letGo: { byKey: Map<BlockKey, LetGo[]>; seen: number; judged: number }
   /** What the checks saw last: the disks, their versions, and how much clients had been told. */
   readonly looked: { disks: SimulatedDisk[]; versions: number[]; told: number }
@@ -195,9 +195,9 @@ export function exchangeDisk(world: World, node: number, backup: SimulatedDisk |
 export const PROMISE_AGE_MS = 60_000
 
 /**
- * Who must have a block that was acknowledged. These are the nodes that signed for it, or that held it when
- * it last had N copies. Where one of them let its copy go, those that promised it to keep theirs take its
- * place. Nodes from which a fault has since taken the block are left out.
+ * The nodes that must have an acknowledged block: those that signed a receipt, or held it when it last had N
+ * replicas. A node that released its replica is replaced by its promisers. Nodes that lost the block to a
+ * fault are excluded.
  */
 export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
   const { settled, startedMs, signedMs } = record
@@ -224,10 +224,7 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
   return [...sinceMs].filter(keeps).map(([node]) => node)
 }
 
-/**
- * Who keeps a copy in place of one that was let go of, and since when. These are the nodes that promised to.
- * Where one of those has let its own copy go since, the nodes that promised it take its place.
- */
+/** The nodes that took over a released replica, and since when: its promisers, followed transitively. */
 function keepingFor(all: readonly LetGo[], i: number): [number, number][] {
   const { promised, promisedMs } = all[i] as LetGo
   return promised.flatMap((node, k) => {
@@ -266,7 +263,7 @@ function isLost(
   )
 }
 
-/** The copies of a block that were let go of, in order. */
+/** The releases of a block, in order. */
 export function letGoOf({ cluster, letGo }: World, key: BlockKey): readonly LetGo[] {
   for (; letGo.seen < cluster.letGo.length; letGo.seen++) {
     const one = cluster.letGo[letGo.seen] as LetGo
