@@ -123,7 +123,7 @@ export interface Core {
   restDueMs: number
   /** The placement version at the last full pass over the data modules. */
   passVersion: number
-  /** The incarnation of each living member. Another one means that it may have restarted. */
+  /** The incarnation of each live member. Another one means that it may have restarted. */
   readonly lives: Map<PeerId, number>
   /** Requests received from each member in the current second. */
   readonly asked: Map<PeerId, number>

@@ -94,10 +94,10 @@ export function seatScene({ holders, membership, auditing, reconciler }: Core): 
   }
 }
 
-/** Audits without an answer after which a member that never answered one is not vouched for. A guess. */
+/** Audits without an answer after which a member that never answered one is not vouched for. An estimate. */
 const SILENT_MAX = 4
 
-/** In a public network: how long what this member put would stay if it were away from now on, ms. */
+/** In a public network: how long what this member put would stay if it were offline from now on, ms. */
 export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | undefined {
   return rounds && Math.round(ownLeaseMs(rounds, steppedMs - stalledMs))
 }

@@ -21,7 +21,7 @@ import { SEAT_MESSAGES, type SeatMessage } from './seats/messages.ts'
 /**
  * The version of everything that nodes say to each other. Both ends must have the same.
  * 2: comparing only tells what differs, repairs are fetched, surveys count by copies.
- * 3: ended claims are compared only if all have ended, and are told with their age.
+ * 3: tombstones are compared only if all have ended, and are sent with their age.
  */
 export const PROTOCOL_VERSION = 3
 /** Any message, encoded. */

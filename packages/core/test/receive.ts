@@ -7,7 +7,7 @@ import { peer } from './support/data.ts'
 
 const hearing = suite('hearing')
 
-hearing('who is not a living member is not heard on data', () => {
+hearing('who is not a live member is not heard on data', () => {
   const one = newCore()
   const survey: Message = { type: 'survey', token: 1, without: [] }
   assert.equal(sends(hear(one, 1, survey)), [])

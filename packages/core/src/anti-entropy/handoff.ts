@@ -29,7 +29,7 @@ export function unsettle({ strays }: Reconciler, id: PeerId): void {
   for (const { settled } of strays.values()) settled.delete(id)
 }
 
-/** What a member said that it has is offered to it again after this, in case it has lost it. A guess. */
+/** What a member said that it has is offered to it again after this, in case it has lost it. An estimate. */
 const SETTLED_MS = 300_000
 
 /**

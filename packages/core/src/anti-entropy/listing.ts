@@ -26,7 +26,7 @@ const LISTING_TIMEOUT_MS = 5_000
 /**
  * Blocks that a listing found missing are being fetched. Their slot is not listed again within this, unless
  * it changes, ms. Long enough to fetch thousands of blocks, and short enough for a block that repair has
- * dropped. A guess.
+ * dropped. An estimate.
  */
 const LISTED_MS = 5_000
 /** A member names the keys that it has only if the other has this many, and it lacks at most half. */

@@ -113,7 +113,7 @@ export const COMPARE_MESSAGES = {
   list: tagged(24, { nonce: varint, slots: list(asked, LIMITS.slotsListed) }),
   /** A page of each slot: the keys after the one that was asked for, and where to go on if there are more. */
   listing: tagged(25, { pages: list(page, LIMITS.pagesPerMessage) }),
-  /** "I have spare copies of these. Do you have all of them?" */
+  /** "I have surplus replicas of these. Do you have all of them?" */
   offer: tagged(26, { summaries: list(summary, LIMITS.slotsPerMessage) }),
   /** "I have all that you offered there, by these fingerprints." */
   settled: tagged(27, { summaries: list(summary, LIMITS.slotsPerMessage) })

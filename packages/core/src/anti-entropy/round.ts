@@ -28,9 +28,11 @@ import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type 
 import { notePeerCount } from './recent-writes.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** After this, ms, a member is asked again for all differences, even if its root is the same. A guess. */
+/** After this, ms, a member is asked again for all differences, even if its root is the same. An estimate. */
 const KNOWN_MS = 30_000
-/** A member with more blocks in a slot waits this long for the other to ask, ms. Above a round. A guess. */
+/**
+ * A member with more blocks in a slot waits this long for the other to ask, ms. Above a round. An estimate.
+ */
 const MORE_MS = 1_000
 /**
  * Time for a tombstone to reach the other holders before their extra blocks are listed, ms. A loaded machine

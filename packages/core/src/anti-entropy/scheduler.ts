@@ -36,7 +36,7 @@ export function turnAt({
   return Math.max(nextTurnMs, lastTurnMs + Math.floor(REST_MS_PER_PLACE * placesRead))
 }
 
-/** How many times longer a member that differs counts as having waited. A guess. */
+/** How many times longer a member that differs counts as having waited. An estimate. */
 const DIFFERING_WEIGHT = 4
 
 /** The longest time until a member that differs has its turn among this many, ms. */

@@ -25,7 +25,7 @@ export interface Peer {
   /** Places that changed here since we last compared them with this member, and our version then. */
   readonly changed: Map<Place, number>
   readonly digests: Uint8Array
-  /** Groups whose digest must be worked out again. While `digested` is false, that is every group. */
+  /** Groups whose digest must be computed again. While `digested` is false, that is every group. */
   readonly outdated: Set<number>
   digested: boolean
   root: string | undefined

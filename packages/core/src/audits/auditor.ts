@@ -25,7 +25,7 @@ import { type Hold, type Proof, type Range, readHold, readProof } from './statem
 
 /** Blocks of one round. The head of this file says what they show. */
 export const ROUND_BLOCKS = 16
-/** Other holders that are told of one statement: with 700 bytes each, most of what a round costs. */
+/** Other holders that receive one statement: with 700 bytes each, most of what a round costs. */
 const WITNESSES_MAX = 8
 /** From telling them to the challenge, ms. Above the p99 of a control message. */
 const WITNESS_LEAD_MS = 500
@@ -244,7 +244,7 @@ function draw(
   return true
 }
 
-/** The other member signed what it holds. Others are told, and our own copies give the challenge. */
+/** The other member signed what it holds. It is forwarded, and our own copies give the challenge. */
 export function onHold(
   audits: Audits,
   faults: Faults,

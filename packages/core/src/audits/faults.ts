@@ -44,7 +44,7 @@ const CASES_MAX = 256
 /** Members that one accuser is believed about without proof, and accusations checked at a time. */
 const UNPROVEN_MAX = 4
 const CHECKS_MAX = 16
-/** A fault is forgotten after this, ms. A day: an audit finds it again within the hour. A guess. */
+/** A fault is forgotten after this, ms. A day: an audit finds it again within the hour. An estimate. */
 const FAULT_MS = 86_400_000
 
 interface Watched {
@@ -225,7 +225,7 @@ export function faultsDeadline({ cases, found }: Faults): number {
   return next
 }
 
-/** This member found the fault itself. It is recorded, and the other members are told. */
+/** This member found the fault itself. It is recorded, and it is broadcast. */
 export function convict(
   faults: Faults,
   view: View,

@@ -61,7 +61,7 @@ export type AuditAction =
     }
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /**
-   * Draw a nonce and a range of each block, and work out what the holder must answer from our own verified
+   * Draw a nonce and a range of each block, and compute what the holder must answer from our own verified
    * copies; answer with `challenge-made`.
    */
   | { type: 'make-challenge'; token: number; holder: PeerId; items: { key: BlockKey; size: number }[] }

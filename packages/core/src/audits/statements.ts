@@ -142,7 +142,7 @@ export function rangeOf(key: BlockKey, size: number, at: number): Range {
   return { key, offset: Math.floor(at * (size - length + 1)), length }
 }
 
-/** The digest of a range, worked out from the whole block. Undefined if the block has no such range. */
+/** The digest of a range, computed from the whole block. Undefined if the block has no such range. */
 export function proveRange(
   asked: { nonce: Uint8Array; holder: PeerId } & Range,
   block: Uint8Array,

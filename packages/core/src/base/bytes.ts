@@ -90,7 +90,7 @@ export function fromHex(hex: string): Uint8Array {
 }
 
 /**
- * Writes the bytes that the digits stand for into `into`, which must have room for them.
+ * Writes the bytes that the digits stand for into `into`, which must have space for them.
  * @throws RangeError as `fromHex`
  */
 export function putHex(into: Uint8Array, from: number, hex: string): void {
@@ -99,7 +99,7 @@ export function putHex(into: Uint8Array, from: number, hex: string): void {
   }
 }
 
-/** By a character's code. In a hash no processor can foresee whether a letter comes next. */
+/** By a character's code. In a hash no CPU can foresee whether a letter comes next. */
 const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(code))
 
 /** The value of one digit. @throws RangeError as `fromHex` */

@@ -129,7 +129,7 @@ export const DEFAULTS = {
    * 10,000 members, where tables always differ somewhere.
    */
   exchangeIntervalMs: 1_000,
-  /** Between attempts to reach a random dead member, so that a healed partition rejoins. A guess. */
+  /** Between attempts to reach a random dead member, so that a healed partition rejoins. An estimate. */
   retryDeadMs: 5_000,
   /** Time after which a dead member is forgotten. If it returns later, it is a new member. */
   forgetMs: 7 * 24 * 3_600_000,

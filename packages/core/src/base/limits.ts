@@ -84,7 +84,7 @@ export const DATA_LIMITS = {
   /** The same for members without batch support, and the size of one message to them. */
   collectPerMember: 128,
   collectKeys: 32,
-  /** Blocks with ended claims: on one page of the disk's answer, and remembered. */
+  /** Blocks with tombstones: on one page of the disk's answer, and remembered. */
   endedListed: 1_024,
   endedKnown: 65_536,
   /** Blocks whose claims are to be asked of one member: waiting, and in one request. */

@@ -355,7 +355,7 @@ export function isEnded(claims: readonly Pick<HeldClaim, 'live'>[]): boolean {
 }
 
 /**
- * The claims by which holders compare a block: its live ones, or all if every one has ended. An ended claim
+ * The claims by which holders compare a block: its live ones, or all if every one has ended. A tombstone
  * beside a live one does not matter, so a member that dropped it does not differ from one that still has it.
  */
 export function comparedClaims<C extends Pick<HeldClaim, 'live'>>(claims: readonly C[]): readonly C[] {

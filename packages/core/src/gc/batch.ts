@@ -76,7 +76,7 @@ export function createBatching(): Batching {
   return { by: new Map(), triedMs: new Map(), parts: new Map() }
 }
 
-/** A member that leaves so many questions without an answer may run an older version by now. A guess. */
+/** A member that leaves so many questions without an answer may run an older version by now. An estimate. */
 const SILENT_MAX = 3
 /** Between empty questions to a member that does not answer them, ms: it logs that it can't read them. */
 const PROBE_MS = 600_000

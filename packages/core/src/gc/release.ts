@@ -36,7 +36,7 @@ export const LIFE_BYTES = 8
 const number = { life: hex(LIFE_BYTES), attempt: varint }
 
 export const RELEASE_MESSAGES = {
-  /** "I have spare copies of these. Do you keep yours?" */
+  /** "I have surplus replicas of these. Do you keep yours?" */
   release: tagged(50, { ...number, copies: list(copyCodec, LIMITS.releaseKeys) }),
   /** "I keep these." */
   promise: tagged(51, { ...number, keys: list(blockKeyCodec, LIMITS.releaseKeys) })

@@ -47,7 +47,7 @@ export type SurplusAction =
 export interface Surplus {
   readonly config: DataConfig
   readonly releases: Releases
-  /** Since when this member has spare copies of each place. */
+  /** Since when this member has surplus replicas of each place. */
   readonly sinceMs: Map<Place, number>
   /** Places with a copy that was not promised, and until when they are left alone. */
   readonly restUntilMs: Map<Place, number>
@@ -130,7 +130,7 @@ function scanSoon(state: Surplus, nowMs: number): void {
   state.nextTurnMs = Math.min(state.nextTurnMs, nowMs + state.config.releaseIntervalMs)
 }
 
-/** How long a spare copy is kept, ms. */
+/** How long a surplus replica is kept, ms. */
 function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Surplus): number {
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }
@@ -139,14 +139,14 @@ function rest(state: Surplus, place: Place, nowMs: number): void {
   state.restUntilMs.set(place, nowMs + state.config.releaseRetryMs)
 }
 
-/** Notes since when each place has spare copies. */
+/** Notes since when each place has surplus replicas. */
 function note({ sinceMs, restUntilMs }: Surplus, { strays }: Reconciler, nowMs: number): void {
   for (const place of strays.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
   for (const place of sinceMs.keys()) if (!strays.has(place)) sinceMs.delete(place)
   for (const [place, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(place)
 }
 
-/** Whether some spare copies were kept for long enough. */
+/** Whether some surplus replicas were kept for long enough. */
 function isAnyDue(state: Surplus, { strays }: Reconciler, nowMs: number): boolean {
   const leastMs = retentionMs(state)
   for (const place of strays.keys()) if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true

@@ -162,7 +162,7 @@ function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: nu
     })
     keys.push(one)
   }
-  // An array that grew has room for 16 more, and there may be 100,000 slots.
+  // An array that grew has space for 16 more, and there may be 100,000 slots.
   if (keys.length > 0) bySlot.set(slot, keys.slice())
   else bySlot.delete(slot)
 }

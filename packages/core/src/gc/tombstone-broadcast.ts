@@ -65,7 +65,7 @@ function isBroadcastRound(round: number): boolean {
   return (round & (round - 1)) === 0
 }
 
-/** Takes a page. Returns the blocks whose ended claims can be dropped. */
+/** Takes a page. Returns the blocks whose tombstones can be dropped. */
 export function noteCollected(
   telling: Broadcast,
   around: SyncContext & { config: DataConfig },

@@ -1,5 +1,5 @@
 /**
- * Tombstone expiry. An ended claim is dropped after `keepEndedMs`, counted from when this member learned of
+ * Tombstone expiry. A tombstone is dropped after `keepEndedMs`, counted from when this member learned of
  * it, provided that anti-entropy shows the slot in sync with all its holders.
  * Dropping a tombstone early loses no data, but a member that was offline for longer still has the live
  * claim, and brings the deleted block back.
@@ -13,7 +13,7 @@ import { actingHolders, type Holders } from '../placement/holders.ts'
 import { placeOf } from '../placement/place.ts'
 import type { Copy } from './release.ts'
 
-/** A block with ended claims, and for how long at least all have ended, as far as this member knows. */
+/** A block with tombstones, and for how long at least all have ended, as far as this member knows. */
 export interface EndedCopy extends Copy {
   forMs: number
 }

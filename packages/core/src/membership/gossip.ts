@@ -149,7 +149,7 @@ export function accuse(state: Membership, said: Omit<Accusation, 'type'>, nowMs:
 
 type Accusation = Extract<Rumour, { type: 'suspect' }>
 
-/** How many members on average probe a member that is accused: enough to confirm it. A guess. */
+/** How many members on average probe a member that is accused: enough to confirm it. An estimate. */
 const CHECKERS = 4
 
 export function declareDead(
@@ -241,7 +241,7 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   state.keepDueMs = Math.min(state.keepDueMs, isFirst ? nowMs : dueMs)
 }
 
-/** Changes come in groups. The members are written to disk this long after the first, ms. A guess. */
+/** Changes come in groups. The members are written to disk this long after the first, ms. An estimate. */
 const KEEP_AFTER_MS = 1_000
 
 /** Clears a suspicion and stops gossiping it. */

@@ -26,7 +26,7 @@ export function createJoining(lookDueMs: number): Joining {
  * How much less often an address is dialled once this member has joined, as multiples of `joinRetryMaxMs`:
  * one that no member has, and one of a peer that no member knows. They are never given up, because members
  * that started on two sides of a cut have never met, and nothing else brings them together. A peer's address
- * may be long outdated. Guesses.
+ * may be long outdated. Estimates.
  */
 const JOINED_FACTOR = { address: 1, found: 10 }
 
@@ -178,7 +178,7 @@ function waitMs({ config }: Membership, { peer, tries }: Candidate, joined: bool
   return Math.min(config.joinRetryMaxMs * factor, config.joinRetryMs * 2 ** Math.min(tries, 30))
 }
 
-/** Whether a living member has this address. Then it is not dialled, but kept for when we are alone. */
+/** Whether a live member has this address. Then it is not dialled, but kept for when we are alone. */
 function isKnown({ table }: Membership, addresses: readonly string[]): boolean {
   return table.living.some((id) => {
     const own = table.known.get(id)?.member.addresses ?? []

@@ -163,7 +163,7 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   ping(state, target, seq)
 }
 
-/** In a network of up to this many members SWIM's k is enough. A guess. */
+/** In a network of up to this many members SWIM's k is enough. An estimate. */
 const HELPED_MEMBERS = 100
 /** For every so many times more members, one more helper is asked. At 10 % loss one in three fails. */
 const HELPER_FACTOR = 3

@@ -16,17 +16,17 @@ import { drawSome } from './table.ts'
 /** The zone of all members that nobody can dial. */
 export const BEHIND_ROUTER = 'behind a router'
 
-/** Members that are asked to dial us, or all who are connected if they are fewer. A guess. */
+/** Members that are asked to dial us, or all who are connected if they are fewer. An estimate. */
 const ASKED = 5
 /** Members that are asked to pass a call on. */
 const CALLED = 3
-/** A member that started asks once it has met some, ms. A guess. */
+/** A member that started asks once it has met some, ms. An estimate. */
 const FIRST_MS = 3_000
 /** For the answers of a round, ms: a dial may take 10 s, and everybody may be busy. */
 const ANSWERS_MS = 20_000
 /** Before a second round, so that a moment of overload does not decide, and after a new member came, ms. */
 const PAUSE_MS = 12_000
-/** Between rounds once it is clear, ms. Routers and addresses seldom change. A guess. */
+/** Between rounds once it is clear, ms. Routers and addresses seldom change. An estimate. */
 const REST_MS = 600_000
 /** Consecutive rounds that must agree before the zone changes, because that moves blocks. */
 const ROUNDS = 2

@@ -17,7 +17,7 @@ export interface KeptMember {
   /** In a public network: how long it is known, ms, and where, if it was vouched for. */
   knownMs?: number | undefined
   range?: string | undefined
-  /** The same of one that is away: for how long it took part, and for how long it has been away, ms. */
+  /** The same of one that is offline: for how long it took part, and for how long it has been offline, ms. */
   tookPartMs?: number | undefined
   awayMs?: number | undefined
 }

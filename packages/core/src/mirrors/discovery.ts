@@ -14,13 +14,13 @@ const MIRROR_TTL_MS = 35_000
 /** A reader's reporting interval and its TTL, ms. */
 export const HEAT_MS = 5_000
 const READS_TTL_MS = 15_000
-/** How many blocks read within `HEAT_MS` are worth a mirror: ten files, or 10 MiB, a second. A guess. */
+/** How many blocks read within `HEAT_MS` are worth a mirror: ten files, or 10 MiB, a second. An estimate. */
 export const HOT_BLOCKS = 50
 /** Mirrors on demand of one ref. */
 const MIRRORS_MOST = 16
 /** Cap on one reader's reported blocks, so that it cannot summon many mirrors. */
 const READER_BLOCKS_MAX = 4 * HOT_BLOCKS
-/** Refs that are remembered, and members for each, at 100 bytes each. Guesses. */
+/** Refs that are remembered, and members for each, at 100 bytes each. Estimates. */
 const REFS_MAX = 4_096
 const PEERS_MAX = 64
 /** Mirrors of one ref, and refs, in one message. */

@@ -10,7 +10,7 @@ import type { RefEntry } from '../refs/rules/entry.ts'
 import { compareRefs, type RefRecord } from '../refs/rules/record.ts'
 import { keptRoots } from '../refs/rules/retention.ts'
 
-/** Mirrors on one member. Each asks for its ref several times within its lag. A guess. */
+/** Mirrors on one member. Each asks for its ref several times within its lag. An estimate. */
 export const MIRRORS_MAX = 64
 /** How far behind a mirror may be unless another lag is asked for, ms. */
 export const MIRROR_LAG_MS = 5_000
@@ -23,7 +23,7 @@ const POLL_TIMEOUT_MS = 10_000
 /** A root that could not be fetched is tried again after this, then after twice this, up to the other, ms. */
 const RETRY_MS = 1_000
 const RETRY_MS_MAX = 60_000
-/** How long a mirror on demand stays after its ref was last read often, ms. A guess. */
+/** How long a mirror on demand stays after its ref was last read often, ms. An estimate. */
 export const MIRROR_LEASE_MS = 600_000
 /** For how many updates it is remembered when they were first seen. The lag is counted from that. */
 const SEEN_MAX = 64

@@ -24,7 +24,7 @@ interface Standing {
 export interface Holders {
   readonly repairDelayMs: number
   readonly placement: Placement
-  /** Who counts in a public network. Undefined in others, where every living member does. */
+  /** Who counts in a public network. Undefined in others, where every live member does. */
   seating: Seating | undefined
   /** Members that hold copies which are not counted, until they have a seat. */
   readonly newcomers: Placement
@@ -36,12 +36,12 @@ export interface Holders {
   version: number
   /** Acting holders by N and then by slot. Emptied when `version` rises. */
   readonly cache: Map<number, (readonly PeerId[])[]>
-  /** Living members that take part, in the order in which they became known. Undefined until asked for. */
+  /** Live members that take part, in the order in which they became known. Undefined until asked for. */
   living: readonly PeerId[] | undefined
 }
 
 /**
- * How much of each slot's order is kept. A longer one is worked out from all members, and peers choose the
+ * How much of each slot's order is kept. A longer one is computed from all members, and peers choose the
  * slots that we look up.
  */
 const DEPTH = REPLICAS_MAX + LIMITS.standIns
@@ -200,7 +200,7 @@ export function onlyCounted(holders: Holders, ids: readonly PeerId[]): readonly 
   return isEach ? ids : ids.filter((id) => !isUncounted(holders, id))
 }
 
-/** The living members that take part in placement. */
+/** The live members that take part in placement. */
 export function livingMembers(holders: Holders): readonly PeerId[] {
   holders.living ??= [...holders.standing].filter(([, { living }]) => living).map(([id]) => id)
   return holders.living
@@ -212,7 +212,7 @@ export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number):
   return own?.living === true && !own.full && actingHolders(holders, slot, n).includes(id)
 }
 
-/** The living members that must hold this slot's blocks of N copies, the first in the order first. */
+/** The live members that must hold this slot's blocks of N copies, the first in the order first. */
 export function actingHolders(holders: Holders, slot: number, n: number): readonly PeerId[] {
   let slots = holders.cache.get(n)
   if (slots === undefined) {

@@ -39,7 +39,7 @@ function logOfMantissa(x: number): number {
   return Math.floor((log + 1) / 2) // one extra bit was worked out, for rounding
 }
 
-/** log2(1 + i / STEPS), rounded. Worked out when it is first needed: most commands place nothing. */
+/** log2(1 + i / STEPS), rounded. Computed when it is first needed: most commands place nothing. */
 let logs: Int32Array | undefined
 
 function logsOfSteps(): Int32Array {

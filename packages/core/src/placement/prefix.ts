@@ -19,7 +19,7 @@ export interface Prefix {
   complete: boolean
 }
 
-/** Works out as much of the order as there is room for, by adding one member after the other. */
+/** Computes as much of the order as fits, by adding one member after the other. */
 export function fillPrefix(roster: Roster, prefix: Prefix): void {
   const { costs, ranks, weights, members } = roster
   const { list, from } = prefix
@@ -90,7 +90,7 @@ export function leavePrefix(roster: Roster, prefix: Prefix, place: number): void
   writeSorted(roster, prefix, left)
 }
 
-/** Works out the cost and the rank of the member at a place. */
+/** Computes the cost and the rank of the member at a place. */
 function rate(roster: Roster, prefix: Prefix, place: number): void {
   const index = prefix.list[place] as number
   scoreOne(roster, index, prefix.seed)
@@ -183,7 +183,7 @@ function displace(
   writeSorted(roster, prefix, kept)
 }
 
-/** Sorts by insertion (the members are few and nearly in order), and keeps as many as there is room for. */
+/** Sorts by insertion (the members are few and nearly in order), and keeps as many as fit. */
 function writeSorted(roster: Roster, prefix: Prefix, indexes: number[]): void {
   for (let i = 1; i < indexes.length; i++) {
     const index = indexes[i] as number

@@ -93,13 +93,13 @@ export function onSeats(
   answer.whole = last
 }
 
-/** One that was asked says who is away. Those that run an older version say nothing of it. */
+/** One that was asked says who is offline. Those that run an older version say nothing of it. */
 export function onAbsences({ asked }: Bootstrap, from: PeerId, told: readonly Absence[]): void {
   const answer = asked.get(from)
   if (answer !== undefined) answer.absences.push(...told.slice(0, NAMED_MAX - answer.absences.length))
 }
 
-/** Who is away, and for how long, as most of those said that were asked and named anybody. */
+/** Who is offline, and for how long, as most of those said that were asked and named anybody. */
 export function absencesLearned({ asked }: Bootstrap): Absence[] {
   const lists = [...asked.values()].map(({ absences }) => absences).filter(({ length }) => length > 0)
   return agreeOn(lists, ({ awayMs }) => awayMs)

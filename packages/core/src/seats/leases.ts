@@ -9,11 +9,11 @@ import type { PeerId } from '../base/block.ts'
 import { type Absence, LAPSED_MAX } from './messages.ts'
 import type { SeatRules } from './rules.ts'
 
-/** Owners that are away, and are remembered. Twice the number of members that Cairn is made for. */
+/** Owners that are offline, and are remembered. Twice the number of members that Cairn is made for. */
 const AWAY_MAX = 20_000
 /** The part of them that stays when there are too many. */
 const AWAY_KEPT = 0.75
-/** How often in the shortest lease each member looks who is away, and tells. */
+/** How often in the shortest lease each member looks who is offline, and tells. */
 export const CHECKS_PER_LEASE = 30
 /** What a member said counts for so many looks, and so does what was found on this disk. */
 const REPORT_TTL_CHECKS = 3
@@ -56,7 +56,7 @@ export function ownerCame({ away }: Leases, id: PeerId): void {
   away.delete(id)
 }
 
-/** An owner is not there. If that was known, it has been away since then. */
+/** An owner is not there. If that was known, it has been offline since then. */
 export function ownerWent({ away }: Leases, id: PeerId, knownSinceMs: number, nowMs: number): void {
   if (away.has(id)) return
   away.set(id, { knownSinceMs, sinceMs: nowMs, claimedMs: nowMs })
@@ -73,13 +73,13 @@ export function ownerClaims({ away }: Leases, id: PeerId, nowMs: number): void {
   if (one !== undefined) one.claimedMs = nowMs
 }
 
-/** Whether an owner has been away for longer than its lease. */
+/** Whether an owner has been offline for longer than its lease. */
 export function isExpired({ away, rules }: Leases, id: PeerId, nowMs: number): boolean {
   const one = away.get(id)
   return one !== undefined && nowMs - one.sinceMs >= leaseMs(rules, one.sinceMs - one.knownSinceMs)
 }
 
-/** Everybody whose lease is over, those first that have been away for longest. */
+/** Everybody whose lease is over, those first that have been offline for longest. */
 export function allExpired(leases: Leases, nowMs: number): PeerId[] {
   const over = [...leases.away].filter(([id]) => isExpired(leases, id, nowMs))
   return over.sort(([, a], [, b]) => a.sinceMs - b.sinceMs).map(([id]) => id)
@@ -141,7 +141,7 @@ export function hasReportedExpiry({ said }: Leases, by: PeerId, owner: PeerId): 
   return said.get(by)?.over.has(owner) === true
 }
 
-/** What this member has counted, as it is told to others and kept for the next start. */
+/** What this member has counted, as it is sent to others and kept for the next start. */
 export function absences({ away }: Leases, nowMs: number): Absence[] {
   return [...away].map(([id, { knownSinceMs, sinceMs }]) => {
     return { id, tookPartMs: Math.round(sinceMs - knownSinceMs), awayMs: Math.round(nowMs - sinceMs) }

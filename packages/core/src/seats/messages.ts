@@ -37,7 +37,7 @@ const range: Codec<string> = {
 }
 
 /**
- * The longest age that is told, ms. Members go on counting from it, and then must still be able to tell it.
+ * The longest age on the wire, ms. Members go on counting from it, and then must still be able to encode it.
  */
 export const AGE_MAX_MS = 2 ** 48
 
@@ -62,7 +62,7 @@ export type Voucher = Readonly<Decoded<typeof voucher>>
 
 export const vouchersCodec = list(voucher, VOUCHERS_PER_MESSAGE)
 
-/** Bytes of the reports in one message: room for one with as many vouchers as it may have. */
+/** Bytes of the reports in one message: enough for one with as many vouchers as it may have. */
 export const REPORTS_BYTES = 60_000
 /** None is shorter than 60 bytes. */
 const REPORTS_MAX = 1_000
@@ -84,7 +84,7 @@ export const REPORT_BYTES = 160
 
 const absence = struct({
   id: peerIdCodec,
-  /** How long the owner of claims took part, and for how long it has been away since, ms. */
+  /** How long the owner of claims took part, and for how long it has been offline since, ms. */
   tookPartMs: age,
   awayMs: age
 })
@@ -94,14 +94,14 @@ export type Absence = Readonly<Decoded<typeof absence>>
 export const SEAT_MESSAGES = {
   /** "I looked at these members in this round." With none it is a greeting to those who will look at us. */
   vouchers: tagged(140, { vouchers: vouchersCodec }),
-  /** "I am new, or have been away. Who was vouched for?" */
+  /** "I am new, or have been offline. Who was vouched for?" */
   'ask-seats': tagged(141, {}),
   seats: tagged(142, { seats: vouchersCodec, last: bool }),
   /** "The leases of these owners are over." */
   lapsed: tagged(143, { owners: list(peerIdCodec, LAPSED_MAX) }),
   /** In a large network: what witnesses say, passed on by others. */
   reports: tagged(145, { reports: list(reportCodec, REPORTS_MAX) }),
-  /** Told before `seats`: who is away, as the asked member has counted. */
+  /** Told before `seats`: who is offline, as the asked member has counted. */
   absences: tagged(144, { absences: list(absence, VOUCHERS_PER_MESSAGE) })
 }
 export type SeatMessage = Tagged<typeof SEAT_MESSAGES>

@@ -53,7 +53,7 @@ export function onSeatMessage(
   }
 }
 
-/** Who is away comes first: the asker is done with the last page of seats. */
+/** Who is offline comes first: the asker is done with the last page of seats. */
 function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
   const away = absences(rounds.lapses.leases, nowMs)
   const messages: SeatMessage[] = [
@@ -67,7 +67,7 @@ function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
   return messages.map((message) => ({ type: 'send', to, message }))
 }
 
-/** All that were vouched for, as they are told to others and kept for the next start. */
+/** All that were vouched for, as they are sent to others and kept for the next start. */
 export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
   return byAge(seats.vouched).map(([id, { sinceMs, range }]) => {
     return { id, knownMs: Math.round(nowMs - sinceMs), range }

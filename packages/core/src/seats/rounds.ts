@@ -55,7 +55,7 @@ export function meetMember(rounds: Rounds, { id, addresses, state }: Member, now
   else ownerWent(lapses.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
 }
 
-/** How long what this member put would stay if it were away from now on, ms. */
+/** How long what this member put would stay if it were offline from now on, ms. */
 export function ownLeaseMs({ seats, self }: Rounds, nowMs: number): number {
   return leaseMs(seats.rules, nowMs - (knownSinceMs(seats, self) ?? nowMs))
 }

@@ -75,7 +75,7 @@ export function takeSeats(seats: Seats, known: readonly Voucher[], nowMs: number
   seats.seated = seatedAt(seats, nowMs)
 }
 
-/** A member left for good, or has been away for so long that it is a new one if it comes back. */
+/** A member left for good, or has been offline for so long that it is a new one if it comes back. */
 export function forget({ met, vouched, heard }: Seats, id: PeerId): void {
   met.delete(id)
   vouched.delete(id)

@@ -35,7 +35,7 @@ export interface Rounds {
   readonly reached: Map<PeerId, { readonly range: string; readonly untilMs: number }>
   /** When each member was last told who has a seat. */
   readonly answered: Map<PeerId, number>
-  /** What was found in this round, until it is told: not before others have begun their round, too. */
+  /** What was found in this round, until it is sent: not before others have begun their round, too. */
   found: Voucher[]
   tellMs: number
   /** What witnesses of a large network found, on its way to all. */

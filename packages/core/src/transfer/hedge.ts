@@ -13,10 +13,10 @@ export interface Hedge {
 
 /** One block in so many may be asked for twice. */
 const ONE_IN = 20
-/** How many at once, after a time without any. A guess. */
+/** How many at once, after a time without any. An estimate. */
 const ALLOWANCE_MAX = 16 * ONE_IN
 /**
- * The first estimate, as a multiple of the first answer's time; and how far each answer moves it. Guesses.
+ * The first estimate, as a multiple of the first answer's time; and how far each answer moves it. Estimates.
  */
 const FIRST_FACTOR = 3
 const STEP = 0.05

@@ -4,11 +4,11 @@
  * another member could send.
  */
 
-/** The number to begin with, while nothing is known of the member's speed. A guess. */
+/** The number to begin with, while nothing is known of the member's speed. An estimate. */
 const WINDOW_FIRST = 16
 /** Enough for two requests of two blocks each, whatever the delay. */
 const WINDOW_LEAST = 4
-/** If blocks wait longer than this for each other, ms, fewer are asked for: 3 MiB at 20 MB/s. A guess. */
+/** If blocks wait longer than this for each other, ms, fewer are asked for: 3 MiB at 20 MB/s. An estimate. */
 const QUEUE_MS = 150
 /** After this long without a block, ms, what was learned of a member's speed is forgotten. */
 const FORGET_MS = 10_000

@@ -27,7 +27,7 @@ export function recordGap(pace: RtoEstimator, tookMs: number): void {
   pace.meanMs += (tookMs - pace.meanMs) / 8
 }
 
-/** Before the first block came, the wait is this many times the least one. A guess. */
+/** Before the first block came, the wait is this many times the least one. An estimate. */
 const UNKNOWN_FACTOR = 3
 
 /** How long to wait for the next block, between `leastMs` and `mostMs`. */

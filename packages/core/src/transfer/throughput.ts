@@ -1,6 +1,6 @@
 /** Throughput meter over fixed windows. */
 
-/** How long a rate is measured, ms. Long enough for a batch of large blocks on a slow link. A guess. */
+/** How long a rate is measured, ms. Long enough for a batch of large blocks on a slow link. An estimate. */
 export const WINDOW_MS = 5_000
 
 /** After less than this, ms, a new window says nothing yet. */

@@ -21,7 +21,7 @@ export interface Transfer {
   silent: boolean
   /** It was only late then, which made that a hedge. */
   hedged: boolean
-  /** It was late with blocks for repair, and no longer takes room in the window. */
+  /** It was late with blocks for repair, and no longer occupies the window. */
   late: boolean
 }
 

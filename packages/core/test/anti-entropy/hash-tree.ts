@@ -49,7 +49,7 @@ shared('another fingerprint, N or slot changes the root and its group alone', ()
   }
 })
 
-shared('hashes are worked out again only where a group is out of date', () => {
+shared('hashes are computed again only where a group is out of date', () => {
   const all = held([{ slot: 5 }, { slot: 300 }])
   const known = createPeer(peer(1))
   let hashes = 0

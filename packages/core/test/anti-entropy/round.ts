@@ -35,7 +35,7 @@ rounds('a difference costs some hundred bytes, whatever else there is', () => {
   assert.ok(four.traffic.bytes < 12_000, `${four.traffic.bytes} bytes`)
 })
 
-rounds('while neither changes, what differs is told once', () => {
+rounds('while neither changes, what differs is reported once', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   const { traffic } = compareFor(nodes, 20_000, { fromMs: 2_000, fetch: false })

@@ -75,7 +75,7 @@ judging('who asks for what it signed for, and takes nothing back, is found, afte
   assert.equal(judged(one), [], 'once')
 })
 
-judging('a block that is let go of by word, before the request or after it, is no fault', () => {
+judging('a block that is released by word, before the request or after it, is no fault', () => {
   for (const first of [true, false]) {
     const one = scene()
     tells(one.faults, 0)

@@ -103,7 +103,7 @@ join('who misses a member for a minute asks for it nearby, and dials it where it
   assert.equal(looks(live(self, 5 * lookAfterMs)), [{ type: 'look', how: 'off' }])
 })
 
-join('of members that know each other one asks for who is away, and all answer', () => {
+join('of members that know each other one asks for who is offline, and all answer', () => {
   const how = (name: string) => {
     const self = scene(['b'], {}, name)
     self.hear('b', { type: 'news', rumours: [{ type: 'facts', member: alive('c') }] })
@@ -121,7 +121,7 @@ join('of members that know each other one asks for who is away, and all answer',
   assert.equal(how('z'), ['answer'])
 })
 
-join('who is away is remembered over restarts, however often nobody is met', () => {
+join('who is offline is remembered over restarts, however often nobody is met', () => {
   const self = scene()
   self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/a'] }] })
   self.on({ type: 'describe', facts: { capacity: 7 } })

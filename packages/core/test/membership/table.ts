@@ -119,7 +119,7 @@ table('spreads members evenly over its parts', () => {
   assert.is(usefulBits(tableOf(Array.from({ length: 10_000 }, (_, i) => member(i)))), PART_BITS)
 })
 
-table('draws every living member, and only those', () => {
+table('draws every live member, and only those', () => {
   const random = seeded(2)
   const { living } = tableOf([...Array(20).keys()].map((i) => member(i, 0, i < 5 ? 'dead' : 'alive')))
   const drawn = new Set(Array.from({ length: 1_000 }, () => draw(living, random)))

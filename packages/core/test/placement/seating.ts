@@ -115,7 +115,7 @@ seats('elders vote on names, and others only where there are too few', () => {
   }
 })
 
-seats('many that die without a seat do not set off the brake', () => {
+seats('many that die without a seat do not set off the circuit breaker', () => {
   const holders = seatedHolders(seatingOf(12, 6, 20), 32)
   for (let n = 12; n < 32; n++) become(holders, n, { state: 'dead' }, 1_000)
   assert.is(holders.brake.gone.size, 0)

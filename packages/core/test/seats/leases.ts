@@ -59,7 +59,7 @@ leases('time in which a member was cut off counts against nobody', () => {
   assert.ok(isExpired(all, OWNER, 60 * DAY_MS))
 })
 
-leases('who went while a member was cut off is told to others as away since then', () => {
+leases('who went while a member was cut off is sent to others as away since then', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0.75 * DAY_MS)
   advanceLeases(all, { isTogether: false }, DAY_MS)
@@ -108,7 +108,7 @@ leases('what was counted goes on after a restart', () => {
   assert.ok(isExpired(after, OWNER, DAY_MS + 7_001))
 })
 
-/** A member of five that holds a block of the owner, who has been away for longer than its lease. */
+/** A member of five that holds a block of the owner, who has been offline for longer than its lease. */
 function holder() {
   const holders = holdersOf(5)
   const slot = 7

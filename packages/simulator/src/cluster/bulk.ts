@@ -202,7 +202,7 @@ export function fetchBlocks(
   )
 }
 
-/** Reads a copy to give it away. It is verified, and put aside when it is damaged. */
+/** Reads a copy to give it away. It is verified, and quarantined when it is damaged. */
 function readBlock(cluster: Cluster, node: number, key: BlockKey) {
   const { blocks, dropped } = diskOf(cluster, node)
   const block = dropped.has(key) ? undefined : blocks.get(key)

@@ -47,10 +47,10 @@ export interface SimulatedDisk {
   readonly blocks: Map<BlockKey, SimulatedBlock>
   readonly slots: Map<number, Set<BlockKey>>
   readonly changed: Set<number>
-  /** The places of the last summaries, so that an emptied slot is told once. */
+  /** The places of the last summaries, so that an emptied slot is reported once. */
   readonly told: Set<number>
   readonly written: Written[]
-  /** The ended claims of blocks that were collected. */
+  /** The tombstones of blocks that were collected. */
   readonly collected: Map<BlockKey, HeldClaim[]>
   /** When the disk first saw that a claim had ended, by key and claimant. */
   readonly endedMs: Map<BlockKey, Map<string, number>>
@@ -207,7 +207,7 @@ export function listCopies(
   return copies.slice(0, limit)
 }
 
-/** Deletes a block, and keeps its ended claims. */
+/** Deletes a block, and keeps its tombstones. */
 export function collect(disk: SimulatedDisk, key: BlockKey, claims: HeldClaim[]): void {
   disk.version++
   disk.collected.set(key, claims)

@@ -97,14 +97,14 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   readonly cancelled: Set<string>
   /** Called with each receipt: the node holds these blocks. */
   receipted(node: number, keys: readonly BlockKey[]): void
-  /** Called with each copy that was put aside as damaged. */
+  /** Called with each copy that was quarantined as damaged. */
   quarantined(node: number, key: BlockKey): void
   /** Called with each block that a node got whole from another. */
   delivered(node: number, key: BlockKey, isGood: boolean): void
-  /** The copies that were let go of, and the promises that allowed it. */
+  /** The copies that were released, and the promises that allowed it. */
   readonly letGo: LetGo[]
   /**
-   * When a node last asked to let a copy go (`node key`), and when it last promised to keep one (`node asker
+   * When a node last asked to release a copy (`node key`), and when it last promised to keep one (`node asker
    * key`).
    */
   readonly words: Map<string, number>
@@ -185,6 +185,6 @@ export interface RefWorld {
   onSigned: (record: RefRecord) => void
   /** Makes the claims of a record, and then calls `propose`, which puts it to the vote. */
   onHold: (node: number, record: RefRecord, propose: () => void) => void
-  /** A planted bug: the disk says that it has kept a write some seconds before it has. */
+  /** A mutant: the disk says that it has kept a write some seconds before it has. */
   keepsLate: boolean
 }

@@ -37,7 +37,7 @@ export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: numbe
 }
 
 /**
- * Lists the ended claims of blocks that have live ones too, even if there are only a few. A node's disk waits
+ * Lists the tombstones of blocks that have live ones too, even if there are only a few. A node's disk waits
  * for more.
  */
 export function listSpent(disk: SimulatedDisk, nowMs: number, afterMs: number): EndedCopy[] {

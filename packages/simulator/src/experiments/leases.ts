@@ -64,7 +64,7 @@ function wronglyLapsed({ lapsed }: Cluster, goneMs: number): string | undefined 
 
 type Four = [number, number, number, number]
 
-/** The first owner goes. The second is away twice, and each time almost for a whole lease. */
+/** The first owner goes. The second is offline twice, and each time almost for a whole lease. */
 function disturb(cluster: Cluster, draw: (count: number) => number): void {
   const step = (ms: number) => runTo(cluster, cluster.nowMs + ms)
   const first = draw(HOLDERS)

@@ -44,7 +44,7 @@ const REPAIR_DELAY_MS = 15_000
 const UP_MS = 3 * DAY_MS
 const AWAY_MS = 6 * HOUR_MS
 const LIFE_MS = 365 * DAY_MS
-/** A member that is away for as long is forgotten. */
+/** A member that is offline for as long is forgotten. */
 const FORGET_MS = 7 * DAY_MS
 /** A copy that is not needed any more is kept for a week, so that a return costs nothing. */
 const SPARE_MS = 7 * DAY_MS
@@ -83,7 +83,7 @@ export interface Metrics {
   copied: number
   /** Slots without any copy left. */
   lost: number
-  /** How often an honest member let the last honest copy go. */
+  /** How often an honest member released the last honest copy. */
   lastLetGo: number
   /** How often an honest member lost its seat. */
   unseated: number
@@ -173,7 +173,7 @@ function honestMember(random: Random, n: number, sinceMs: number): Participant {
   return { id: `honest-${n}` as PeerId, isHonest: true, range, capacity, isUp: true, nextMs, endMs, sinceMs }
 }
 
-/** A stranger that attacks, and never is away unless it wants to. */
+/** A stranger that attacks, and never is offline unless it wants to. */
 export function join(
   world: World,
   name: string,
@@ -267,7 +267,7 @@ function round(world: World, { attack, without }: Setting): void {
 }
 
 /**
- * Who must hold a slot fetches it, and who no longer must lets it go once N others have promised to keep it.
+ * Who must hold a slot fetches it, and who no longer must releases it once N others have promised to keep it.
  */
 function repair(world: World): void {
   const { slots, told } = world

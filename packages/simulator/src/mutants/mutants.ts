@@ -127,7 +127,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'leaving without handing over',
     seed: 3,
     file: 'core/src/safety/decommission.ts',
-    find: 'if (holdersTold({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)',
+    find: 'if (confirmedHolders({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)',
     put: ''
   },
   {

@@ -46,7 +46,7 @@ function brokenWithout({ experiment }: Mutant, scenario: Scenario): string | und
   return experiment === undefined ? play(scenario).broken : EXPERIMENTS[experiment](scenario.seed)
 }
 
-/** Tests several bugs side by side. Each result is told once it is there, in any order. */
+/** Tests several bugs side by side. Each result is reported once it is there, in any order. */
 export async function testMutants(
   mutants: readonly Mutant[],
   { threads, ...size }: Size & { threads: number },

@@ -6,14 +6,14 @@ import type { Scenario } from '../scenario/scenario.ts'
 import type { Mutant } from './mutants.ts'
 
 /**
- * The size of the young generation. A thread's objects live shortly, so with much room the collector seldom
+ * The size of the young generation. A thread's objects live shortly, so with a large one the collector seldom
  * runs. V8's default is 16.
  */
 const YOUNG_MIB = 64
 /** The most threads, whatever the machine. */
 const THREADS_MAX = 64
 
-/** The number of threads that was asked for, or else one for each processor. */
+/** The number of threads that was asked for, or else one for each CPU core. */
 export function threadsOf(asked: number | undefined): number {
   return Math.max(1, Math.min(THREADS_MAX, asked ?? availableParallelism()))
 }

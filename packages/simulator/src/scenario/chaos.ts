@@ -14,7 +14,7 @@ const REPLICAS = 3
 export interface Chaos extends World {
   /** Puts whose claims somebody began to end. */
   readonly ended: ReadonlySet<Put>
-  /** Copies that were put aside as damaged, as `node key`. */
+  /** Copies that were quarantined as damaged, as `node key`. */
   readonly damaged: ReadonlySet<string>
 }
 
@@ -64,7 +64,7 @@ export function signersOf(chaos: Chaos, record: Put, key: BlockKey): { all: Peer
   return { all, intact: all.filter((id) => keepers.includes(nodeOf(id))) }
 }
 
-/** Whether a node let go of a copy for which it had signed. */
+/** Whether a node released a copy for which it had signed. */
 export function hasLetGo(chaos: Chaos, node: number, key: BlockKey): boolean {
   return letGoOf(chaos, key).some((one) => one.node === node)
 }

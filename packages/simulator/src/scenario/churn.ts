@@ -10,11 +10,13 @@ import type { Step } from './scenario.ts'
 import { readTrace, START_MS, traceScenario } from './trace.ts'
 import type { World } from './world.ts'
 
-/** 632 hosts in 365 days. A host was away 21,255 times and came back with its disk, and 219 times without. */
+/**
+ * 632 hosts in 365 days. A host was offline 21,255 times and came back with its disk, and 219 times without.
+ */
 const HOST_S = 632 * 365 * 86_400
 const AWAY = 21_255
 const LOST = 219
-/** How long a host was away, s: the median. With the mean it gives a lognormal distribution. */
+/** How long a host was offline, s: the median. With the mean it gives a lognormal distribution. */
 const AWAY_MEDIAN_S = 1_208
 const AWAY_MEAN_S = 104_647
 const AWAY_SIGMA = Math.sqrt(2 * Math.log(AWAY_MEAN_S / AWAY_MEDIAN_S))
@@ -75,7 +77,7 @@ export interface ChurnResult {
 
 /**
  * Plays the churn on members whose long times are shortened as much: how long they remember one that is away,
- * and how long they keep a spare copy. The time to find a death and to wait after it stays.
+ * and how long they keep a surplus replica. The time to find a death and to wait after it stays.
  */
 export function playChurn(
   steps: readonly Step[],
@@ -98,7 +100,9 @@ export function playChurn(
 export interface Foreseen {
   /** Knowing whether a machine comes back: one copy for each on a disk that was lost. Chun's oracle. */
   oracle: number
-  /** Knowing at once who is away, and keeping all copies: one for each time too few are there. Carbonite. */
+  /**
+   * Knowing at once who is offline, and keeping all copies: one for each time too few are there. Carbonite.
+   */
   keeping: number
 }
 

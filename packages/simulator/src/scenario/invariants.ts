@@ -30,7 +30,7 @@ import {
 const TRUTH_TRIES = 180
 /**
  * The longest time until copies beyond N are gone. It covers attempts, retries, and claims that are still
- * being compared. A member learns that nobody wants its spare copy when it offers it again, after 300 s.
+ * being compared. A member learns that nobody wants its surplus replica when it offers it again, after 300 s.
  */
 const SPARE_MS = 420_000
 /** A block that was deleted as garbage during a fetch is asked for six times more, up to 30 s apart. */
@@ -191,8 +191,8 @@ export function finallyHolds(world: World): void {
 }
 
 /**
- * Whether ended claims may still wait. A node whose last message was lost when it left counts as dead, and
- * may come back. Where the others are no majority, ended claims wait until it is forgotten, which takes days.
+ * Whether tombstones may still wait. A node whose last message was lost when it left counts as dead, and
+ * may come back. Where the others are no majority, tombstones wait until it is forgotten, which takes days.
  */
 function awaitsOthers({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
   const { living, dead } = (cluster.cores[node] as Core).membership.table
@@ -298,7 +298,7 @@ function statusIsAccurate(world: World, core: readonly number[]): void {
   must(isTrue(), () => `${truth} blocks, all at N, and they say ${JSON.stringify(tally)}, silent ${silent}`)
 }
 
-/** Whether spare copies are kept longer than a run lasts, as they are by default. */
+/** Whether surplus replicas are kept longer than a run lasts, as they are by default. */
 function keepsSpares({ scenario }: World): boolean {
   return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SPARE_MS
 }
@@ -376,7 +376,7 @@ function quiesces(world: World, core: readonly number[]): void {
   must(rate < 8_192, () => `${Math.round(rate)} bytes a second of each node, at rest`)
   const isWanting = (node: number) => (cluster.cores[node] as Core).fetches.wants.byKey.size > 0
   runUntil(cluster, GIVE_UP_MS, () => !core.some(isWanting), 1_000)
-  // A request that is being answered at this moment is no leak. It is gone at the next look.
+  // A request that is being answered at this moment is no leak. It is gone at the next pass.
   const isAtRest = (node: number) =>
     Object.values(pendingOf(cluster.cores[node] as Core)).every((n) => n === 0)
   runUntil(cluster, 1_000, () => core.every(isAtRest), 5)

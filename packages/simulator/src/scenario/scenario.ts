@@ -66,7 +66,7 @@ const BURST_MS = 40_000
 const QUIET_PART = 0.4
 /**
  * A longer quiet is cut to this. By then the dead are found, what they held is repaired, and all have
- * compared and let go; a longer quiet would only show that nothing happens any more.
+ * synced and trimmed; a longer quiet would only show that nothing happens any more.
  */
 const QUIET_MAX_MS = 40_000
 
@@ -93,7 +93,7 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   const skewed = pick(random, 4) === 0 ? ids.slice(0, Math.floor(nodes / 2)) : []
   const config = drawConfig(random, replicas)
   const link = pick(random, 2) === 0 ? LAN : LOSSY
-  // Spare copies are either let go of during the run, which is harder, or kept, as they are by default.
+  // Surplus replicas are either released during the run, which is harder, or kept, as they are by default.
   const releaseAfterMs = pick(random, 4) > 0 ? 2_000 : DEFAULTS.releaseAfterMs
   return {
     ...{ seed, nodes, replicas, outside, zones, steps, untilMs, skewed, link },

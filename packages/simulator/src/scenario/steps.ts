@@ -240,7 +240,7 @@ export function endFaults(world: World): void {
   note(world, `calm: ${activeNodes(world).length} of ${scenario.nodes}`)
 }
 
-/** Gives disks room again, and lets their nodes say so. */
+/** Gives disks free space again, and lets their nodes say so. */
 function makeRoom({ cluster }: World, node: number): void {
   const disk = diskOf(cluster, node)
   if (disk.limit === Number.POSITIVE_INFINITY) return

@@ -32,7 +32,7 @@ export interface World {
   readonly taken: Map<string, number[]>
   /** When copies rotted, by `node key`. */
   readonly rotted: Map<string, number>
-  /** When damaged copies were found and put aside, by `node key`. A later receipt is for another copy. */
+  /** When damaged copies were found and quarantined, by `node key`. A later receipt is for another copy. */
   readonly found: Map<string, number[]>
   /** For each put: who held its blocks when they last had N copies, and when that was. */
   readonly whole: Map<Put, Map<BlockKey, { nodes: readonly number[]; atMs: number }>>
@@ -213,7 +213,7 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
     const signed = sinceMs.get(node) ?? Number.POSITIVE_INFINITY
     if (atMs < signed) continue
     sinceMs.delete(node)
-    // it let go of another copy, which it got later or had without that claim
+    // it released another copy, which it got later or had without that claim
     if (isLost(world, { node, key, claimant }, signed, atMs)) continue
     for (const [other, ms] of keepingFor(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
   }
@@ -277,7 +277,7 @@ export function remaining({ cluster, left }: World): number[] {
   return [...cluster.disks.keys()].filter((node) => !left.has(node))
 }
 
-/** For each block with an ended claim: all claims that these disks have on it together. */
+/** For each block with a tombstone: all claims that these disks have on it together. */
 function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<BlockKey, HeldClaim[]> {
   const claims = new Map<BlockKey, HeldClaim[]>()
   const disks = among.map((node) => diskOf(cluster, node))

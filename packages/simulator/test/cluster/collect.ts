@@ -83,7 +83,7 @@ function end(cluster: Cluster, node: number, { record, keys }: Kept): void {
 const isGone = (cluster: Cluster, keys: readonly BlockKey[]): boolean =>
   keys.every((key) => copiesOf(cluster, key).length === 0)
 
-/** A year passes; the others know a member that is away no longer. */
+/** A year passes; the others know a member that is offline no longer. */
 function aYear(cluster: Cluster): void {
   runTo(cluster, cluster.nowMs + YEAR_MS)
   for (const [node, { membership }] of cluster.cores.entries()) {
@@ -107,7 +107,7 @@ function sparesLive({ collected }: Cluster, keys: readonly BlockKey[], sinceMs =
 
 const collecting = suite('collecting, and members that were away')
 
-collecting('who was away for a year collects what ended meanwhile, and nothing else', () => {
+collecting('who was offline for a year collects what ended meanwhile, and nothing else', () => {
   for (let seed = 1; seed <= 2; seed++) {
     const five = start(seed)
     const [live, over] = [keep(five, 0), keep(five, 1)]
@@ -167,7 +167,7 @@ collecting('ends outlive those that made them: all others are replaced before it
   sparesLive(nine, live.keys)
 })
 
-collecting('what only the one that was away has comes back with it', () => {
+collecting('what only the one that was offline has comes back with it', () => {
   for (let seed = 5; seed <= 6; seed++) {
     const five = start(seed)
     partition(five.network, [[AWAY]])
@@ -203,7 +203,7 @@ collecting('where every disk is full, what ends makes room, and puts go on by th
   }
 })
 
-collecting('what was put again while it was away lives, until that ends too', () => {
+collecting('what was put again while it was offline lives, until that ends too', () => {
   const five = start(7)
   const first = keep(five, 0)
   kill(five, AWAY)
@@ -315,7 +315,7 @@ collecting('who has kept a copy besides for long hears that nobody wants it any 
   assert.ok(runUntil(six, 400_000, () => isGone(six, over.keys), 1_000) !== undefined, 'all copies are gone')
 })
 
-collecting('the check finds a planted bug: ends dropped too early', () => {
+collecting('the check finds a mutant: ends dropped too early', () => {
   assert.ok([8, 9, 10, 11].some((seed) => awayForLess(seed, 'dropped at once').left.length > 0))
 })
 

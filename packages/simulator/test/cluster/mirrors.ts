@@ -29,7 +29,7 @@ const NAME = 'photos'
 const SEEDS = [1, 2]
 const OWNER = peerOf(0)
 const ID = refId({ owner: OWNER, name: NAME }, hash256)
-/** Copies are let go of within the test. */
+/** Copies are released within the test. */
 const HASTY = { releaseAfterMs: 3_000, repairDelayMs: 3_000 }
 
 const mirrors = suite('mirrors in virtual time')

@@ -10,7 +10,7 @@ const SIXTY_DAYS = { seed: 1, nodes: 7, days: 60, speed: 1_000 }
 
 const churn = suite('churn')
 
-churn('machines are away, and lose their disks, as often as was published of a year', () => {
+churn('machines are offline, and lose their disks, as often as was published of a year', () => {
   const steps = drawChurn({ seed: 1, nodes: 2_000, days: 365, speed: 1 })
   const each = (type: string) => steps.filter((step) => step.type === type).length / 2_000
   assert.ok(Math.abs(each('crash') / (21_255 / 632) - 1) < 0.1, `${each('crash')} times away a year`)
@@ -30,7 +30,7 @@ churn('of a record, the first machines come and go as they did, in less time', (
   )
 })
 
-churn('little more is copied than by one who knows who comes back, since spare copies are kept', () => {
+churn('little more is copied than by one who knows who comes back, since surplus replicas are kept', () => {
   const { outcome, put, foreseen } = playChurn(drawChurn(SIXTY_DAYS), SIXTY_DAYS, DEFAULTS)
   const { broken, lost, repaired } = outcome
   assert.is(broken, undefined)
