@@ -127,8 +127,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'leaving without handing over',
     seed: 3,
     file: 'core/src/safety/decommission.ts',
-    find: 'if (confirmedHolders({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)',
-    put: ''
+    find: 'silent) < value.replicas) add(left, value)',
+    put: 'silent) < 0) add(left, value)'
   },
   {
     name: 'status counts those that lack the block',
