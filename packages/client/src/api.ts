@@ -1,4 +1,5 @@
 /** The client's public interface and its options. */
+
 import type { Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Found, WithDigests } from './download/digest-lookup.ts'
@@ -6,7 +7,7 @@ import type { GetOptions, Got } from './download/get.ts'
 import type { RefKey } from './names/keys.ts'
 import type { Mirrors } from './names/mirrors.ts'
 import type { Pins } from './names/pins.ts'
-import type { Replaced } from './names/ref-types.ts'
+import type { Ref, Replaced } from './names/ref-types.ts'
 import type { Refs } from './names/refs.ts'
 import type { Meant } from './names/resolve.ts'
 import type { Kept } from './names/retained-blocks.ts'
@@ -202,6 +203,10 @@ export interface Client extends AdminCalls {
   readonly mirrors: Mirrors
   /** The directories and files that a ref already retains. Undefined if the ref does not exist. */
   kept(name: string, options?: Signalled): Promise<Kept | undefined>
+  /** The state that a put under this name would replace. Undefined if there is none. */
+  nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
+  /** True if the root is encrypted, whether or not this client has its key. */
+  isEncrypted(root: CID | string, options?: Signalled): Promise<boolean>
   readonly pins: Pins
   /** Keys for S3 clients. */
   readonly s3Keys: S3Keys

@@ -12,12 +12,13 @@ import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
 import { asWritten } from './download/unicode-paths.ts'
-import { createReading, isStored } from './encryption/decrypting-reader.ts'
+import { createReading, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { shownWith, withHiddenNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { createPins, keptBy } from './names/pins.ts'
+import { nameNow } from './names/read-before-update.ts'
 import { createRefs, isRefWhere } from './names/refs.ts'
 import { spareBefore, sparedCounts, sparingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, meantBy } from './names/resolve.ts'
@@ -181,6 +182,12 @@ export function clientOver(
     tokens: createTokens(nodes),
     origins: createOrigins(nodes),
     pins,
+    async nameState(name, { signal } = {}) {
+      const ref = await nameNow(refs, name, signal)
+      if (ref?.root === undefined) return undefined
+      return { ref, encrypted: await isEncryptedRoot(reading, ref.root, signal) }
+    },
+    isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reading, parseCid(root), signal),
     spare: (name, now, { signal } = {}) => spareBefore(means, name, { now, signal }),
     share: async (where, options = {}) =>
       (await import('./lazy-calls.ts')).share(means, await placeOf(where, options.signal), options),

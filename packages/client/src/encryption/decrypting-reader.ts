@@ -105,3 +105,17 @@ function checked(cid: CID): CID {
     hint: 'say the name or the CID of the whole tree, without a path'
   })
 }
+
+/** True for encrypted content, whether or not the client has its key. */
+export async function isEncryptedRoot(
+  reading: Pick<Reading, 'inside'>,
+  root: CID,
+  signal: AbortSignal | undefined
+): Promise<boolean> {
+  try {
+    return (await reading.inside(root, signal)) !== undefined
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_SECRET')) return true
+    throw error
+  }
+}

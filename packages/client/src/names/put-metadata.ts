@@ -14,10 +14,17 @@ export interface PutFacts {
 /** Returns nothing if the metadata has no room for it. */
 export function factsOf(
   { cid, size }: { cid: CID; size: number },
-  keys: readonly string[]
+  keys: readonly string[],
+  writer: string | undefined
 ): Record<string, string> {
   if (!keys.includes(KEY) && keys.length >= METADATA_MAX) return {}
-  return { [KEY]: `${cid} ${size} ${Date.now()}` }
+  return { [KEY]: [cid, size, Date.now(), writer ?? ''].join(' ').trim() }
+}
+
+/** The node or key that put the current root. Undefined after `refs.set`, and for puts by version 0.1.0. */
+export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): string | undefined {
+  const [cid, , , writer] = (metadata[KEY] ?? '').split(' ')
+  return cid === `${root}` ? writer : undefined
 }
 
 /** Undefined for what was pointed to in another way than by a put. */

@@ -43,6 +43,8 @@ export interface Replaced {
   pin: Pin | undefined
   /** Why it could not be kept. */
   reason?: string
+  /** True if another node wrote it. Such a state is retained however little it differs. */
+  foreign?: boolean
 }
 
 export interface RefOptions {

@@ -27,6 +27,8 @@ export interface SparedCounts {
  * lists. What other clients spare meanwhile is not counted, and is kept as well.
  */
 const LOOK_MS = 60_000
+/** The most states of other nodes retained per name: a month of daily puts from ten machines. */
+const FOREIGN_MAX = 300
 
 export function sparedCounts(list: Pins['list'], now: () => number = () => performance.now()): SparedCounts {
   let counts: Promise<Map<string, number>> | undefined
@@ -66,28 +68,33 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
 export async function spareReplaced(
   { fetchBlock, pins, spared }: SparingMeans,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
-  { now, signal }: { now: CID; signal: AbortSignal | undefined }
+  { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
 ): Promise<Replaced | undefined> {
   if (root === undefined || root.equals(now)) return undefined
   let bytes = 0
+  const origin = foreign === true ? { foreign } : {}
   try {
     const { stayingOf } = await import('./overlap.ts')
     const staying = await stayingOf(fetchBlock, { before: root, now }, signal)
     bytes = staying.bytes
-    if (!isToSpare({ ...staying, spared: 0 })) return undefined
-    if (!isToSpare({ ...staying, spared: await spared.of(name, signal) })) return undefined
+    if (foreign !== true) {
+      if (!isToSpare({ ...staying, spared: 0 })) return undefined
+      if (!isToSpare({ ...staying, spared: await spared.of(name, signal) })) return undefined
+    } else if ((await spared.of(name, signal)) >= FOREIGN_MAX) {
+      throw new CairnError('FULL', `${FOREIGN_MAX} earlier states are already retained`)
+    }
     // What is kept for a time only need not be kept for longer than that.
     const forMs = lifetimeMs === 0 ? SPARED_MS : Math.min(lifetimeMs, SPARED_MS)
     const hide = hiddenAs !== undefined
     const about = { name: sparedLabel(name, sequence), hide, replicas, lifetimeMs: forMs, signal }
     const pin = await pins.add(root, about)
     spared.add(name)
-    return { root, sequence, bytes, pin }
+    return { root, sequence, bytes, pin, ...origin }
   } catch (error) {
     signal?.throwIfAborted()
     if (!CairnError.is(error)) throw error
     // What was there is damaged, or can't be reached: that must not keep anybody from putting it anew.
-    return { root, sequence, bytes, pin: undefined, reason: error.message }
+    return { root, sequence, bytes, pin: undefined, reason: error.message, ...origin }
   }
 }
 

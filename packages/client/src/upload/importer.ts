@@ -3,6 +3,7 @@ import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEnt
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { Unread } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
+import { nameNow } from '../names/read-before-update.ts'
 import { type Kept, withoutKept } from '../names/retained-blocks.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expect } from './expect.ts'
@@ -40,7 +41,7 @@ export function putFile(
   const name = options.name ?? own
   const about: UploadOptions = name === undefined ? options : { ...options, name }
   const file: TreeEntry = { type: 'file', path: [], content: pieces }
-  const secretOf = secretFor(means.encryption, encrypt)
+  const secretOf = secretForPut(means, encrypt, options)
   return startPut(
     means,
     { blocks: blocksOf([file], { hash, digests, expect, name, secretOf }), total },
@@ -53,7 +54,7 @@ export function putTree(
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
   { hash, digests, expect, total, kept, onFile, encrypt, ...options }: PutOptions & { total?: number }
 ): Put {
-  const secretOf = secretFor(means.encryption, encrypt)
+  const secretOf = secretForPut(means, encrypt, options)
   const { signal } = options
   const unread = kept?.encrypted && { files: kept.encrypted, reading: means.reading, signal }
   const blocks = blocksOf(treeOf(entries), {
@@ -66,6 +67,22 @@ export function putTree(
     unread
   })
   return startPut(means, { blocks: kept === undefined ? blocks : withoutKept(blocks, kept), total }, options)
+}
+
+/** A name with encrypted content stays encrypted unless the put itself has `encrypt: false`. */
+function secretForPut(
+  { encryption, refs, reading }: PutDependencies,
+  encrypt: boolean | undefined,
+  { ref, signal }: UploadOptions
+): SecretOf {
+  const byDefault = secretFor(encryption, encrypt)
+  const [secret] = encryption.secrets
+  if (encrypt !== undefined || ref === undefined || secret === undefined) return byDefault
+  return async () => {
+    if ((await byDefault()) !== undefined) return secret
+    const root = (await nameNow(refs, ref.name, signal))?.root
+    return root !== undefined && (await reading.inside(root, signal)) !== undefined ? secret : undefined
+  }
 }
 
 async function* blocksOf(

@@ -1,6 +1,6 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { wantsNothingSpared } from '@cairn/core'
-import { factsOf } from '../names/put-metadata.ts'
+import { factsOf, writerOf } from '../names/put-metadata.ts'
 import { nameNow } from '../names/read-before-update.ts'
 import type { BringingRefs, Replaced } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
@@ -28,13 +28,22 @@ export async function pointRef(
   root: UploadRoot
 ): Promise<Pointed> {
   const before = await nameNow(refs, name, signal)
-  const metadata = metadataOf(before, options, root)
+  const [writer] = await refs.owners(signal)
+  const metadata = metadataOf(before, { ...options, writer }, root)
   const ref = await refs.set(name, root.cid, {
     hide: root.encrypted !== undefined,
     ...options,
     signal,
     metadata
   })
+  const overwritten = foreignState(before, ref, writer)
+  // The caller of a compare-and-swap knows which state it replaces.
+  if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined) {
+    return {
+      ref,
+      replaced: await spareReplaced(means, overwritten, { now: root.cid, signal, foreign: true })
+    }
+  }
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
   const isSparing = before !== undefined && !wantsNothingSpared(ref, options.keep)
@@ -42,13 +51,24 @@ export async function pointRef(
   return { ref, replaced }
 }
 
+/**
+ * The state that an update replaced, if another node wrote it. A root that differs from the one read before
+ * the update comes from a concurrent writer, as when several machines run the same cron job.
+ */
+function foreignState(before: Ref | undefined, after: Ref, writer: string | undefined): Ref | undefined {
+  const [last] = after.history
+  if (last?.root === undefined || last.root.equals(after.root)) return undefined
+  if (before?.root?.equals(last.root) !== true) return { ...after, ...last }
+  return (writerOf(before) ?? writer) === writer ? undefined : before
+}
+
 function metadataOf(
   before: Ref | undefined,
-  { metadata }: Pick<RefSetOptions, 'metadata'>,
+  { metadata, writer }: Pick<RefSetOptions, 'metadata'> & { writer: string | undefined },
   root: UploadRoot
 ): Record<string, string> {
   const given = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
-  return { ...given, ...factsOf(root, Object.keys(given)) }
+  return { ...given, ...factsOf(root, Object.keys(given), writer) }
 }
 
 /** Fast path for small content under a new name, in one request. Undefined if it does not apply. */
@@ -60,7 +80,8 @@ export async function pointNew(
   const isPlain = root.encrypted === undefined && root.loose !== true
   const isFree = options.ifSequence === undefined && options.ifMatch === undefined
   if (!isPlain || !isFree) return undefined
-  const metadata = metadataOf(undefined, options, root)
+  const [writer] = await refs.owners(options.signal)
+  const metadata = metadataOf(undefined, { ...options, writer }, root)
   return await refs.bring?.(name, { root: root.cid, car, ack }, { ...options, metadata })
 }
 
