@@ -108,6 +108,8 @@ function nodeToUse() {
 }
 
 const [entry, ...args] = process.argv.slice(2)
+// An invite contains the network secret, and this process lives as long as the node.
+if (args.some((arg) => /^(?:join|--join(?:=.*)?)$/s.test(arg))) process.title = 'cairn join'
 if (entry === undefined) fail('no script named', 'node scripts/bootstrap.mjs SCRIPT [ARGUMENTS]')
 if (!isInstalled()) await install()
 spareNpx()

@@ -7,8 +7,10 @@ import { join } from 'node:path'
 import { cacheFolder } from './local/caches.ts'
 import { newerNode, runOn } from './local/node-fallback.ts'
 import { tooOldText } from './local/node-version.ts'
+import { hideInvite } from './local/process-title.ts'
 
 function launch(): void {
+  hideInvite(process.argv.slice(2))
   const tooOld = tooOldText('cairn')
   if (tooOld !== undefined) {
     const node = newerNode()

@@ -1,6 +1,7 @@
 /** The process: arguments in, one exit code out. Everything else is in the commands. */
 
 import { enableV8Tuning } from '@cairn/blocks'
+import { hideInvite } from './local/process-title.ts'
 import { describeFailure, EXIT, reportFailure } from './output/failure.ts'
 import { askedOf, buildProgram, CommanderError, commandOf, usageError } from './program.ts'
 import { outputOf, type Program } from './session/session.ts'
@@ -47,6 +48,7 @@ for (const [name, value] of Object.entries(process.env)) {
 
 enableV8Tuning() // the CLI owns its process
 
+hideInvite(process.argv.slice(2))
 const exit = await main(process.argv.slice(2))
 await Promise.all([flushed(process.stdout), flushed(process.stderr)])
 process.exit(exit) // sockets kept alive for reuse must not keep the command alive

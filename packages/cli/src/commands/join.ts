@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
 import type { Command } from 'commander'
+import { isDetached } from '../local/background.ts'
 import { findNetwork, placesOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
@@ -27,6 +28,9 @@ export function addJoin(root: Command, program: Program): void {
   nodeFlags(command).action(
     act(program, async (session, given: string | undefined, command: Command) => {
       if (shouldDetach(command)) return detach(session, given === '-' ? await readInvite(session) : undefined)
+      if (process.env.npm_command === 'exec' && !isDetached() && given?.includes('/p2p/') === true) {
+        session.out.warn('npx shows the invite in the process list while it runs; use join - or add -d')
+      }
       const plan = await nodePlan(session, command)
       if (given === undefined) {
         session.out.note('looking for a member on the local network')
