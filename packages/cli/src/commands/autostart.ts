@@ -1,13 +1,15 @@
 /** `cairn service install|remove|status`: the node of this home starts with the machine. */
 import { execFile } from 'node:child_process'
-import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { type AutostartPlan, autostartPlan } from '../local/autostart.ts'
+import { cacheFolder } from '../local/caches.ts'
 import { ownCommand } from '../local/own-command.ts'
+import { stableNode } from '../local/stable-node.ts'
 import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -45,13 +47,15 @@ export function addAutostart(root: Command, program: Program): void {
   add('status', 'whether it is installed and runs').action(act(program, status))
 }
 
+const nodeFor = (home: string) => stableNode(ownCommand().command, { home, cache: cacheFolder() })
+
 function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
   if (!/^[\w-]+$/.test(name)) {
     throw new CairnError('BAD_REQUEST', `--as takes letters, digits and dashes, not "${name}"`)
   }
-  const { command, args } = ownCommand()
+  const { args } = ownCommand()
   const { username, uid, homedir } = userInfo()
-  const words = [command, ...args, 'start', '--home', home]
+  const words = [nodeFor(home).path, ...args, 'start', '--home', home]
   const user = { name: username, id: uid, home: homedir }
   const found = autostartPlan({ platform: process.platform, name, command: words, user })
   if (found !== undefined) return found
@@ -91,6 +95,12 @@ async function install(session: Session, command: Command): Promise<void> {
     const ofHome = await findTargets(home, []) // whatever CAIRN_NODE names for other commands
     out.note(`${await stopNode(session, ofHome)} stops, to go on as the system's`)
   }
+  const node = nodeFor(home)
+  if (node.copyFrom !== undefined) {
+    await mkdir(dirname(node.path), { recursive: true })
+    await copyFile(node.copyFrom, `${node.path}.new`) // a running executable cannot be overwritten
+    await rename(`${node.path}.new`, node.path)
+  }
   await mkdir(dirname(boot.path), { recursive: true })
   await writeFile(boot.path, boot.text, boot.encoding)
   if (boot.before !== undefined) await ask(boot.before).catch(() => {})
@@ -119,10 +129,12 @@ async function status(session: Session, command: Command): Promise<number> {
   const boot = bootOf(session, command.opts<Flags>())
   if (!(await isThere(boot.path))) throw notInstalled(boot)
   const [program = '', ...args] = boot.status
-  const runs = await run(program, args, { timeout: ANSWER_MS }).then(
+  const isActive = await run(program, args, { timeout: ANSWER_MS }).then(
     () => true,
     () => false
   )
+  // launchctl and schtasks also succeed for a job that is merely registered.
+  const runs = isActive && (process.platform === 'linux' || (await readRunning(session.home)) !== undefined)
   const said = runs ? 'runs' : 'does not run'
   session.out.result({ path: boot.path, runs }, () => `installed, and ${said}: ${boot.path}`)
   return runs ? EXIT.ok : EXIT.failure
