@@ -52,6 +52,8 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
     } finally {
       await file.close()
     }
+    // The file, and the folder if it is new, survive a power cut only once their parents are synced.
+    for (const folder of [dirname(path), home]) await syncDirectory(folder)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     const there = await readSecret(home)
@@ -59,6 +61,19 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
     throw new CairnError('FILE_EXISTS', 'this home has another secret already', {
       hint: `write down its phrase (cairn key phrase), then move ${path} away`
     })
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  if (process.platform === 'win32') return // directories cannot be opened there
+  const folder = await open(path, 'r')
+  try {
+    await folder.sync()
+  } catch (error) {
+    // Some file systems cannot sync a directory.
+    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  } finally {
+    await folder.close()
   }
 }
 
