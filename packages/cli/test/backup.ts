@@ -4,7 +4,8 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { leftOf, nextTitle, parseEvery } from '../src/commands/backup.ts'
+import { delayAfter, leftOf, parseEvery } from '../src/commands/backup.ts'
+import { nextTitle } from '../src/trees/backup-states.ts'
 import { cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const backup = suite('backup')
@@ -70,6 +71,11 @@ backup('states stay in order when the clock is set back', () => {
   assert.is(at('a@b@2026-12-20T030405'), 'a@b@2026-12-21T030405')
   assert.is(at('a@b@2027-12-31T235959'), 'a@b@2028-01-01T000000')
   assert.is(at('a@b@2026-12-21T030405'), 'a@b@2026-12-21T030406')
+})
+
+backup('a failed backup is retried within a minute, then at least every ten minutes', () => {
+  const delays = [0, 1, 2, 6, 2_000].map((failures) => delayAfter(failures, 86_400_000) / 1_000)
+  assert.equal(delays, [86_400, 30, 60, 600, 600])
 })
 
 backup.run()

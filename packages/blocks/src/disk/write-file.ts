@@ -39,7 +39,8 @@ export async function setAttributes(path: string, { mode, mtime }: Attributes = 
     const isLink = (await lstat(place)).isSymbolicLink()
     if (mode !== undefined && !isLink) await setMode(place, mode)
     if (mtime === undefined) return
-    const seconds = mtime.seconds + mtime.nanoseconds / 1e9
+    // Passed as text: Node replaces a negative number, a time before 1970, with the current time.
+    const seconds = String(mtime.seconds + mtime.nanoseconds / 1e9)
     await lutimes(place, seconds, seconds)
   })
 }

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
-import type { Client, Put, PutResult, RefSetOptions, RefWithReceipts } from '@cairn/client'
+import type { Client, Put, PutResult, RefWithReceipts } from '@cairn/client'
 import { given } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
@@ -15,19 +15,21 @@ import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { meter, putLine } from '../output/progress.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
-import { encrypts } from '../session/encryption-choice.ts'
+import { encryptionFor } from '../session/encryption-choice.ts'
 import { expectedOf } from '../session/expected-digests.ts'
 import { parseAck, parseHash, parseName } from '../session/parse.ts'
-import { act, type Program, type Session, setting } from '../session/session.ts'
+import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
 import { noteNamesakes } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
+import { warnOfReadableStates } from './readable-states.ts'
 
 export interface PutFlags extends SelectionFlags {
   ack: ReturnType<typeof parseAck>
   cache?: boolean
   digests?: DigestName[]
+  encrypt?: boolean
   expect?: string
   hash?: ReturnType<typeof parseHash>
   keep?: number
@@ -35,6 +37,7 @@ export interface PutFlags extends SelectionFlags {
   name?: string
   onlyCid?: boolean
   receipts?: string
+  replicas?: number
 }
 
 /** How many different reasons are told for blocks that are short. */
@@ -79,9 +82,18 @@ export function addPut(root: Command, program: Program): void {
 }
 
 async function put(session: Session, path: string, command: Command): Promise<number> {
+  return (await putPath(session, path, command.opts<PutFlags>())).exit
+}
+
+/** Stores a path and prints the result. Returns only once the content is stored and its name is set. */
+export async function putPath(
+  session: Session,
+  path: string,
+  asked: PutFlags
+): Promise<{ exit: number; result: PutResult }> {
   const { out } = session
-  const flags = command.opts<PutFlags>()
-  const encrypt = await encrypts(session, command)
+  const flags = { ...given({ replicas: session.settings.replicas }), ...asked }
+  const { encrypt, turnsOn } = await encryptionFor(session, flags)
   const client = await session.client()
   const startedMs = performance.now()
   const taken = selectFiles(flags)
@@ -89,13 +101,13 @@ async function put(session: Session, path: string, command: Command): Promise<nu
   const { name, upload, total, cache } = await begin({
     client,
     session,
-    command,
+    flags,
     path,
     taken,
     receipts,
     encrypt
   })
-  const following = follow(upload, { out, total, wanted: setting(session, command, 'replicas') ?? 3 })
+  const following = follow(upload, { out, total, wanted: flags.replicas ?? 3 })
   const result = await upload.then(undefined, async (error) => {
     await receipts?.close() // receipts that came before the failure stay valid
     throw error
@@ -107,14 +119,16 @@ async function put(session: Session, path: string, command: Command): Promise<nu
   taken.tell(out)
   if (result.ref !== undefined) await noteNamesakes(client, result.ref, out)
   const tookMs = performance.now() - startedMs
-  return report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
+  const exit = report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
+  if (turnsOn && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
+  return { exit, result }
 }
 
 interface Begin {
   encrypt: boolean
   client: Client
   session: Session
-  command: Command
+  flags: PutFlags
   path: string
   taken: FileSelection
   receipts: ReceiptFile | undefined
@@ -129,12 +143,10 @@ interface Begun {
   cache?: StatCache | undefined
 }
 
-async function begin({ client, session, command, path, taken, receipts, encrypt }: Begin): Promise<Begun> {
+async function begin({ client, session, flags, path, taken, receipts, encrypt }: Begin): Promise<Begun> {
   const { signal, out } = session
-  const flags = command.opts<PutFlags>()
-  const { ack, digests, hash, name: refName, expect } = flags
+  const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime } = flags
   const noCache = flags.cache === false
-  const replicas = setting(session, command, 'replicas')
   const about = {
     ack,
     signal,
@@ -143,7 +155,9 @@ async function begin({ client, session, command, path, taken, receipts, encrypt 
     ...(digests === undefined ? {} : { digests }),
     ...(expect === undefined ? {} : { expect: await expectedOf(expect, path) }),
     ...(receipts === undefined ? {} : { onReceipt: receipts.add }),
-    ...(refName === undefined ? {} : { ref: { name: refName, ...refOptions(session, command) } }),
+    ...(refName === undefined
+      ? {}
+      : { ref: { name: refName, ...given({ replicas, keep, lifetimeMs: lifetime }) } }),
     ...(replicas === undefined ? {} : { replicas })
   }
   if (path === '-') {
@@ -152,7 +166,7 @@ async function begin({ client, session, command, path, taken, receipts, encrypt 
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cache = await cacheFor(session, command, path)
+  const cache = await cacheFor(session, flags, path)
   const kept = refName === undefined || noCache ? undefined : await client.kept(refName, { signal })
   const files = kept?.encrypted
   const known = about.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
@@ -179,8 +193,8 @@ async function begin({ client, session, command, path, taken, receipts, encrypt 
  * The cache of a name's files: the name keeps what is not sent again. There is none if digests are expected,
  * because these are computed.
  */
-async function cacheFor(session: Session, command: Command, path: string): Promise<StatCache | undefined> {
-  const { name, expect, digests = ['all'], hash = 'sha2-256', preserve } = command.opts<PutFlags>()
+async function cacheFor(session: Session, flags: PutFlags, path: string): Promise<StatCache | undefined> {
+  const { name, expect, digests = ['all'], hash = 'sha2-256', preserve } = flags
   if (name === undefined || expect !== undefined) return undefined
   return openStatCache(session.home, path, [hash, ...digests, ...(preserve === true ? ['preserve'] : [])])
 }
@@ -221,12 +235,6 @@ interface Report {
   named: RefWithReceipts | undefined
   cache: StatCache | undefined
   taken: FileSelection
-}
-
-function refOptions(session: Session, command: Command): RefSetOptions {
-  const replicas = setting(session, command, 'replicas')
-  const { keep, lifetime } = command.opts<PutFlags>()
-  return given({ replicas, keep, lifetimeMs: lifetime })
 }
 
 function report(out: Output, { ack, onlyCid, lifetime, keep }: PutFlags, about: Report): number {

@@ -7,7 +7,7 @@ import type { Command } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
 import { GC_DELAY_NOTE } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { statesOf } from './backup.ts'
+import { statesOf } from '../trees/backup-states.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
 import { type MeantByName, removeObjects } from './rm-objects.ts'
 

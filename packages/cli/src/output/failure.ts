@@ -140,6 +140,16 @@ export function reportFailure(
   options: { stdoutIsContent?: boolean } = {}
 ): number {
   const failure = describeFailure(error)
+  printFailure(failure, out, options)
+  if (process.env.CAIRN_DEBUG && isError(error)) out.streams.stderr.write(`${error.stack}\n${causes(error)}`)
+  return failure.exit
+}
+
+export function printFailure(
+  failure: Failure,
+  out: Output,
+  options: { stdoutIsContent?: boolean } = {}
+): void {
   const { stdout, stderr } = out.streams
   out.live.clear()
   if (out.json) {
@@ -148,8 +158,6 @@ export function reportFailure(
   } else {
     stderr.write(`${failureText(failure, out)}\n`)
   }
-  if (process.env.CAIRN_DEBUG && isError(error)) stderr.write(`${error.stack}\n${causes(error)}`)
-  return failure.exit
 }
 
 function causes(error: Error): string {

@@ -26,14 +26,20 @@ export function untilText({ createdMs, lifetimeMs }: Pick<Pin, 'createdMs' | 'li
   return new Date(createdMs + lifetimeMs).toISOString().slice(0, 10)
 }
 
-/** Of what a name pointed to, when most of it is not in what took its place. */
-export function replacedText(name: string, { bytes, sequence, pin, reason }: Replaced): string {
+/** Warning for a replaced state that another node wrote, or that shares little with its successor. */
+export function replacedText(name: string, { bytes, sequence, pin, reason, foreign }: Replaced): string {
   const earlier = `${safe(name)}@${sequence}`
-  const what = `most of what ${safe(name)} was (${size(bytes)}) is not in this`
-  if (pin === undefined) return `${what}, and could not be kept: ${safe(reason ?? '')}`
+  const what =
+    foreign === true
+      ? `this replaced a state of ${safe(name)} (${size(bytes)}) that another node wrote`
+      : `this replaced most of ${safe(name)} (${size(bytes)})`
+  if (pin === undefined) return `${what}; the old state could not be retained: ${safe(reason ?? '')}`
   const [back, away] = [`cairn ref rollback ${operand(name)}`, `cairn rm ${operand(`${name}@${sequence}`)}`]
   return [
-    `${what}: that is kept until ${untilText(pin)} as ${earlier}`,
-    `  was this a mistake? ${back}    not needed? ${away}`
+    `${what}; the old state is kept until ${untilText(pin)} as ${earlier}`,
+    ...(foreign === true
+      ? ['  All nodes share one set of names: use a different name on each machine.']
+      : []),
+    `  To undo: ${back}    To free the space: ${away}`
   ].join('\n')
 }

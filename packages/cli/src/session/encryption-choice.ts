@@ -1,12 +1,60 @@
-/** Whether a command encrypts what it puts: as it was told, and else where strangers would hold it. */
+/**
+ * Encryption choice for a write. Precedence: the flag, the current state of the name, `cairn.toml`, then the
+ * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
+ */
+import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { needSecret } from './secret.ts'
+import { safe } from '../output/format.ts'
+import { needSecret, readSecret } from './secret.ts'
 import { type Session, setting } from './session.ts'
 
-/** Where it does, the home has a secret from then on. */
+/** Creates the encryption key if the answer is yes and there is none yet. */
 export async function encrypts(session: Session, command: Command): Promise<boolean> {
-  const said = setting(session, command, 'encrypt')
-  const isNeeded = said ?? (await (await session.client()).node()).network.rules !== undefined
+  return await withKey(session, setting(session, command, 'encrypt'))
+}
+
+async function withKey(session: Session, asked: boolean | undefined): Promise<boolean> {
+  const isNeeded = asked ?? (await (await session.client()).node()).network.rules !== undefined
   if (isNeeded) await needSecret(session.home, session.out)
   return isNeeded
+}
+
+export interface EncryptionChoice {
+  encrypt: boolean
+  /** True if this write is the first encrypted one under a name that has plain content. */
+  turnsOn: boolean
+}
+
+/** @throws CairnError WRONG_SECRET if the name is encrypted and this data directory has no key */
+export async function encryptionFor(
+  session: Session,
+  { name, encrypt: flag }: { name?: string | undefined; encrypt?: boolean | undefined }
+): Promise<EncryptionChoice> {
+  const before = name === undefined || flag === false ? undefined : await isNameEncrypted(session, name, flag)
+  if (before !== true || flag !== undefined) {
+    const encrypt = await withKey(session, flag ?? session.settings.encrypt)
+    return { encrypt, turnsOn: encrypt && before === false }
+  }
+  if ((await readSecret(session.home)) !== undefined) return { encrypt: true, turnsOn: false }
+  throw new CairnError('WRONG_SECRET', `${safe(name ?? '')} is encrypted, and this machine has no key`, {
+    hint: 'restore the key with cairn key recover, or add --no-encrypt to store it unencrypted'
+  })
+}
+
+async function isNameEncrypted(
+  session: Session,
+  name: string,
+  flag: true | undefined
+): Promise<boolean | undefined> {
+  const client = await session.client()
+  try {
+    return (await client.nameState(name, { signal: session.signal }))?.encrypted
+  } catch (error) {
+    if (!CairnError.is(error, 'NO_PROVIDER')) throw error
+    if (flag) return undefined // content that is lost must not prevent a new put
+    throw new CairnError('NO_PROVIDER', `cannot tell whether ${safe(name)} is encrypted: ${error.message}`, {
+      cause: error,
+      hint: 'add --encrypt or --no-encrypt'
+    })
+  }
 }

@@ -37,6 +37,8 @@ export interface Session {
   client(link?: Pick<Link, 'server' | 'secret'>): Promise<Client>
   /** A client of the first node alone, for what each node keeps for itself. */
   firstClient(): Promise<Client>
+  /** The same session, but it looks for its nodes again: they may have restarted on other ports. */
+  renewed(): Session
 }
 
 /** What main hands to every command, and gets back. */
@@ -68,7 +70,7 @@ export interface ActOptions {
  */
 export function act(
   program: Program,
-  run: (session: Session, ...given: never[]) => Promise<number> | Promise<void>,
+  run: (session: Session, ...given: never[]) => Promise<number | undefined> | Promise<void>,
   options: ActOptions = {}
 ): (...given: unknown[]) => Promise<void> {
   return async (...given) => {
@@ -139,6 +141,10 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
     targets() {
       targets ??= findTargets(home, named)
       return targets
+    },
+    renewed() {
+      targets = undefined
+      return session
     },
     firstClient: async () => clientOf((await session.targets()).slice(0, 1)),
     async client(link) {

@@ -4,6 +4,7 @@ import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
+import { resolveDate } from './backup-states.ts'
 
 type Cid = ReturnType<typeof parseCid>
 
@@ -17,7 +18,8 @@ export interface Found {
 }
 
 /** Of `CID/path`, or of a ref's name in its place. @throws CairnError BAD_CID, NOT_FOUND */
-export async function find(text: string, client: Client, signal: AbortSignal): Promise<Found> {
+export async function find(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
+  const text = await resolveDate(typed, client, signal)
   const getBlock = blocksOf(client, signal)
   const place = `${await client.place(text, { signal })}`
   const { cid: word, path } = parseDagPath(place)

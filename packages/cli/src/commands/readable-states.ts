@@ -1,0 +1,37 @@
+/** Warning for a name that has just become encrypted: its earlier states stay readable until removed. */
+import { type Client, type Ref, rootsKept } from '@cairn/client'
+import { safe } from '../output/format.ts'
+import type { Session } from '../session/session.ts'
+
+/** The most states that the warning lists. */
+const LISTED_MAX = 10
+
+export async function warnOfReadableStates(
+  { out, signal }: Session,
+  client: Client,
+  ref: Ref
+): Promise<void> {
+  const kept = new Set(rootsKept(ref).map(String))
+  const states = new Map<string, NonNullable<Ref['root']>>(
+    ref.history.flatMap(({ root, sequence }) =>
+      root !== undefined && kept.has(`${root}`) ? [[`${ref.name}@${sequence}`, root] as const] : []
+    )
+  )
+  for await (const { name = '', root } of client.pins.list({ signal })) {
+    if (name.startsWith(`${ref.name}@`)) states.set(name, root)
+  }
+  const readable: string[] = []
+  for (const [title, root] of states) {
+    if (!(await client.isEncrypted(root, { signal }))) readable.push(safe(title))
+  }
+  if (readable.length === 0) return
+  const more = readable.length > LISTED_MAX ? [`and ${readable.length - LISTED_MAX} more (cairn ls)`] : []
+  out.warn(
+    [
+      `${safe(ref.name)} is now encrypted, but every node can still read these earlier states:`,
+      ...readable.slice(0, LISTED_MAX),
+      ...more,
+      'Remove those that cairn ls lists with cairn rm STATE; the others expire with later updates.'
+    ].join('\n  ')
+  )
+}

@@ -1,0 +1,78 @@
+/**
+ * Backup retention policy, with the rules of `restic forget`: a state is kept if any rule selects it. A
+ * source that shrank drastically never displaces the larger states before it, unless the user allows that.
+ */
+
+export interface RetentionPolicy {
+  /** The number of newest states to keep. */
+  last?: number | undefined
+  /** Each keeps the newest state of that many periods (UTC). Periods without a state do not count. */
+  daily?: number | undefined
+  weekly?: number | undefined
+  monthly?: number | undefined
+  yearly?: number | undefined
+  allowShrink?: boolean | undefined
+}
+
+export interface DatedState {
+  atMs: number
+  bytes: number
+}
+
+const DAY_MS = 86_400_000
+/** 1970-01-01 was a Thursday, and weeks begin on Monday. */
+const DAYS_SINCE_MONDAY = 3
+/** A state counts as drastically smaller than another below this fraction of its size. */
+const SHRUNK_BELOW = 0.5
+
+const PERIODS = {
+  last: (atMs: number) => atMs,
+  daily: (atMs: number) => Math.floor(atMs / DAY_MS),
+  weekly: (atMs: number) => Math.floor((atMs / DAY_MS + DAYS_SINCE_MONDAY) / 7),
+  monthly: (atMs: number) => new Date(atMs).toISOString().slice(0, 7),
+  yearly: (atMs: number) => new Date(atMs).getUTCFullYear()
+}
+
+const isShrunk = (state: DatedState, from: DatedState): boolean => state.bytes < SHRUNK_BELOW * from.bytes
+
+/**
+ * Selects the states to remove. `held` lists those that are kept only because of a much smaller state.
+ * @param states newest first; the newest is always kept
+ */
+export function applyRetention<T extends DatedState>(
+  states: readonly T[],
+  policy: RetentionPolicy
+): { expired: T[]; held: T[] } {
+  const kept = select(states, policy)
+  const surplus = states.filter((state) => !kept.has(state))
+  if (policy.allowShrink === true) return { expired: surplus, held: [] }
+  // Apply the policy again as if the shrunken states had never been made.
+  const full = states.filter((state, i) => !states.slice(i + 1).some((older) => isShrunk(state, older)))
+  const keptOfFull = select(full, policy)
+  return {
+    expired: surplus.filter((state) => !keptOfFull.has(state)),
+    held: surplus.filter((state) => keptOfFull.has(state))
+  }
+}
+
+/** The largest state, if the newest is drastically smaller than it. */
+export function shrunkFrom<T extends DatedState>(states: readonly T[]): T | undefined {
+  const [newest] = states
+  const [largest] = states.toSorted((a, b) => b.bytes - a.bytes)
+  return newest !== undefined && largest !== undefined && isShrunk(newest, largest) ? largest : undefined
+}
+
+function select<T extends DatedState>(states: readonly T[], policy: RetentionPolicy): Set<T> {
+  const kept = new Set(states.slice(0, 1))
+  for (const rule of Object.keys(PERIODS) as (keyof typeof PERIODS)[]) {
+    const seen = new Set<unknown>()
+    for (const state of states) {
+      const period = PERIODS[rule](state.atMs)
+      if (seen.has(period)) continue
+      if (seen.size >= (policy[rule] ?? 0)) break
+      seen.add(period)
+      kept.add(state)
+    }
+  }
+  return kept
+}
