@@ -118,7 +118,7 @@ auditing('right answers are counted, and what the other says it lacks is told ap
 auditing('a wrong answer under its signature is evidence; under none, it is nothing', () => {
   const one = scene()
   const { answer, to } = challenged(one)
-  assert.throws(() => answer(() => new Uint8Array(32), peer(2)), /not signed/)
+  assert.throws(() => answer(() => new Uint8Array(32), peer(2)), /invalid signature/)
   const actions = answer((i) => (i === 3 ? new Uint8Array(32) : sha256(nonce)))
   assert.ok(actions.some((action) => action.type === 'fault' && action.peer === to))
   assert.is(recordOf(one.audits, to)?.wrong, 1)
