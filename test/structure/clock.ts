@@ -1,24 +1,26 @@
 // beside others
 /**
- * What lies between members waits, stalls and retries by a clock that nobody sets. The time of day jumps when
- * a machine hears of the right one: a dial that was to be tried again in a second would wait for hours.
+ * Timeouts, retries and cache ages use a monotonic clock. The wall clock jumps when it is corrected, so a
+ * retry due in a second could wait for hours. The modules listed here have no use for wall time at all.
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { lineAt, read } from './source.ts'
 import { filesBelow, none, textOf } from './tree.ts'
 
-const MEASURED = ['packages/node/src/net', 'packages/node/src/channels']
+const MEASURED = ['base', 'channels', 'net', 'shell'].map((module) => `packages/node/src/${module}`)
+const WALL_CLOCK = /\bDate\s*\.\s*now\b|\bnew\s+Date\s*\(\s*\)/g
 
 function findings(path: string, text: string): string[] {
   const { code } = read(text)
-  return [...code.matchAll(/\bDate\s*\.\s*now\b/g)].map(({ index }) => `${path}:${lineAt(code, index)}`)
+  return [...code.matchAll(WALL_CLOCK)].map(({ index }) => `${path}:${lineAt(code, index)}`)
 }
 
 const clock = suite('clock')
 
-clock('connections never ask for the time of day', () => {
+clock('the transport and the event loop never read the wall clock', () => {
   assert.equal(findings('x', '// Date.now()\nconst a = Date.now()'), ['x:2'])
+  assert.equal(findings('x', 'new Date(0)\nnew Date()'), ['x:2'])
   const paths = MEASURED.flatMap((folder) => filesBelow(folder, '.ts'))
   assert.ok(paths.length > 10, 'they were not found')
   none(
