@@ -18,7 +18,7 @@ serving(
     lending.sent(99, at(0))
     assert.is(lending.refusal(at(0)), undefined)
     lending.sent(51, at(0)) // a block is never cut in two
-    assert.match(lending.refusal(at(0)) ?? '', 'in this hour: try again in 60 min')
+    assert.match(lending.refusal(at(0)) ?? '', 'for this hour: try again in 60 min')
     assert.is(lending.refusal(at(1)), undefined)
     lending.sent(100, at(1))
     assert.match(lending.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
