@@ -23,7 +23,7 @@ serving(
     lending.sent(100, at(1))
     assert.match(lending.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
     const again = createLending(JSON.parse(JSON.stringify(lending.hours(at(2)))), { dayBytes: 250 })
-    assert.match(again.refusal(at(23)) ?? '', 'in 24 h', 'a restart does not forget')
+    assert.match(again.refusal(at(23)) ?? '', 'last 24 h', 'a restart does not forget')
     assert.equal(again.told(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
     assert.is(again.refusal(at(24)), undefined)
     assert.is(again.told(at(24)).sentInDay, 100)
