@@ -6,6 +6,7 @@ import {
   type BlockKey,
   CairnError,
   counted,
+  createLru,
   type HeldClaim,
   isWatched,
   type PeerId,
@@ -27,6 +28,8 @@ const READ_MAX = 256
 
 export function bulkServer(shell: () => Shell): BulkServer {
   let turn = 0
+  /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
+  const claimWindows = createLru<string, number>({ max: 1_024 })
   let quotas: Quotas | undefined
   const read = together((keys: BlockKey[]) => shell().during(shell().store.read(keys)), {
     most: READ_MAX,
@@ -60,9 +63,13 @@ export function bulkServer(shell: () => Shell): BulkServer {
       }
       return shell().damage.isDamaged(key) ? { reason: DAMAGED } : undefined
     },
-    async claims(_from, key) {
+    async claims(from, key) {
       const block = await known(key)
-      return block === undefined ? [] : proofsOf(block, turn++)
+      if (block === undefined || block.claims.length <= PROOFS_MAX)
+        return block?.claims.map(({ proof }) => proof) ?? []
+      const next = claimWindows.get(`${from} ${key}`) ?? turn++
+      claimWindows.set(`${from} ${key}`, next + 1)
+      return proofsOf(block, next)
     }
   }
 }

@@ -9,6 +9,7 @@ import {
   isEnded,
   type KnownClaims,
   mergeClaims,
+  type PeerId,
   replicasOf,
   type TakeOutcome
 } from '@cairn/core'
@@ -29,6 +30,9 @@ export async function takeClaims(shell: Shell, action: ActionOf<'take-claims'>):
   const told: Got[] = []
   try {
     await shell.transport.fetchBlocks(from, keys, { claimsOnly: true, onBlock: (got) => void told.push(got) })
+    for (const [i, got] of told.entries()) {
+      if (got.proofs.length === PROOFS_MAX) told[i] = await withAllProofs(shell, from, got)
+    }
   } catch (error) {
     shell.log(
       'warn',
@@ -38,6 +42,27 @@ export async function takeClaims(shell: Shell, action: ActionOf<'take-claims'>):
   const outcomes = await keepClaims(shell, told, { from, endedForMs })
   shell.changed()
   shell.dispatch({ type: 'claims-taken', transfer, outcomes })
+}
+
+/** Requests for one block's claims in a row: enough for the 4,096 claims that a block can have. */
+const CLAIM_WINDOWS_MAX = 512
+
+/**
+ * A response holds one window of `PROOFS_MAX` claims, and the peer sends another window each time. A widely
+ * shared block, such as the root of every empty bucket, would otherwise need one anti-entropy round per
+ * window.
+ */
+async function withAllProofs(shell: Shell, from: PeerId, first: Got): Promise<Got> {
+  const proofs = new Map<string, Uint8Array>()
+  const onBlock = (got: Got): void => {
+    for (const proof of got.proofs) proofs.set(Buffer.from(proof).toString('latin1'), proof)
+  }
+  onBlock(first)
+  for (let windows = 1, known = 0; proofs.size > known && windows < CLAIM_WINDOWS_MAX; windows++) {
+    known = proofs.size
+    await shell.transport.fetchBlocks(from, [first.key], { claimsOnly: true, onBlock })
+  }
+  return { ...first, proofs: [...proofs.values()] }
 }
 
 /**
