@@ -1,8 +1,9 @@
 /** A file or a directory as a tar archive, made while it is read. */
-import { type GetBlock, walk } from '@cairn/blocks'
+import type { GetBlock } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
 import { createTarPacker, type TarPackController } from 'modern-tar'
 import type { CID } from 'multiformats/cid'
+import { archiveEntries } from './archive-entries.ts'
 
 interface Source {
   files: Files
@@ -22,7 +23,15 @@ export function tarOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
 
 async function pack(cid: CID, controller: TarPackController, source: Source): Promise<void> {
   const { files, getBlock, signal } = source
-  for await (const entry of walk(cid, getBlock)) {
+  for await (const entry of archiveEntries(cid, getBlock, { backslashes: true })) {
+    if (entry.type === 'report') {
+      const body = controller
+        .add({ name: [cid, ...entry.path].join('/'), size: entry.bytes.length })
+        .getWriter()
+      await body.write(entry.bytes)
+      await body.close()
+      continue
+    }
     const { attributes } = entry
     const mtime = new Date((attributes?.mtime?.seconds ?? 0) * 1_000)
     const mode = attributes?.mode === undefined ? {} : { mode: attributes.mode }

@@ -1,8 +1,9 @@
 /** A directory as a zip, made while it is read: what every system opens without another program. */
-import { type GetBlock, type WalkEntry, walk } from '@cairn/blocks'
+import type { GetBlock, WalkEntry } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
 import { makeZip } from 'client-zip'
 import type { CID } from 'multiformats/cid'
+import { archiveEntries } from './archive-entries.ts'
 
 interface Source {
   files: Files
@@ -18,7 +19,11 @@ export function zipOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
 }
 
 async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
-  for await (const entry of walk(cid, getBlock)) {
+  for await (const entry of archiveEntries(cid, getBlock, { backslashes: false })) {
+    if (entry.type === 'report') {
+      yield { name: entry.path.join('/'), input: entry.bytes }
+      continue
+    }
     if (entry.path.length === 0 && entry.type === 'directory') continue
     const name = entry.path.length === 0 ? cid.toString() : entry.path.join('/')
     const about = { name, lastModified: modified(entry) }
