@@ -39,7 +39,7 @@ import { pathToSignIn, type SignIns } from '../http/sign-in-codes.ts'
 import type { Principal } from '../http/token-scopes.ts'
 import { keyRingOf } from '../s3/access-keys.ts'
 import { changeNamed, checkOpen } from '../web/names.ts'
-import type { ContentLinks } from './signed-links.ts'
+import { type ContentLinks, LINK_QUERY } from './signed-links.ts'
 import type { JsonRouteName } from './table.ts'
 
 /** The API's version; a client refuses another. */
@@ -74,7 +74,7 @@ export function jsonAnswers(node: CairnNode, { signIns, links }: Doors): JsonAns
       signIns.use(check(ACCESS_SCHEMAS.signIn, await asked.json()).code)
       return { token: node.token }
     },
-    'link-content': (asked) => links.add(cidIn(asked))
+    'link-content': (asked) => links.add(cidIn(asked), given(queryOf(LINK_QUERY, asked.query)))
   }
 }
 

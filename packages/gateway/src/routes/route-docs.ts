@@ -9,6 +9,7 @@ import { OBJECT_SCHEMAS } from '../http/schemas-buckets.ts'
 import { QUERIES } from '../http/schemas-query.ts'
 import { REF_SCHEMAS } from '../http/schemas-refs.ts'
 import * as shapes from './schemas.ts'
+import { LINK_QUERY } from './signed-links.ts'
 import type { Route } from './table.ts'
 
 export interface RouteDoc {
@@ -98,7 +99,8 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: json({ token: text })
   },
   'link-content': {
-    about: 'A path that opens this content, and nothing else, without a token until then.',
+    about: 'Creates an expiring link that opens one file or folder without a token.',
+    query: LINK_QUERY,
     answer: json({ path: text, untilMs: number })
   },
   content: {

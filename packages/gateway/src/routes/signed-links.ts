@@ -1,25 +1,56 @@
 /**
- * Links that open one thing that is kept, and nothing else, for a while. A browser follows them by itself,
- * where it sends no token: for a photo, a film, a download, or somebody else. What is in them never runs.
+ * Expiring links that open one file or folder without a token. The root CID, the path and the expiry are
+ * encrypted and authenticated (AES-GCM under a key derived from the node's token), so a link cannot be edited
+ * to open anything else. Content is served in a sandbox, and never runs.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
+import * as z from 'zod'
 import { disconnectSignal } from '../http/streams.ts'
+
 import { parseAddress } from '../web/address.ts'
 import { createTurns } from '../web/admission.ts'
 import { negotiateFormat } from '../web/formats.ts'
 import { HttpError } from '../web/http-error.ts'
 
-/** For how long a link is good, ms: a week, so that it can be sent to a friend. */
-const LINK_MS = 7 * 86_400_000
-/** What pages and drawings among the files may do: look as they do, and nothing else. */
-const RULES = "default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'; sandbox"
+const DEFAULT_LIFETIME_MS = 7 * 86_400_000
+const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
+/** Content security policy: HTML and SVG files render, but cannot run scripts or make requests. */
+const POLICY =
+  "default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'; sandbox"
+const PREFIX = 'v2.'
+const IV_BYTES = 12
+const TAG_BYTES = 16
+
+export const LINK_QUERY = z.object({
+  path: z
+    .string()
+    .max(4_096)
+    .optional()
+    .describe('file or folder below the CID; the link opens nothing else'),
+  lifetimeMs: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(LINK_LIFETIME_MS_MAX)
+    .optional()
+    .describe('default: one week')
+})
+
+interface Grant {
+  cid: string
+  path: string[]
+  untilMs: number
+  /** Version 0.1.0 signed only the root, so its links open nothing but a root that is a single file. */
+  isLegacy?: boolean
+}
 
 export interface ContentLinks {
-  add(cid: CID): { path: string; untilMs: number }
+  add(cid: CID, options?: { path?: string; lifetimeMs?: number }): { path: string; untilMs: number }
   /** @throws CairnError NOT_FOUND */
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
@@ -29,55 +60,106 @@ export function createContentLinks(
   { nowMs, epochMs }: { nowMs: () => number; epochMs: () => number }
 ): ContentLinks {
   const inTurn = createTurns(nowMs)
-  const seal = (cid: string, until: string): string =>
-    createHmac('sha256', node.token).update(`content ${cid} ${until}`).digest('base64url')
+  const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
-    add(cid) {
-      const untilMs = epochMs() + LINK_MS
-      const until = untilMs.toString(36)
-      return { path: `/v1/content/${until}.${seal(`${cid}`, until)}/${cid}`, untilMs }
+    add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS } = {}) {
+      const grant = {
+        cid: `${cid}`,
+        path: path === '' ? [] : path.split('/'),
+        untilMs: epochMs() + lifetimeMs
+      }
+      const label = encodeURIComponent(labelOf(grant))
+      return { path: `/v1/content/${encrypt(grant, key)}/${label}`, untilMs: grant.untilMs }
     },
     async send({ req, res }) {
-      const [, key = '', rest = ''] = /^\/v1\/content\/([^/]+)\/(.*)$/.exec(req.url ?? '') ?? []
-      const [until = '', given = ''] = key.split('.')
-      const [cid = ''] = rest.split(/[/?]/, 1)
-      const isOurs = isSame(given, seal(cid, until))
-      if (!isOurs || Number.parseInt(until, 36) < epochMs()) throw badLink()
-      res.setHeader('content-security-policy', RULES)
+      const [, token = '', label = '', rest = ''] =
+        /^\/v1\/content\/([^/]+)\/([^/?]*)(.*)$/.exec(req.url ?? '') ?? []
+      const grant = token.startsWith(PREFIX) ? decrypt(token, key) : legacyGrant(token, label, node.token)
+      if (grant === undefined || !(grant.untilMs >= epochMs()) || !isLabel(label, grant)) throw badLink()
+      res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
-      await inTurn(res, signal, () => sendAt(node, `/ipfs/${rest}`, { req, res, signal })).catch((error) => {
+      await inTurn(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
         throw error instanceof HttpError ? error.error : error
       })
     }
   }
 }
 
-function isSame(given: string, right: string): boolean {
-  return given.length === right.length && timingSafeEqual(Buffer.from(given), Buffer.from(right))
+/** The last segment of the URL, which browsers use as the file name. */
+function labelOf({ cid, path }: Grant): string {
+  const name = path.at(-1) ?? cid
+  return /^\.{0,2}$/.test(name) ? 'file' : name
+}
+
+function isLabel(label: string, grant: Grant): boolean {
+  return parseAddress(`/name/x/${label}`)?.path[0] === labelOf(grant)
+}
+
+function encrypt(grant: Grant, key: Buffer): string {
+  const iv = randomBytes(IV_BYTES)
+  const cipher = createCipheriv('aes-256-gcm', key, iv)
+  const body = Buffer.concat([cipher.update(JSON.stringify(grant)), cipher.final()])
+  return PREFIX + Buffer.concat([iv, cipher.getAuthTag(), body]).toString('base64url')
+}
+
+function decrypt(token: string, key: Buffer): Grant | undefined {
+  const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url')
+  try {
+    const iv = bytes.subarray(0, IV_BYTES)
+    const decipher = createDecipheriv('aes-256-gcm', key, iv, { authTagLength: TAG_BYTES })
+    decipher.setAuthTag(bytes.subarray(IV_BYTES, IV_BYTES + TAG_BYTES))
+    const body = Buffer.concat([decipher.update(bytes.subarray(IV_BYTES + TAG_BYTES)), decipher.final()])
+    return JSON.parse(body.toString()) as Grant
+  } catch {
+    return undefined // truncated, edited, or issued by another node
+  }
+}
+
+function legacyGrant(token: string, cid: string, secret: string): Grant | undefined {
+  const [until = '', signature = ''] = token.split('.')
+  const given = Buffer.from(signature)
+  const right = Buffer.from(
+    createHmac('sha256', secret).update(`content ${cid} ${until}`).digest('base64url')
+  )
+  if (given.length !== right.length || !timingSafeEqual(given, right)) return undefined
+  return { cid, path: [], untilMs: Number.parseInt(until, 36), isLegacy: true }
 }
 
 function badLink(): CairnError {
-  return new CairnError('NOT_FOUND', 'this link is not of this node, or is too old', {
-    hint: 'whoever gave it can make another on the page of the node'
+  return new CairnError('NOT_FOUND', 'this link has expired or is not valid', {
+    hint: 'ask the sender for a new link'
   })
 }
 
-/** A folder comes as a zip. */
-async function sendAt(
-  node: CairnNode,
-  url: string,
-  { req, res, signal }: { req: IncomingMessage; res: ServerResponse; signal: AbortSignal }
-): Promise<void> {
-  const address = parseAddress(url)
-  if (address === undefined || !('cid' in address.root)) throw new HttpError(404, 'the link names nothing')
+interface LinkRequest {
+  /** The part of the URL after the label: a path inside a linked folder, and the query. */
+  rest: string
+  req: IncomingMessage
+  res: ServerResponse
+  signal: AbortSignal
+}
+
+/** A folder is served as a zip file. */
+async function serve(node: CairnNode, grant: Grant, { rest, req, res, signal }: LinkRequest): Promise<void> {
+  const inner = parseAddress(`/ipfs/${grant.cid}${rest}`)
+  if (inner === undefined) throw badLink()
+  const root = parseCid(grant.cid)
   const getBlock = (cid: CID): Promise<Uint8Array> => node.get(cid, { signal })
-  // a start need not wait for all formats
-  const [{ find }, { respond: tell }] = await Promise.all([
+  // Loaded on demand, so that the node starts without the archive libraries.
+  const [{ find }, { respond }] = await Promise.all([
     import('../web/resolve-path.ts'),
     import('../web/respond.ts')
   ])
-  const found = await find(address.root.cid, address.path, getBlock)
-  const { format } = negotiateFormat(address.query, {})
-  const wanted = { format: found.type === 'directory' ? (format ?? 'zip') : format, parameters: new Map() }
-  await tell({ site: node, address, wanted, req, res, getBlock, signal }, found)
+  const target = await find(root, grant.path, getBlock)
+  if (grant.isLegacy && target.type !== 'file') throw badLink()
+  // In a bucket the object `a/b` can exist beside the file `a`.
+  if (inner.path.length > 0 && target.type === 'file') throw badLink()
+  const address = { ...inner, path: [...grant.path, ...inner.path] }
+  const found = inner.path.length === 0 ? target : await find(root, address.path, getBlock)
+  const { format = found.type === 'directory' ? 'zip' : undefined } = negotiateFormat(address.query, {})
+  // The block formats include the parent directories, or the whole bucket.
+  if (grant.path.length > 0 && format !== undefined && format !== 'zip')
+    throw new HttpError(400, `this link cannot be downloaded as ${format}`)
+  const wanted = { format, parameters: new Map() }
+  await respond({ site: node, address, wanted, req, res, getBlock, signal }, found)
 }

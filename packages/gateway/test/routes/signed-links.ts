@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto'
 import { directoryBlocks, fileBlocks, keyOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
@@ -55,6 +56,31 @@ links('a link opens what it is of, and nothing else; what is in it never runs', 
       path.replace(/\/content\/./, '/content/z')
     ])
       assert.is((await fetch(`${serving.url}${wrong}`)).status, 404, wrong)
+  } finally {
+    await serving.close()
+  }
+})
+
+links('a link to one file opens nothing else, and a link of 0.1.0 opens no folder', async () => {
+  const node = loneNode()
+  const serving = await serveNode(node, { onStop: () => {} })
+  try {
+    const root = await keepFolder(node, { 'a b.txt': 'hi', 'secret.txt': 'no' })
+    const made = await fetch(`${serving.url}/v1/content/${root}?path=a+b.txt&lifetimeMs=60000`, {
+      method: 'POST'
+    })
+    const { path, untilMs } = (await made.json()) as { path: string; untilMs: number }
+    assert.is(await (await fetch(serving.url + path)).text(), 'hi')
+    assert.ok(untilMs <= Date.now() + 60_000)
+    assert.not.match(path, `${root}`)
+    const until = (Date.now() + 60_000).toString(36)
+    const signature = createHmac('sha256', node.token).update(`content ${root} ${until}`).digest('base64url')
+    const old = `/v1/content/${until}.${signature}/${root}`
+    const base = path.slice(0, path.lastIndexOf('/'))
+    const edits = [`${base}/secret.txt`, `${base}/`, `${base}/${root}`, `${path}/..%2Fsecret.txt`]
+    for (const wrong of [...edits, old, `${old}/secret.txt`])
+      assert.is((await fetch(serving.url + wrong)).status, 404, wrong)
+    assert.is((await fetch(`${serving.url}${path}?format=car`)).status, 400)
   } finally {
     await serving.close()
   }

@@ -1,33 +1,26 @@
-/** Links to content: for pictures, films and downloads, which a browser asks for itself, and for others. */
-import { client } from './state.ts'
+/** Signed links, for media and downloads (which a browser fetches without the token) and for sharing. */
+import { token } from './state.ts'
 
-interface Link {
-  url: string
-  untilMs: number
+/** Lifetime of the links that the UI uses itself, ms. A video may play for hours. */
+const OWN_LIFETIME_MS = 86_400_000
+
+type Root = { toString(): string }
+
+/** A URL that opens `path` below `root`, and nothing else. A folder opens as a zip file. */
+export async function linkTo(
+  root: Root,
+  path: readonly string[],
+  lifetimeMs = OWN_LIFETIME_MS
+): Promise<string> {
+  const query = new URLSearchParams({ path: path.join('/'), lifetimeMs: `${lifetimeMs}` })
+  const headers = token.value === undefined ? {} : { authorization: `Bearer ${token.value}` }
+  const response = await fetch(`/v1/content/${root}?${query}`, { method: 'POST', headers })
+  const body = (await response.json()) as { path: string; error?: { message: string } }
+  if (!response.ok) throw new Error(body.error?.message ?? `the node answered ${response.status}`)
+  return location.origin + body.path
 }
 
-const links = new Map<string, Promise<Link>>()
-/** A link that ends within this time is not used any more, ms. A film may run for hours. */
-const SPARE_MS = 86_400_000
-
-/** @throws CairnError */
-export async function linkTo(root: { toString(): string }): Promise<string> {
-  const { value: node } = client
-  if (node === undefined) throw new RangeError('no client yet')
-  const known = await links.get(`${root}`)
-  if (known !== undefined && known.untilMs - SPARE_MS > Date.now()) return known.url
-  const link = node.link(`${root}`)
-  links.set(`${root}`, link)
-  link.catch(() => links.delete(`${root}`))
-  return (await link).url
-}
-
-/** The URL by which the page shows what lies below a link. */
-export function urlBelow(link: string, path: readonly string[]): string {
-  return [link, ...path.map(encodeURIComponent)].join('/')
-}
-
-/** The URL by which it is saved. A folder becomes a zip. */
-export function savedAs(link: string, path: readonly string[], fileName: string): string {
-  return `${urlBelow(link, path)}?download=true&filename=${encodeURIComponent(fileName)}`
+/** The same link as a download. */
+export function savedAs(link: string, fileName: string): string {
+  return `${link}?download=true&filename=${encodeURIComponent(fileName)}`
 }

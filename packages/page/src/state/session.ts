@@ -4,7 +4,7 @@ import { parseRoute } from '../text/route.ts'
 import { route } from './browse.ts'
 import { loadNames } from './names.ts'
 import { follow } from './polling.ts'
-import { client, connectionError, type Rights, rights, signInError } from './state.ts'
+import { client, connectionError, token as currentToken, type Rights, rights, signInError } from './state.ts'
 
 /** Where the browser keeps the token for this page alone: its origin is the node's address and port. */
 const KEPT_AS = 'cairn-token'
@@ -64,6 +64,7 @@ export function signOut(): void {
 
 async function enter(token: string | undefined): Promise<void> {
   const url = location.origin
+  currentToken.value = token
   client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
   connectionError.value = undefined
   begin()

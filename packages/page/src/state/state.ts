@@ -11,6 +11,7 @@ export interface Rights {
 }
 
 export const client = signal<Client | undefined>(undefined)
+export const token = signal<string | undefined>(undefined)
 export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)
 export const status = signal<NodeStatus | undefined>(undefined)

@@ -72,8 +72,8 @@ function Crumbs({ at }: { at: Route }) {
 function Actions({ at, content, encrypted }: { at: Route; content: Content; encrypted: boolean }) {
   const isFolder = content.type === 'directory'
   const save = async (): Promise<void> => {
-    const link = await linkTo(content.root)
-    location.assign(savedAs(link, at.path, isFolder ? `${titleOf(at)}.zip` : titleOf(at)))
+    const link = await linkTo(content.root, at.path)
+    location.assign(savedAs(link, isFolder ? `${titleOf(at)}.zip` : titleOf(at)))
   }
   return (
     <div class="buttons">

@@ -1,22 +1,21 @@
 /** The entries of a folder: pictures to look at, and the rest by name. */
 import { sized } from '@cairn/core'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Content, Entry } from '../state/browse.ts'
-import { linkTo, urlBelow } from '../state/links.ts'
+import { linkTo } from '../state/links.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
-import { below, hashOf, type Route } from '../text/route.ts'
+import { below, hashOf, type Route, titleOf } from '../text/route.ts'
 
 /** Larger pictures are drawn only when they are opened. */
 const TILE_BYTES_MAX = 12_000_000
 
 export function Folder({ at, content }: { at: Route; content: Content }) {
   const { entries, more } = content
-  const link = useLink(content.root)
   const isTile = (entry: Entry): boolean =>
     entry.type === 'file' && kindOf(entry.name) === 'picture' && (entry.size ?? 0) <= TILE_BYTES_MAX
-  const tiles = link === undefined ? [] : entries.filter(isTile)
-  const rest = entries.filter((entry) => link === undefined || !isTile(entry))
+  const tiles = entries.filter(isTile)
+  const rest = entries.filter((entry) => !isTile(entry))
   return (
     <>
       {entries.length === 0 && <p class="soft">This folder is empty.</p>}
@@ -33,16 +32,7 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
       </ul>
       <ul class="tiles">
         {tiles.map(({ name }) => (
-          <li key={name}>
-            <a href={hashOf(below(at, name))}>
-              <img
-                src={urlBelow(link as string, [...at.path, name])}
-                alt={name}
-                loading="lazy"
-                decoding="async"
-              />
-            </a>
-          </li>
+          <Tile key={name} root={content.root} at={below(at, name)} />
         ))}
       </ul>
       {more && <p class="soft">There are more: these are the first {entries.length}.</p>}
@@ -50,11 +40,40 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
   )
 }
 
-/** A link to the root. Undefined until there is one, and where none is given. */
-export function useLink(root: Content['root']): string | undefined {
-  const [link, setLink] = useState<string>()
+/** A thumbnail. It gets its own link when it scrolls into view, so its address opens no other file. */
+function Tile({ root, at }: { root: Content['root']; at: Route }) {
+  const item = useRef<HTMLLIElement>(null)
+  const [isSeen, setSeen] = useState(false)
   useEffect(() => {
-    linkTo(root).then(setLink, () => setLink(undefined))
-  }, [`${root}`])
-  return link
+    const observer = new IntersectionObserver((changes) => {
+      if (changes.some(({ isIntersecting }) => isIntersecting)) setSeen(true)
+    })
+    observer.observe(item.current as HTMLLIElement)
+    return () => observer.disconnect()
+  }, [])
+  const link = useLink(isSeen ? root : undefined, at.path)
+  return (
+    <li ref={item}>
+      <a href={hashOf(at)}>
+        {link !== undefined && <img src={link} alt={titleOf(at)} decoding="async" />}
+        <span class="small" aria-hidden={link !== undefined}>
+          {printable(titleOf(at))}
+        </span>
+      </a>
+    </li>
+  )
+}
+
+/** A signed link to the path. Undefined while it is requested, and if the node refuses. */
+export function useLink(root: Content['root'] | undefined, path: readonly string[]): string | undefined {
+  const target = [root, ...path].join('/')
+  const [link, setLink] = useState<{ target: string; url: string }>()
+  useEffect(() => {
+    if (root === undefined) return
+    linkTo(root, path).then(
+      (url) => setLink({ target, url }),
+      () => setLink(undefined)
+    )
+  }, [target])
+  return link?.target === target ? link.url : undefined
 }

@@ -1,22 +1,36 @@
-/** A link for other people: it opens one file, or a folder as a zip, for a week. */
+/** Button that copies an expiring link to one file, or to a folder as a zip file. */
 import { useState } from 'preact/hooks'
 import { rootAt } from '../state/browse.ts'
-import { linkTo, savedAs, urlBelow } from '../state/links.ts'
+import { linkTo, savedAs } from '../state/links.ts'
 import { type Route, titleOf } from '../text/route.ts'
 
+const HOUR_MS = 3_600_000
+const LIFETIMES_MS = {
+  '1 hour': HOUR_MS,
+  '1 day': 24 * HOUR_MS,
+  '1 week': 7 * 24 * HOUR_MS,
+  '30 days': 30 * 24 * HOUR_MS
+}
+type Lifetime = keyof typeof LIFETIMES_MS
+
 export function CopyLink({ place, folder = false }: { place: Route; folder?: boolean }) {
-  const [said, setSaid] = useState('')
+  const [result, setResult] = useState<{ text: string; url?: string }>({ text: '' })
+  const [lifetime, setLifetime] = useState<Lifetime>('1 week')
   const copy = async (): Promise<void> => {
     const root = rootAt(place)
     if (root === undefined) return
-    const link = await linkTo(root).catch((error: Error) => setSaid(error.message))
-    if (link === undefined) return // a token that may not read gives no links either
-    const url = folder ? savedAs(link, place.path, `${titleOf(place)}.zip`) : urlBelow(link, place.path)
+    const link = await linkTo(root, place.path, LIFETIMES_MS[lifetime]).catch((error: Error) =>
+      setResult({ text: error.message })
+    )
+    if (link === undefined) return
+    const url = folder ? savedAs(link, `${titleOf(place)}.zip`) : link
+    const isLocal = /^(127\.|localhost$|\[::1\]$)/.test(location.hostname)
+    const text = `Valid for ${lifetime}${isLocal ? ', on this computer only' : ''}.`
     try {
       await navigator.clipboard.writeText(url)
-      setSaid('Copied. Good for a week.')
+      setResult({ text: `Copied. ${text}` })
     } catch {
-      setSaid(url) // without HTTPS browsers give the clipboard to pages of this machine alone
+      setResult({ text, url }) // over plain HTTP, browsers offer the clipboard only on localhost
     }
   }
   return (
@@ -24,12 +38,20 @@ export function CopyLink({ place, folder = false }: { place: Route; folder?: boo
       <button type="button" class="quiet" onClick={copy}>
         Copy link
       </button>
+      <select
+        aria-label="Link lifetime"
+        value={lifetime}
+        onChange={({ currentTarget }) => setLifetime(currentTarget.value as Lifetime)}
+      >
+        {Object.keys(LIFETIMES_MS).map((label) => (
+          <option key={label}>{label}</option>
+        ))}
+      </select>
       <span role="status" class="soft small">
-        {said.startsWith('http') ? (
-          <input readOnly value={said} aria-label="Link" onFocus={selectAll} />
-        ) : (
-          said
+        {result.url !== undefined && (
+          <input readOnly value={result.url} aria-label="Link" onFocus={selectAll} />
         )}
+        {result.text}
       </span>
     </span>
   )

@@ -3,7 +3,6 @@ import type { Client } from '@cairn/client'
 import { sized } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
 import { type Content, targetAt, textAt } from '../state/browse.ts'
-import { urlBelow } from '../state/links.ts'
 import { client } from '../state/state.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { type Route, titleOf } from '../text/route.ts'
@@ -22,11 +21,10 @@ export function Viewer({ at, content }: { at: Route; content: Content }) {
 }
 
 function File({ at, content, where }: { at: Route; content: Content; where: string }) {
-  const link = useLink(content.root)
+  const url = useLink(content.root, at.path)
   const name = titleOf(at)
   const kind = kindOf(name)
   const [failed, setFailed] = useState(false)
-  const url = link === undefined ? undefined : urlBelow(link, at.path)
   const onError = (): void => setFailed(true)
   return (
     <figure class="viewer">
