@@ -24,6 +24,7 @@ let ids = 0
 export async function put(dropped: readonly Dropped[], into?: string): Promise<void> {
   const { value: to } = client
   if (to === undefined || dropped.length === 0) return
+  if (into !== undefined && !confirm(replaceQuestion(into, dropped))) return
   const taken = new Set((names.value ?? []).map((named) => named.name))
   const name = into ?? freeName(nameOfDrop(dropped, Date.now()), taken)
   const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
@@ -43,6 +44,12 @@ export async function put(dropped: readonly Dropped[], into?: string): Promise<v
   } catch (error) {
     change(id, { error: (error as Error).message })
   }
+}
+
+function replaceQuestion(name: string, dropped: readonly Dropped[]): string {
+  const what =
+    dropped.length === 1 ? `the single file "${dropped[0]?.path}"` : `these ${dropped.length} files`
+  return `Replace everything in "${name}" with ${what}? Its current contents are not merged in.`
 }
 
 export function forgetPut(id: number): void {
