@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
+import { unescape as percentDecode } from 'node:querystring'
 import { CairnError } from '@cairn/core'
 import type { Notice } from './alert-rules.ts'
 
@@ -27,19 +28,25 @@ const SENDMAIL = ['/usr/sbin/sendmail', '/usr/lib/sendmail']
 /** One function for each receiver, so that each is told by itself. */
 export function deliveries(
   { url, command, mail }: Receivers,
-  mailers = SENDMAIL
+  mailers = SENDMAIL,
+  limitMs = LIMIT_MS
 ): ((told: AddressedNotice) => Promise<void>)[] {
   return [
     ...(url === undefined ? [] : [(told: AddressedNotice) => post(url, told)]),
-    ...(command === undefined ? [] : [(told: AddressedNotice) => give(command, told)]),
+    ...(command === undefined ? [] : [(told: AddressedNotice) => give(command, told, limitMs)]),
     ...(mail === undefined ? [] : [(told: AddressedNotice) => send(mail, told, mailers)])
   ]
 }
 
 async function post(url: string, told: AddressedNotice): Promise<void> {
-  const response = await fetch(url, {
+  // `fetch` refuses a URL with credentials, and would repeat the password in its error.
+  const target = new URL(url)
+  const credentials = Buffer.from(percentDecode(`${target.username}:${target.password}`))
+  const auth = credentials.length > 1 ? { authorization: `Basic ${credentials.toString('base64')}` } : {}
+  target.username = target.password = ''
+  const response = await fetch(target, {
     method: 'POST',
-    headers: { 'content-type': 'application/json' },
+    headers: { 'content-type': 'application/json', ...auth },
     body: JSON.stringify(told),
     redirect: 'error',
     signal: AbortSignal.timeout(LIMIT_MS)
@@ -52,14 +59,18 @@ async function post(url: string, told: AddressedNotice): Promise<void> {
  * Runs a command in the user's shell, because it is their own line. It gets the text by stdin and in
  * variables.
  */
-async function give(command: string, { node, about, isOver, text }: AddressedNotice): Promise<void> {
+async function give(
+  command: string,
+  { node, about, isOver, text }: AddressedNotice,
+  limitMs: number
+): Promise<void> {
   const env = {
     CAIRN_NOTICE: text,
     CAIRN_NOTICE_ABOUT: about,
     CAIRN_NOTICE_OVER: isOver ? '1' : '',
     CAIRN_NODE_NAME: node
   }
-  await run(command, [], `${text}\n`, { shell: true, env: { ...process.env, ...env } })
+  await run(command, [], `${text}\n`, { limitMs, shell: true, env: { ...process.env, ...env } })
 }
 
 async function send(mail: string, told: AddressedNotice, mailers: readonly string[]): Promise<void> {
@@ -84,14 +95,30 @@ export function mailText(to: string, { node, text, atMs }: AddressedNotice): str
   ].join('\n')
 }
 
-async function run(program: string, args: string[], input: string, how: object = {}): Promise<void> {
-  const child = spawn(program, args, { ...how, stdio: ['pipe', 'ignore', 'pipe'], timeout: LIMIT_MS })
-  let said = ''
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-    said = (said + text).slice(-500)
+async function run(
+  program: string,
+  args: string[],
+  input: string,
+  { limitMs = LIMIT_MS, ...options }: { limitMs?: number; shell?: boolean; env?: NodeJS.ProcessEnv } = {}
+): Promise<void> {
+  // In a process group of its own, so that the timeout stops every process of a pipeline.
+  const detached = process.platform !== 'win32'
+  const child = spawn(program, args, { ...options, detached, stdio: ['pipe', 'ignore', 'pipe'] })
+  let stderr = ''
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr = (stderr + text).slice(-500)
   })
-  child.stdin?.on('error', () => {}) // a child may end without reading its input
-  child.stdin?.end(input)
-  const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
-  if (code !== 0) throw new CairnError('INTERNAL', `${program} ended with ${code ?? signal}: ${said.trim()}`)
+  child.stdin.on('error', () => {}) // a child may exit without reading its input
+  child.stdin.end(input)
+  const timer = setTimeout(() => {
+    stderr = `no result within ${limitMs / 1_000} s`
+    child.stderr.destroy()
+    try {
+      process.kill(detached ? -(child.pid as number) : (child.pid as number), 'SIGKILL')
+    } catch {
+      // it has just exited
+    }
+  }, limitMs)
+  const [code, signal] = await once(child, 'close').finally(() => clearTimeout(timer))
+  if (code !== 0) throw new CairnError('INTERNAL', `${program} failed (${code ?? signal}): ${stderr.trim()}`)
 }

@@ -41,12 +41,14 @@ export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers
   const path = join(home, FILE)
   const lines: Line[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
   const troubles = await readTroubles(path)
+  // Durations are measured on the monotonic clock, anchored to the wall clock so that they survive a restart.
+  const startMs = Date.now() - performance.now()
   while (!signal.aborted) {
     try {
       const atMs = Date.now()
       const { bavail, bsize } = await statfs(home)
       const seen = { status: await node.status(), peers: node.peers(), freeBytes: bavail * bsize }
-      const due = noticesDue(troubles, seen, atMs)
+      const due = noticesDue(troubles, seen, startMs + performance.now())
       for (const { waiting } of lines) {
         waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))
         waiting.splice(0, waiting.length - WAITING_MAX)
