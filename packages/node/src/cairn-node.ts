@@ -7,9 +7,7 @@ import {
   checkFacts,
   checkRefName,
   leaseHereMs,
-  type Member,
   members,
-  missedMembers,
   type PeerId,
   refId,
   seatIn,
@@ -26,6 +24,7 @@ import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
 import { depart } from './health/decommission.ts'
+import { forgetNode, listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { outlookOf } from './health/reachability.ts'
@@ -119,7 +118,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
     ...healthFace(shell, pins, disk),
     peers: () => peersOf(shell),
-    forget: (gone) => forget(shell, gone),
+    forget: (gone) => forgetNode(shell, gone),
     stored: () => store.usage(),
     lending() {
       const { diskBytes, capacity } = store.usage()
@@ -205,7 +204,7 @@ function healthFace(shell: Shell, pins: Pins, disk: Life['disk']): Health {
   return {
     async status({ without, foretell } = {}) {
       await shell.told() // otherwise a put from a moment ago would not be counted
-      const all = toldMembers(shell)
+      const all = listedNodes(shell)
       const told = await safety.tell(lost(without), foretell)
       return {
         ...told,
@@ -242,28 +241,10 @@ async function wantedOf(shell: Shell, pins: Pins, root: CID): Promise<number> {
   return Math.max(...known.map((replicas = 0) => replicas)) || shell.network.replicas
 }
 
-/** All but those that are told of no more. */
-function toldMembers(shell: Shell): Member[] {
-  const all = [...members(shell.core.membership), ...unmet(shell)]
-  return all.filter((member) => !shell.home.forgotten.has(member))
-}
-
-async function forget(shell: Shell, id: PeerId): Promise<void> {
-  const member = toldMembers(shell).find((one) => one.id === id)
-  if (member === undefined)
-    throw new CairnError('NOT_FOUND', `no node has the id ${id}`, { hint: 'cairn peers lists the nodes' })
-  if (member.state !== 'dead' && member.state !== 'left') {
-    throw new CairnError('BAD_REQUEST', `${shell.nameOf(id)} is online; only a dead node can be forgotten`, {
-      hint: 'stop it first'
-    })
-  }
-  await shell.home.forgotten.add(member)
-}
-
 function peersOf(shell: Shell): ReturnType<CairnNode['peers']> {
   const { id, core, transport, roundTrips } = shell
   const connected = new Set(transport.connectedPeers())
-  return toldMembers(shell).map(({ signature: _, ...member }) => {
+  return listedNodes(shell).map(({ signature: _, ...member }) => {
     const self = member.id === id
     const rttMs = self ? 0 : (roundTrips.lastMs(member.id) ?? transport.rttMs(member.id))
     const audit = auditOf(shell, member.id)
@@ -305,24 +286,6 @@ function leaving(shell: Shell, stop: Life['stop']): CairnNode['leave'] {
     }
     await stop()
   }
-}
-
-/** Members of the last run that a lone node has waited for in vain. Only their addresses are known. */
-function unmet({ core: { membership }, nameOf }: Shell): Member[] {
-  if (!membership.joining.alone) return []
-  return missedMembers(membership)
-    .filter(({ id }) => !membership.table.known.has(id))
-    .map(({ id, addresses }) => {
-      const unknown = {
-        incarnation: 0,
-        capacity: 0,
-        full: false,
-        version: '',
-        zone: undefined,
-        http: undefined
-      }
-      return { ...unknown, id, addresses, name: nameOf(id), state: 'dead' }
-    })
 }
 
 /** @throws CairnError FORBIDDEN */

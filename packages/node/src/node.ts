@@ -33,6 +33,8 @@ import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
+import { serveForget } from './health/forget.ts'
+import { serveNameStatus } from './health/name-status.ts'
 import { answerOutlook } from './health/reachability.ts'
 import { claimerOf } from './home/claim-signer.ts'
 import { createLending, keepLending, type Lending } from './home/egress-limit.ts'
@@ -191,6 +193,8 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
     perform: ways.perform ?? perform
   })
   answerOutlook(shell)
+  serveNameStatus(shell)
+  serveForget(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)
   shell.dispatch({ type: 'remember', members })

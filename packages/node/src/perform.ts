@@ -41,11 +41,16 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
     const address = (await transport.reach(peer, addresses)) ?? transport.hostOf(peer)
     dispatch({ type: 'reached', peer, address })
   },
-  member({ transport, events, nameOf }, { member, was }) {
+  member({ transport, events, nameOf, home, during, log }, { member, was }) {
     const { id: peer, state } = member
     transport.setAddresses(peer, member.addresses, member.zone === BEHIND_ROUTER)
     if (state === was) return
     if (state === 'dead') transport.disconnect(peer)
+    if (state === 'alive') {
+      during(home.forgotten.remove(peer)).catch((error: unknown) =>
+        log('warn', `could not save the list of forgotten nodes: ${asCairnError(error).message}`)
+      )
+    }
     events.emit({ type: 'member', peer, name: nameOf(peer), state, was, atMs: Date.now() })
   },
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),

@@ -18,12 +18,17 @@ export function addDoctor(root: Command, program: Program): void {
 }
 
 async function doctor({ out, signal, ...session }: Session): Promise<number> {
-  const outlook = await (await session.firstClient()).outlook({ signal })
+  const client = await session.firstClient()
+  const [outlook, { nameProblems = [] }] = await Promise.all([client.outlook({ signal }), client.status()])
   const { isReached, advice } = diagnose(outlook)
-  out.result({ ...outlook, isReached, advice }, () =>
-    [...outlook.seen.map(seenLine), ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`)].join('\n')
+  out.result({ ...outlook, isReached, advice, nameProblems }, () =>
+    [
+      ...outlook.seen.map(seenLine),
+      ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`),
+      ...nameProblems.map(({ message }) => `! ${safe(message)}`)
+    ].join('\n')
   )
-  return isReached ? EXIT.ok : EXIT.failure
+  return isReached && nameProblems.length === 0 ? EXIT.ok : EXIT.failure
 }
 
 function seenLine({ name, by, host = 'an address that it does not tell', reached }: Outlook['seen'][number]) {

@@ -60,7 +60,12 @@ function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
         : `repairing ${what}, ETA ${duration(1_000 * etaSeconds)}`
     )
   }
-  return `${parts.join('  ')}\n  ${safe(reason)}`
+  return [parts.join('  '), `  ${safe(reason)}`, ...nameProblemLines(safety)].join('\n')
+}
+
+/** One indented line for each name or bucket without a quorum or with a fork. */
+export function nameProblemLines({ nameProblems = [] }: Safety): string[] {
+  return nameProblems.map(({ message }) => `  ! ${safe(message)}`)
 }
 
 /** `18 have 1 (18.9 MB), 1,186 have 2 (1.2 GB)`: those below N, fewest copies first. */

@@ -84,6 +84,7 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
     )
   }
   const client = await session.client()
+  const breakQuorum: string[] = []
   let worst: number = EXIT.ok
   async function* supposed(): AsyncGenerator<Safety & { lose: string }, void> {
     for (const [done, { lose, what }] of alone.entries()) {
@@ -91,12 +92,15 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
       const safety = await client.safetyWithout([what], { signal })
       const exit = exitOf({ network: safety, affected: [] })
       if (worst !== EXIT.integrity && exit !== EXIT.ok) worst = exit
+      if (safety.nameProblems?.some(({ problem }) => problem === 'no-quorum')) breakQuorum.push(lose)
       yield { ...safety, lose }
     }
   }
   await out.list(supposed(), ['WITHOUT', '>NO COPY LEFT', '>ONE COPY LEFT'], ({ lose, ...safety }) => {
     return [safe(lose), leftText(safety, 0), leftText(safety, 1)]
   })
+  for (const lose of breakQuorum)
+    out.note(`Without ${safe(lose)}, some names or buckets would have no quorum.`)
   if (worst === EXIT.underReplicated) out.note('Some loss would leave fewer copies than are wanted.')
   out.note('Several at once, and which files: cairn whatif --lose NAME,NAME')
   return worst
@@ -145,6 +149,12 @@ export function whatIfText({ network, affected, roots }: WhatIf): string {
     safe(network.reason),
     `  of ${plural(network.blocks, 'block')} (${size(network.bytes)})${below === '' ? '' : `: ${below}`}`
   ]
+  for (const { title, problem, voters, offline } of network.nameProblems ?? []) {
+    if (problem === 'no-quorum')
+      lines.push(
+        `  no quorum: ${safe(title)} (${voters - offline.length} of ${plural(voters, 'voter')} left)`
+      )
+  }
   if (affected.length === 0)
     lines.push(`  none of ${plural(roots, 'pin or name', 'pins and names')} would miss a copy`)
   for (const one of affected.slice(0, SHOWN_MAX)) lines.push(...affectedText(one))

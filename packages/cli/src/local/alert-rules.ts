@@ -10,6 +10,8 @@ import { plural, size } from '../output/format.ts'
  * repaired.
  */
 const RISK_LASTS_MS = 10 * 60_000
+/** A quorum is often missing for a moment while nodes restart. */
+const NAMES_LAST_MS = 2 * 60_000
 const AWAY_MS = 24 * 3_600_000
 /**
  * How much of the capacity is used when the disk is nearly full. It is told again only after use was below
@@ -19,7 +21,8 @@ const FULL_SHARE = 0.9
 const ROOM_SHARE = 0.85
 
 export interface NodeSnapshot {
-  status: Pick<NodeStatus, 'verdict' | 'reason'> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
+  status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
+    Partial<Pick<NodeStatus, 'byCopies'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
   /** What the file system has left, bytes: others may have filled it before the node took its capacity. */
   freeBytes?: number
@@ -71,7 +74,13 @@ function troublesIn(
   const { verdict, reason, usage } = status
   const found: Trouble[] = []
   if (verdict === 'lost') found.push({ about: 'data lost', lastsMs: 0, text: `data is lost: ${reason}` })
-  if (verdict === 'at-risk') {
+  const { nameProblems = [], byCopies = [] } = status
+  for (const problem of ['no-quorum', 'fork'] as const) {
+    const lines = nameProblems.flatMap((one) => (one.problem === problem ? [one.message] : []))
+    if (lines.length > 0)
+      found.push({ about: `names ${problem}`, lastsMs: NAMES_LAST_MS, text: lines.join('\n') })
+  }
+  if (verdict === 'at-risk' && (nameProblems.length === 0 || (byCopies[1] ?? 0) > 0)) {
     found.push({ about: 'data', lastsMs: RISK_LASTS_MS, text: `data is at risk: ${reason}` })
   }
   const { diskBytes, capacity, full, readOnly } = usage
@@ -92,6 +101,8 @@ function troublesIn(
 
 function overText(about: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
   if (about.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
+  if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
+  if (about === 'names fork') return 'all forks are resolved'
   if (about === 'disk fails') return 'the disk takes writes again'
   if (about === 'disk') return `the disk has room again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')

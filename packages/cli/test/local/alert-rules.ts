@@ -118,4 +118,39 @@ notices('a notice reaches an address, a command and a mailbox, and stays text on
   })
 })
 
+notices('a bucket without a quorum is reported with its remedy, and again when it has recovered', () => {
+  const problem = { owner: 'x' as PeerId, name: 'a', title: 'a', voters: 3, offline: [], command: 'c' }
+  const nameProblems = [{ ...problem, problem: 'no-quorum' as const, message: 'a: no quorum, run: c' }]
+  const troubles: Troubles = {}
+  const due = (snapshot: NodeSnapshot, atMs: number) =>
+    noticesDue(troubles, snapshot, atMs).map(({ text }) => text)
+  assert.equal(due(seen({ verdict: 'at-risk', nameProblems }), 0), [])
+  assert.equal(due(seen({ verdict: 'at-risk', nameProblems }), HOUR), ['a: no quorum, run: c'])
+  assert.equal(due(seen(), 2 * HOUR), ['all names and buckets have a quorum again'])
+})
+
+const NOTICE = { about: 'disk', isOver: false, text: 'full', node: 'attic', atMs: 0 }
+
+notices('credentials in the URL are sent as basic authentication', async () => {
+  let authorization: string | undefined
+  const server = createServer((req, res) => {
+    authorization = req.headers.authorization
+    res.writeHead(200, { connection: 'close' }).end()
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  try {
+    await deliveries({ url: `http://ann:p%40ss@127.0.0.1:${(server.address() as AddressInfo).port}/` })[0]?.(
+      NOTICE
+    )
+    assert.is(authorization, `Basic ${btoa('ann:p@ss')}`)
+  } finally {
+    server.close()
+  }
+})
+
+notices('a pipeline that hangs is stopped at the time limit', async () => {
+  const [deliver] = deliveries({ command: 'sleep 600 | cat' }, [], 100)
+  assert.match((await deliver?.(NOTICE).catch(String)) ?? '', 'no result within 0.1 s')
+})
+
 notices.run()

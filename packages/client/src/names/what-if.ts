@@ -29,10 +29,9 @@ export async function safetyWithout(
   lose: readonly string[],
   signal?: AbortSignal | undefined
 ): Promise<Safety> {
-  const { verdict, reason, wanted, blocks, bytes, byCopies, bytesByCopies, repairing } = toNodeStatus(
-    await nodes.anyJson({ path: `/v1/status?${queryOf(lose)}`, signal })
-  )
-  return { verdict, reason, wanted, blocks, bytes, byCopies, bytesByCopies, repairing }
+  const { verdict, reason, wanted, blocks, bytes, byCopies, bytesByCopies, repairing, nameProblems } =
+    toNodeStatus(await nodes.anyJson({ path: `/v1/status?${queryOf(lose)}`, signal }))
+  return { verdict, reason, wanted, blocks, bytes, byCopies, bytesByCopies, repairing, nameProblems }
 }
 
 export async function whatIf(

@@ -40,6 +40,7 @@ export function createMetrics(node: CairnNode): Metrics {
         gauge('cairn_build_info', 'Always 1; the version is a label.', [[{ version: node.version }, 1]]),
         ...ofDisk(status),
         ...ofNetwork(status),
+        ...ofNames(status),
         ...ofMembers(node.peers()),
         ...ofFlow(node),
         gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
@@ -96,6 +97,22 @@ function ofNetwork(status: NodeStatus): Metric[] {
       'cairn_network_safe_in_seconds',
       'Until all has N copies; absent while that cannot be said.',
       etaSeconds === undefined ? [] : etaSeconds
+    )
+  ]
+}
+
+function ofNames({ nameProblems = [] }: NodeStatus): Metric[] {
+  const count = (kind: string): number => nameProblems.filter(({ problem }) => problem === kind).length
+  return [
+    gauge('cairn_names_without_quorum', 'Names and buckets that have no quorum.', count('no-quorum')),
+    gauge('cairn_names_forked', 'Names and buckets with an unresolved fork.', count('fork')),
+    gauge(
+      'cairn_name_problem',
+      '1 for each name or bucket without a quorum or with a fork; the command label is the remedy.',
+      nameProblems.map(({ owner, name, title, problem, command }) => [
+        { owner, name, title, problem, command },
+        1
+      ])
     )
   ]
 }

@@ -103,7 +103,22 @@ const safety = {
   byCopies: z.array(number).describe('blocks with 0 copies, with 1, …'),
   bytesByCopies: z.array(number),
   repairing: z.object({ blocks: number, bytes: number }),
-  etaSeconds: number.optional()
+  etaSeconds: number.optional(),
+  nameProblems: z
+    .array(
+      z.object({
+        owner: peer,
+        name: text,
+        title: text,
+        problem: z.enum(['no-quorum', 'fork']),
+        voters: number,
+        offline: z.array(text),
+        command: text,
+        message: text
+      })
+    )
+    .optional()
+    .describe('names and buckets without a quorum or with an unresolved fork')
 }
 const forecast = { saidSeconds: number, tookSeconds: number, blocks: number, bytes: number, atMs }
 export const status = shapeOf<NodeStatus>()(

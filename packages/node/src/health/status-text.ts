@@ -6,7 +6,6 @@ import {
   isLiving,
   type Member,
   members,
-  missedMembers,
   type PeerId,
   repairPausedFor,
   takersIn
@@ -16,6 +15,7 @@ import type { Verdict } from '../api/node.ts'
 import { knownClaims } from '../blocks/known-claims.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
+import { offlineNodes } from './forget.ts'
 
 export interface ReasonInput {
   verdict: Verdict
@@ -80,7 +80,7 @@ export async function unpinnedReason(
 ): Promise<string | undefined> {
   const lost = byCopies[0] ?? 0
   const quiet = quietText(shell, silent)
-  const away = awayOf(shell)
+  const away = offlineNodes(shell)
   const perhaps = away.length === 0 ? '' : `; away, and may have it: ${namesOf(shell, away)}`
   if (lost === 1 && blocks === 1) {
     const why = away.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
@@ -118,17 +118,9 @@ export function whatIfReason(
   return `without ${who}: ${left}${quiet}`
 }
 
-/** Members that took part and do not answer, but for those that the owner had forgotten. */
-function awayOf(shell: Shell): PeerId[] {
-  const told = members(shell.core.membership).filter((member) => shell.home.forgotten.has(member))
-  const forgotten = new Set(told.map(({ id }) => id))
-  const missed = missedMembers(shell.core.membership).map(({ id }) => id)
-  return missed.filter((id) => !forgotten.has(id))
-}
-
 /** Members that are cut off from us may have taken puts that nobody here knows of. */
 function awayText(shell: Shell): string {
-  const away = awayOf(shell)
+  const away = offlineNodes(shell)
   if (away.length === 0) return ''
   const text = `; away: ${namesOf(shell, away)}, and what only they know of is not counted`
   return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isLiving(state))

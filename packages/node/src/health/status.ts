@@ -6,10 +6,11 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
 import { members, type PeerId, safeInMs, type Tally, takersIn } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { DagStatus, Forecast, OnWork, Safety, Verdict } from '../api/node.ts'
+import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
 import type { Answered, Shell } from '../shell/shell.ts'
+import { nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
@@ -30,12 +31,12 @@ export function createSafetyReporter(shell: Shell): SafetyReporter {
   const compared = surveysOf(shell)
   return {
     async tell(without, foretell = true) {
-      const present = await compared()
+      const [present, names] = await Promise.all([compared(), nameProblems(shell, without)])
       const counted = without === undefined ? present : await survey(shell, without)
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
-      const answer = { ...counted, tally }
-      const told = tell(shell, answer, without)
+      const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
+      const told = withNames(tell(shell, answer, without), names.problems)
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return told
       if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
@@ -43,6 +44,13 @@ export function createSafetyReporter(shell: Shell): SafetyReporter {
     },
     forecast: forecasts.last
   }
+}
+
+/** Unavailable names count as `at-risk`, because programs that read the verdict know only its four values. */
+function withNames(blocks: Safety, problems: NameProblem[]): Safety {
+  if (problems.length === 0) return { ...blocks, nameProblems: [] }
+  const verdict = blocks.verdict === 'lost' ? 'lost' : 'at-risk'
+  return { ...blocks, verdict, reason: `${summaryOf(problems)}; ${blocks.reason}`, nameProblems: problems }
 }
 
 type Surveyed = Answered & { type: 'surveyed' }

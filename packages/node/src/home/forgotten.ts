@@ -12,11 +12,9 @@ export type ForgottenMember = Pick<Member, 'id' | 'incarnation'>
 
 export interface Forgotten {
   add(member: ForgottenMember): Promise<void>
-  /**
-   * Whether the member is not to be told of. One that came back has another incarnation, so its next death is
-   * told.
-   */
-  has(member: Pick<Member, 'id' | 'incarnation' | 'state'>): boolean
+  /** Call when a node is online again, so that its next failure is reported. */
+  remove(id: Member['id']): Promise<void>
+  has(member: Pick<Member, 'id' | 'state'>): boolean
 }
 
 /** @param save makes the list durable; what it did not save is not in force */
@@ -25,15 +23,20 @@ export function createForgotten(
   save: (members: readonly ForgottenMember[]) => Promise<void>
 ): Forgotten {
   let members = kept
-  return {
-    async add({ id, incarnation }) {
-      const others = members.filter((other) => other.id !== id)
-      const next = [...others, { id, incarnation }].slice(-FORGOTTEN_MAX)
+  let saved: Promise<unknown> = Promise.resolve()
+  const update = (id: Member['id'], added: ForgottenMember[]): Promise<void> => {
+    const saving = saved.then(async () => {
+      const next = [...members.filter((other) => other.id !== id), ...added].slice(-FORGOTTEN_MAX)
       await save(next)
       members = next
-    },
-    has: ({ id, incarnation, state }) =>
-      (state === 'dead' || state === 'left') &&
-      members.some((one) => one.id === id && one.incarnation === incarnation)
+    })
+    saved = Promise.allSettled([saving])
+    return saving
+  }
+  const isListed = (id: Member['id']): boolean => members.some((one) => one.id === id)
+  return {
+    add: ({ id, incarnation }) => update(id, [{ id, incarnation }]),
+    remove: async (id) => (isListed(id) ? update(id, []) : undefined),
+    has: ({ id, state }) => (state === 'dead' || state === 'left') && isListed(id)
   }
 }

@@ -13,11 +13,12 @@ forgotten('a member is forgotten until it comes back, over restarts, and not by 
   }
   await createForgotten([], save).add({ id, incarnation: 3 })
   const again = createForgotten(disk, async () => Promise.reject(new Error('the disk is full')))
-  const told = (['dead', 'alive', 'left'] as const).map((state) => again.has({ id, incarnation: 3, state }))
-  assert.equal(told, [true, false, true])
-  assert.not.ok(again.has({ id, incarnation: 4, state: 'dead' }), 'it came back, and died once more')
-  await again.add({ id, incarnation: 4 }).catch(() => {})
-  assert.not.ok(again.has({ id, incarnation: 4, state: 'dead' }))
+  const listed = (['dead', 'alive', 'left'] as const).map((state) => again.has({ id, state }))
+  assert.equal(listed, [true, false, true])
+  await again.add({ id: 'b' as PeerId, incarnation: 1 }).catch(() => {})
+  assert.not.ok(again.has({ id: 'b' as PeerId, state: 'dead' }))
+  await createForgotten(disk, save).remove(id)
+  assert.not.ok(createForgotten(disk, save).has({ id, state: 'dead' }), 'it came back, and died once more')
 })
 
 forgotten.run()

@@ -75,7 +75,7 @@ export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: n
   ]
 }
 
-type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted'>
+type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted' | 'nameProblems'>
 
 /** What changed between two looks. `sinceMs`: when blocks began to be short, where they were. */
 export function turnOf(
@@ -91,6 +91,7 @@ export function turnOf(
   }
   const what = `${counted(now.repairing.blocks, 'block')} (${sized(now.repairing.bytes)})`
   if (now.verdict === 'lost') return { atMs, tone: 'bad', text: 'Of some blocks no copy is left.' }
+  if (now.nameProblems?.length) return { atMs, tone: 'bad', text: 'Some names or buckets need attention.' }
   if (now.verdict === 'at-risk')
     return { atMs, tone: 'warn', text: `${what} to copy; of some there is one copy.` }
   return { atMs, tone: 'warn', text: `${what} with fewer than ${copies}.` }

@@ -18,13 +18,30 @@ export interface HealthSummary {
 
 type Told = Pick<
   NodeStatus,
-  'verdict' | 'reason' | 'wanted' | 'blocks' | 'bytes' | 'byCopies' | 'repairing' | 'etaSeconds' | 'alive'
+  | 'verdict'
+  | 'reason'
+  | 'wanted'
+  | 'blocks'
+  | 'bytes'
+  | 'byCopies'
+  | 'repairing'
+  | 'etaSeconds'
+  | 'alive'
+  | 'nameProblems'
 >
 
 export function summarize(status: Told): HealthSummary {
   const { wanted } = status
   const copies = leastCopies(status)
   const told = { copies, wanted, when: whenOf(status) }
+  const [problem] = (status.nameProblems ?? [])
+    .map((one) => one.problem)
+    .sort()
+    .reverse()
+  if (problem !== undefined && status.verdict !== 'lost') {
+    const title = problem === 'fork' ? 'Conflicting versions need a decision' : 'Some data is unavailable'
+    return { ...told, tone: 'bad', title, why: sentence(status.reason) }
+  }
   if (status.blocks === 0 && status.verdict === 'healthy') return { ...told, ...emptyText(status) }
   return { ...told, tone: toneOf(status), title: titleOf(status), why: whyOf(status) }
 }
@@ -33,7 +50,7 @@ export function summarize(status: Told): HealthSummary {
 function leastCopies({ byCopies, wanted, verdict }: Told): number {
   const least = byCopies.findIndex((blocks) => blocks > 0)
   if (least >= 0 && least < wanted) return least
-  return verdict === 'healthy' ? wanted : wanted - 1
+  return verdict === 'under-replicated' ? wanted - 1 : wanted
 }
 
 const TONES: Record<Verdict, HealthSummary['tone']> = {

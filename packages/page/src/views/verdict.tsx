@@ -1,5 +1,6 @@
 /** The head of the page: how safe everything is, why, when it will be, and how the repair goes. */
 import { connectionError, rate, repairHistory, status } from '../state/state.ts'
+import { printable } from '../text/printable.ts'
 import { summarize } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
@@ -26,6 +27,14 @@ export function Verdict() {
             {why} {when}
           </p>
         </div>
+        <ul class="problems">
+          {seen.nameProblems?.map(({ message, command }) => (
+            <li key={message}>
+              {printable(message.slice(0, -command.length))}
+              <code>{printable(command)}</code>
+            </li>
+          ))}
+        </ul>
         <RepairChart course={repairHistory.value} rate={rate.value} />
       </div>
     </section>

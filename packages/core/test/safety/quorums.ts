@@ -1,0 +1,34 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { KnownRef, RefEntry } from '../../src/refs/rules/entry.ts'
+import { PIN_MARK, type RefRecord } from '../../src/refs/rules/record.ts'
+import { refProblems } from '../../src/safety/quorums.ts'
+import { peer } from '../support/data.ts'
+
+function problems(voters: number, online: number, more: Partial<RefRecord> = {}, forked = false): string[] {
+  const electorate = Array.from({ length: voters }, (_, i) => peer(i))
+  const record = { name: 'a', root: Uint8Array.of(1), metadata: [], electorate, ...more } as RefRecord
+  const best: KnownRef = { record, receipts: new Map() }
+  const entry: RefEntry = { id: '', best, rivals: [], forks: forked ? [best] : [] }
+  return refProblems([{ entry }], (id) => electorate.indexOf(id) < online).map(({ problem }) => problem)
+}
+
+const quorums = suite('quorums')
+
+quorums('a ref has no quorum unless more than half of its voters are online', () => {
+  for (let voters = 1; voters <= 7; voters++) {
+    for (let online = 0; online <= voters; online++)
+      assert.equal(problems(voters, online), 2 * online > voters ? [] : ['no-quorum'])
+  }
+})
+
+quorums('pins and removed names need no quorum', () => {
+  assert.equal(problems(3, 1, { metadata: [{ key: PIN_MARK, value: '' }] }), [])
+  assert.equal(problems(3, 1, { root: undefined }), [])
+})
+
+quorums('a fork is reported although all voters are online', () => {
+  assert.equal(problems(3, 3, {}, true), ['fork'])
+})
+
+quorums.run()

@@ -1,0 +1,133 @@
+/**
+ * Network-wide report of names and buckets that have no quorum or an unresolved fork. Each node stores only
+ * some refs, so the report is the union of what all online nodes find. In a public network a node reports
+ * its own names only, all of which it stores.
+ */
+import {
+  COPIES_NAME,
+  type Codec,
+  counted,
+  DATA_LIMITS,
+  decode,
+  encode,
+  fromRefName,
+  isLiving,
+  KEYS_BUCKET,
+  list,
+  members,
+  missedMembers,
+  oneOf,
+  type PeerId,
+  type RefProblem,
+  refNameArgument,
+  refProblems,
+  struct,
+  text,
+  varint
+} from '@cairn/core'
+import type { NameProblem } from '../api/node.ts'
+import type { Shell } from '../shell/shell.ts'
+
+const SUBJECT = 'ref-problems'
+/** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
+const PROBLEMS_MAX = 400
+/** Time for a node to answer, ms: as long as the three tries of the block survey together. */
+const TIMEOUT_MS = 3_000
+/** Names in the one-line summary. */
+const SUMMARY_NAMES_MAX = 3
+
+const peerId = text(64) as Codec<string> as Codec<PeerId>
+const request = struct({ without: list(peerId, DATA_LIMITS.lossMembers) })
+const response = struct({
+  problems: list(
+    struct({
+      owner: peerId,
+      name: text(255),
+      problem: oneOf(['no-quorum', 'fork'] as const),
+      voters: varint,
+      offline: list(peerId, 32)
+    }),
+    PROBLEMS_MAX
+  )
+})
+
+export function serveNameStatus(shell: Shell): void {
+  if (!shell.claimer.shared) return
+  shell.answerers.set(SUBJECT, async (_from, content) => {
+    const problems = localProblems(shell, decode(request, content).without)
+    return encode(response, { problems: problems.slice(0, PROBLEMS_MAX) })
+  })
+}
+
+/** @param without nodes to treat as offline */
+export function localProblems(shell: Shell, without: readonly PeerId[] = []): RefProblem[] {
+  const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
+  const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
+  for (const { id, state } of members(shell.core.membership)) if (state === 'left') gone.add(id)
+  const all = refProblems(shell.core.refs.table.carried.values(), (peer) => online.has(peer))
+  // Only its owner can update or recover a name that belongs to one node's key.
+  return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
+}
+
+/** `silent` are the nodes that did not answer in time. Nodes of version 0.1.0 answer with nothing. */
+export async function nameProblems(
+  shell: Shell,
+  without: readonly PeerId[] = []
+): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
+  const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
+  const content = encode(request, { without: [...without] })
+  const timeout = Promise.withResolvers<'silent'>()
+  const timer = setTimeout(timeout.resolve, TIMEOUT_MS, 'silent')
+  const ask = async (peer: PeerId): Promise<RefProblem[]> => {
+    const answer = await shell.transport.ask(peer, SUBJECT, content)
+    return answer === undefined ? [] : decode(response, answer).problems
+  }
+  const answers = await Promise.all(
+    peers.map((peer) => Promise.race([ask(peer).catch(() => 'silent' as const), timeout.promise]))
+  )
+  clearTimeout(timer)
+  const found = [...answers.flatMap((one) => (one === 'silent' ? [] : one)), ...localProblems(shell, without)]
+  const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
+  const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
+  return {
+    problems: sorted.map(([, one]) => describe(shell, one)),
+    silent: peers.filter((_, i) => answers[i] === 'silent')
+  }
+}
+
+function onlineNodes({ core }: Shell): PeerId[] {
+  return members(core.membership).flatMap(({ id, state }) => (isLiving(state) ? [id] : []))
+}
+
+function describe(shell: Shell, found: RefProblem): NameProblem {
+  const { owner, name, problem, voters } = found
+  const offline = found.offline.map(shell.nameOf)
+  const title = titleOf(name)
+  const command = remedy(found)
+  const message =
+    problem === 'fork'
+      ? `${title}: two conflicting versions were acknowledged, and both are stored. To compare them, run`
+      : `${title}: no quorum (${voters - offline.length} of ${counted(voters, 'voter')} online). ` +
+        `Start ${offline.join(', ')}, or if lost for good, run`
+  return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+}
+
+export function titleOf(name: string): string {
+  if (name === KEYS_BUCKET) return 'the S3 keys'
+  return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
+}
+
+function remedy({ name, problem }: RefProblem): string {
+  const argument = refNameArgument(name)
+  return problem === 'fork' ? `cairn ref log ${argument}` : `cairn ref recover ${argument} --yes`
+}
+
+/** `no quorum for photos, the S3 keys; unresolved fork in backups` */
+export function summaryOf(problems: readonly NameProblem[]): string {
+  const part = (kind: NameProblem['problem'], lead: string): string[] => {
+    const titles = problems.flatMap(({ problem, title }) => (problem === kind ? [title] : []))
+    const more = titles.length > SUMMARY_NAMES_MAX ? ` and ${titles.length - SUMMARY_NAMES_MAX} more` : ''
+    return titles.length === 0 ? [] : [`${lead} ${titles.slice(0, SUMMARY_NAMES_MAX).join(', ')}${more}`]
+  }
+  return [...part('no-quorum', 'no quorum for'), ...part('fork', 'unresolved fork in')].join('; ')
+}
