@@ -172,7 +172,7 @@ machines(
     await eventually(`${second.name} is missed`, MEET_MS, async (tell) => {
       const status = await told(first, 'status')
       tell(status)
-      return status.includes(`away: ${second.name}`) ? true : undefined
+      return status.includes(`offline: ${second.name}`) ? true : undefined
     })
     for (const { options, home } of again) await aliveAt(options.netns as string, home, 2, FOUND_MS)
     for (const { said } of again) {

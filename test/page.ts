@@ -122,11 +122,11 @@ page(
 
       const victim = await fullest(others)
       await kill([victim])
-      await page.getByText(`${victim.name} is gone.`).waitFor()
+      await page.getByText(`${victim.name} is offline.`).waitFor()
       await page.getByText(/Everything has 2 copies/).waitFor()
       await page.getByText('Everything is safe').waitFor()
-      await page.getByRole('button', { name: 'Forget it' }).click()
-      await page.getByText('all 2 here').waitFor()
+      await page.getByRole('button', { name: 'Remove from list' }).click()
+      await page.getByText('all 2 online').waitFor()
       assert.not.ok(
         requests.some((url) => url.includes(node.token)),
         'the token stands in no address'
@@ -170,7 +170,7 @@ page(
       await page.getByRole('link', { name: 'folder', exact: true }).click()
       await page.getByRole('link', { name: '\\u{202e}gpj.exe' }).waitFor()
       await page.getByRole('link', { name: 'way', exact: true }).click()
-      await page.getByText('A link to ../elsewhere').waitFor()
+      await page.getByText('Symbolic link to ../elsewhere').waitFor()
       await page.goBack()
       await page.getByRole('link', { name: `${attack}.html` }).click()
       await page.locator('pre').getByText('<script>alert(4)</script>').waitFor()
@@ -179,14 +179,14 @@ page(
       await page.getByLabel('Token').fill(reading)
       await page.keyboard.press('Enter')
       await page.getByRole('button', { name: 'Sign out' }).waitFor()
-      assert.is(await page.getByText(/^(New version|Add a machine|Remove…)$/).count(), 0, 'it may read')
+      assert.is(await page.getByText(/^(Replace with files…|Add a node|Remove…)$/).count(), 0, 'it may read')
       const { url } = await client.link('folder')
       await page.goto(`${url}/${encodeURIComponent(`${attack}.html`)}`) // as whoever gets the link does
       await page.waitForLoadState('networkidle')
       await page.goto(node.url)
       await page.getByText('Everything is safe').waitFor()
       await kill([node])
-      await page.getByText(/^No word from this node since/).waitFor()
+      await page.getByText(/^This node has not responded since/).waitFor()
     })
   })
 )
@@ -212,7 +212,7 @@ page('a link opens a folder or one file in a browser that knows nothing, until i
     await looking(await linkTo('2024'), async ({ page, requests }) => {
       await page.getByRole('heading', { name: '2024' }).waitFor()
       await page.getByText('<b>notes.txt').waitFor()
-      await page.getByRole('button', { name: 'Look' }).click()
+      await page.getByRole('button', { name: 'View' }).click()
       await page.waitForFunction(() => (document.querySelector('img')?.naturalWidth ?? 0) > 100)
       assert.equal(await faults(page), [])
       const [saved] = await Promise.all([

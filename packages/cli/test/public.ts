@@ -107,8 +107,8 @@ strangers('doctor says what keeps others out, and what to do about it', async ()
   const outlook = { ports: [4_001], told: [], isPublic: true }
   const seen = { by, host: '/ip4/8.8.8.8', reached: [] }
   const cases: [Outlook, boolean, RegExp][] = [
-    [{ ...outlook, seen: [] }, false, /no member answered/],
-    [{ ...outlook, seen: [{ ...seen, reached: [4_001] }, seen] }, true, /^1 of 2 members reached it/],
+    [{ ...outlook, seen: [] }, false, /no other node answered/],
+    [{ ...outlook, seen: [{ ...seen, reached: [4_001] }, seen] }, true, /^1 of 2 nodes reached it/],
     [{ ...outlook, seen: [seen] }, false, /let TCP port 4001 in/],
     [{ ...outlook, told: ['/ip4/127.0.0.1/tcp/4001/p2p/x'], seen: [seen] }, false, /--listen 0.0.0.0:4001/]
   ]
@@ -120,7 +120,7 @@ strangers('doctor says what keeps others out, and what to do about it', async ()
   await inScope(async ({ cairn }) => {
     const { exit, stdout } = await cairn('doctor')
     assert.is(exit, 1)
-    assert.match(stdout, 'no member answered')
+    assert.match(stdout, 'no other node answered')
   }, PUBLIC)
 })
 

@@ -8,7 +8,7 @@ const out = { style: (_: string, text: string) => text }
 const about = { wanted: 3, repairing: { blocks: 0, bytes: 0 }, bytesByCopies: [0, 0, 0, 0] }
 
 status('what no member has is not called lost: it may never have been stored', () => {
-  const reason = 'no member has it: it was never stored here, or was collected, or is lost'
+  const reason = 'no node has it: it was never stored here, or was collected, or is lost'
   const none = { ...about, verdict: 'lost', reason, blocks: 1, bytes: 0, byCopies: [1, 0, 0, 0], holders: [] }
   assert.is(dagText(out, none as never), `NOT HERE  ${reason}`)
 })

@@ -180,7 +180,7 @@ node(
         told.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
       await until(warned, 'elsewhere it hears nothing, and says why')
       const { reason } = await copy.status()
-      assert.match(reason, 'another process runs with a copy of this home')
+      assert.match(reason, 'another process may be using a copy of this data directory')
       for (const node of net.nodes) {
         const addresses = node.peers().find(({ id }) => id === first.id)?.addresses
         assert.equal(addresses, first.addresses(), 'the others know the first as before')

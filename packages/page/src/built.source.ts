@@ -1,6 +1,6 @@
 /**
- * In a clone the page is made of its sources when a browser first asks for it, by a process of its own: the
- * node goes on answering meanwhile, and keeps nothing of the compiler.
+ * On-demand build of the web UI in a source checkout. esbuild runs in a child process, so the node stays
+ * responsive and retains none of its memory.
  */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'

@@ -1,4 +1,6 @@
-/** Of a published package: `scripts/page.ts` writes the page itself in the place of this module's output. */
+/**
+ * Placeholder for the built web UI. `scripts/page.ts` replaces its compiled output in a published package.
+ */
 import { CairnError } from '@cairn/core'
 import type { PageFile } from './file.ts'
 

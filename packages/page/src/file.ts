@@ -1,4 +1,4 @@
-/** What the page is made of, as a server sends it. */
+/** Static asset of the web UI. */
 
 export interface PageFile {
   /** As the page itself asks for it: `index.html`, `main.js`, `main.css`. */

@@ -1,4 +1,4 @@
-/** The page that a node shows a browser, as files. */
+/** Entry point: the static assets of the web UI. */
 
 export { builtPage } from '#built'
 export type { PageFile } from './file.ts'

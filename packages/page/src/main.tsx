@@ -1,4 +1,4 @@
-/** The page: the verdict first, then files, machines, and what happened. */
+/** Root view of the web UI: health verdict, files, nodes and activity. */
 import { render } from 'preact'
 import { route } from './state/browse.ts'
 import { open } from './state/session.ts'
@@ -36,8 +36,8 @@ function Everything() {
     <>
       {lost !== undefined && (
         <p class="trouble" role="alert">
-          No word from this node since {clock(lost.sinceMs)}: what you see is from before. It is asked again
-          every few seconds.
+          This node has not responded since {clock(lost.sinceMs)}, so the data below may be out of date.
+          Retrying…
         </p>
       )}
       {signInError.value !== '' && (

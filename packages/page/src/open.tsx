@@ -1,4 +1,4 @@
-/** The page of a link: it asks the node that sent it for blocks, and nobody for anything else. */
+/** Entry point of the share page. It requests blocks from its own node only. */
 import { isError } from '@cairn/core'
 import { render } from 'preact'
 import { openLink } from './state/shared.ts'

@@ -1,4 +1,4 @@
-/** `cairn doctor`: how others see this node, and what to do about it. */
+/** `cairn doctor`: checks that other nodes can reach this one, and that names and buckets have a quorum. */
 import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -9,10 +9,10 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addDoctor(root: Command, program: Program): void {
   root
     .command('doctor')
-    .summary('what others see of this node, and what to do')
+    .summary('check connectivity and quorums, and suggest fixes')
     .description(
-      'Asks up to five members where they see this node, and has them dial it anew there. Exits with 1 if ' +
-        'it is not reached.'
+      'Asks up to five nodes to connect to this one, and lists names and buckets that have no quorum or an ' +
+        'unresolved fork. Exits with 1 if this node is unreachable or a name needs attention.'
     )
     .action(act(program, doctor))
 }
@@ -31,40 +31,40 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
   return isReached && nameProblems.length === 0 ? EXIT.ok : EXIT.failure
 }
 
-function seenLine({ name, by, host = 'an address that it does not tell', reached }: Outlook['seen'][number]) {
+function seenLine({ name, by, host = 'an unknown address', reached }: Outlook['seen'][number]) {
   const how = reached.length > 0 ? `reaches port ${reached.join(', ')}` : 'reaches no port'
   return `${safe(name ?? by)} sees this node at ${safe(host.replace(/^\/ip[46]\//, ''))}, and ${how}`
 }
 
 export interface Diagnosis {
   isReached: boolean
-  /** What is so, and what to do next, in a sentence each. */
+  /** Findings and next steps, one sentence each. */
   advice: string[]
 }
 
-/** What follows from what the others said. */
+/** Derives advice from the peers' connection attempts. */
 export function diagnose({ seen, ports, told }: Outlook): Diagnosis {
   const reaching = seen.filter(({ reached }) => reached.length > 0)
   const port = ports[0] ?? 4001
   if (seen.length === 0) {
-    const why = 'no member answered, so nobody can say how others see this node'
+    const why = 'no other node answered, so reachability is unknown'
     return {
       isReached: false,
-      advice: [why, 'cairn peers shows who is there; cairn join brings it among others']
+      advice: [why, 'cairn peers lists the nodes; cairn join adds this node to a network']
     }
   }
   if (reaching.length > 0) {
-    const some = `${reaching.length} of ${plural(seen.length, 'member')} reached it by a new connection`
+    const some = `${reaching.length} of ${plural(seen.length, 'node')} reached it by a new connection`
     return { isReached: true, advice: [some] }
   }
   if (told.length > 0 && isLoopbackOnly(told)) {
-    const how = 'start it so: cairn stop; cairn start --listen 0.0.0.0:4001'
+    const how = 'restart it: cairn stop; cairn start --listen 0.0.0.0:4001'
     return { isReached: false, advice: ['it listens to this machine alone', how] }
   }
   return {
     isReached: false,
     advice: [
-      'it takes part by connections that it opens itself, and nobody can open one to it',
+      'this node can connect to others, but they cannot connect to it',
       `let TCP port ${port} in: in the firewall of this machine, and forwarded to it by the router`
     ]
   }

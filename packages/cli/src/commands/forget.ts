@@ -1,4 +1,4 @@
-/** `cairn forget`: a machine that is gone for good is told of no more. */
+/** `cairn forget`: removes a dead node from the node list. */
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
@@ -7,11 +7,11 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addForget(root: Command, program: Program): void {
   root
     .command('forget')
-    .argument('<NAME|ID>', 'a member that `cairn peers` shows as dead')
-    .summary('tell no more of a machine that will not come back')
+    .argument('<NAME|ID>', 'a node that `cairn peers` shows as dead')
+    .summary('remove a dead node from the list')
     .description(
-      'This node tells of the member no more, until it comes back. Nothing else changes: its copies were ' +
-        'made up for when it died, and the other members forget it by themselves after a week.'
+      'Removes the node from the lists of all online nodes (in a public network, of this node only) until ' +
+        'it comes back. No data moves: repair replaced its copies when it died.'
     )
     .action(act(program, forget))
 }
@@ -21,9 +21,9 @@ async function forget(session: Session, text: string): Promise<void> {
   const meant = (await client.peers()).filter(({ id, name }) => id === text || name === text)
   const [member] = meant
   if (member === undefined || meant.length > 1) {
-    const what = meant.length > 1 ? `${meant.length} members are called` : 'no member is called'
+    const what = meant.length > 1 ? `${meant.length} nodes are called` : 'no node is called'
     throw new CairnError(meant.length > 1 ? 'BAD_REQUEST' : 'NOT_FOUND', `${what} ${text}`, {
-      hint: 'cairn peers shows them with their ids'
+      hint: 'cairn peers lists the nodes and their ids'
     })
   }
   await client.forget(member.id)

@@ -1,4 +1,4 @@
-/** `cairn leave`: the node of this home leaves for good, handing over what it holds first. */
+/** `cairn leave`: decommissions the local node after handing its data to the other nodes. */
 import type { LeaveProgress, Safety } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -10,14 +10,14 @@ import { belowText, EXITS } from './status.ts'
 export function addLeave(root: Command, program: Program): void {
   root
     .command('leave')
-    .option('--dry-run', 'only tell what would have too few copies without it')
-    .option('--force', 'leave at once, with nothing handed over, and tell what has too few copies then')
-    .summary('leave the network for good, handing over what is held')
+    .option('--dry-run', 'only show what would be left with too few copies')
+    .option('--force', 'leave immediately without handing over data, and show what has too few copies')
+    .summary('hand over this node’s data and leave the network for good')
     .description(
-      'The node hands over what it holds, says that it leaves, and stops. To come back later, use stop ' +
-        'instead. Where the other members can hold fewer copies than are wanted, it stays and says what ' +
-        'would be short: the command exits with 6, or with 7 where no copy would be left. Forced, it ' +
-        'leaves all the same, and exits with the same codes; a dry run, too.'
+      'The node hands over its data, leaves the network and stops. To come back later, use stop instead. ' +
+        'If the others cannot hold enough copies or keep a quorum, it stays and exits with 6, or with 7 ' +
+        'if data would be lost. With --force it leaves anyway. --force and --dry-run use the same exit ' +
+        'codes.'
     )
     .action(act(program, leave))
 }
@@ -47,7 +47,7 @@ async function leave(session: Session, command: Command): Promise<number> {
       }
     })
     .catch((error: unknown) => {
-      // What --force would do; where no copy would be left the error says it.
+      // Shows the effect of --force. A LAST_COPY error already includes it.
       if (CairnError.is(error, 'TOO_FEW_REPLICAS')) out.warn(forcedText(name, without))
       throw error
     })
@@ -55,7 +55,7 @@ async function leave(session: Session, command: Command): Promise<number> {
   return EXIT.ok
 }
 
-/** What became of the blocks of a member that left by force. */
+/** Replica counts after a forced leave. */
 function goneText(name: string, without: Safety): string {
   const below = belowText(without)
   const wanted = plural(without.wanted, 'copy', 'copies')
@@ -64,7 +64,7 @@ function goneText(name: string, without: Safety): string {
     : `${name} has left, and of ${plural(without.blocks, 'block')}: ${below} of the ${wanted} wanted`
 }
 
-/** What stopping it for good, with nothing handed over, would do. */
+/** The effect of leaving without a handover. */
 export function forcedText(name: string, without: Safety): string {
   const { verdict, wanted, blocks, reason } = without
   if (verdict === 'healthy') return `without ${name} every block would have ${wanted} copies still`
@@ -73,7 +73,7 @@ export function forcedText(name: string, without: Safety): string {
   return `with nothing handed over, ${safe(reason)}${counts}`
 }
 
-/** How long the rest takes, by the rate since the first look. */
+/** Handover ETA, from the average rate so far. */
 export function drain() {
   let first: { bytes: number; atMs: number } | undefined
   let last = { bytes: 0, atMs: 0 }

@@ -1,4 +1,4 @@
-/** `cairn status`: a verdict first, then the reason, then the figures; of the network or of one CID. */
+/** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 import type { Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import type { Command } from 'commander'
 import { forecastText } from '../output/event-log.ts'
@@ -22,9 +22,9 @@ export function addStatus(root: Command, program: Program): void {
   root
     .command('status')
     .argument('[CID]')
-    .summary('how safe the data is: all of it, or one CID')
+    .summary('show the health of the network, or of one CID')
     .description(
-      'A verdict, why, and what is being done. Exits with 6 when something is under-replicated, 7 when lost.'
+      'Exits with 6 if copies or a quorum are missing or a name has forked, and with 7 if data is lost.'
     )
     .action(act(program, status))
 }
@@ -53,7 +53,7 @@ function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
   if (below !== '') parts.push(below)
   if (repairing.blocks > 0) {
     const what = `${plural(repairing.blocks, 'block')} (${size(repairing.bytes)})`
-    // Without an ETA nobody can take them yet: the reason says what they wait for.
+    // Without an ETA no node can take the copies yet. The reason says why.
     parts.push(
       etaSeconds === undefined
         ? `${what} to repair`
@@ -93,7 +93,7 @@ function networkText(out: Output, seen: NodeStatus): string {
 }
 
 function leaseText(ms: number): string {
-  return `what you put here stays for ${duration(ms)} while this node is away, and then goes`
+  return `your data expires after this node has been offline for ${duration(ms)}`
 }
 
 function stateText({ full, readOnly }: Usage): string {
@@ -101,7 +101,7 @@ function stateText({ full, readOnly }: Usage): string {
   return full ? ' (full)' : ''
 }
 
-/** What was last said of when all would be safe, and what became of it. */
+/** Predicted and actual duration of the last repair. */
 function lastForecastText(forecast: Forecast, nowMs: number): string {
   const { blocks, bytes, atMs } = forecast
   const what = `${plural(blocks, 'block')} (${size(bytes)})`
@@ -112,7 +112,7 @@ type DagStatus = Safety & {
   holders: readonly { name: string; state: string; blocks: number }[]
 }
 
-/** Of what no member has, nobody knows whether it was lost or never stored. */
+/** If no node has any block of a DAG, it may have been lost or never stored. */
 export function dagText(out: Pick<Output, 'style'>, dag: DagStatus): string {
   if (dag.holders.length === 0 && dag.byCopies[0] === dag.blocks) {
     return `${out.style('red', 'NOT HERE')}  ${safe(dag.reason)}`

@@ -1,4 +1,4 @@
-/** `cairn whatif`: what would be lost with some nodes or zones, before it is. */
+/** `cairn whatif`: predicts the copies and quorums that losing nodes or zones would cost. */
 import type { Affected, PeerInfo, Safety, WhatIf } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -17,18 +17,18 @@ const VERDICTS = {
   lost: 'unreadable'
 } as const
 
-/** Without `--lose`, one question to all members for each: more would take minutes. */
+/** Nodes and zones checked without `--lose`. Each takes one network-wide survey. */
 const ASKED_MAX = 64
 
 export function addWhatif(root: Command, program: Program): void {
   root
     .command('whatif')
-    .option('--lose <WHAT>', 'all of these at once: names of nodes or zones, with commas between')
-    .summary('what would be lost with some nodes, or a zone')
+    .option('--lose <WHAT>', 'comma-separated nodes or zones to lose at the same time')
+    .summary('show the effect of losing nodes or zones')
     .description(
-      'Nothing is changed. Without --lose: with each node and zone alone. By what all members say that ' +
-        'they hold: what would have no copy left, what fewer than it should, and which pins and names ' +
-        'that concerns. Exits with 7 when something would be lost, 6 when it would have fewer copies.'
+      'Changes nothing. Shows which data would be lost or under-replicated, and which names would have no ' +
+        'quorum. Without --lose, checks each node and each zone separately. Exits with 7 if data would be ' +
+        'lost, and with 6 if it would have too few copies or no quorum.'
     )
     .action(act(program, whatif))
 }
@@ -47,7 +47,9 @@ async function whatif(session: Session, command: Command): Promise<number> {
   return exitOf(told)
 }
 
-/** Those that are told apart by `node:` or `zone:`, or are the only one called so. @throws BAD_REQUEST */
+/**
+ * Parses `--lose`. The prefix `node:` or `zone:` is optional if the name is unambiguous. @throws BAD_REQUEST
+ */
 export function losses(text: string, peers: readonly Named[]): string[] {
   const lose = text
     .split(',')
@@ -67,19 +69,19 @@ type Named = Pick<PeerInfo, 'id' | 'name' | 'zone'>
 
 function notThere(what: string, why: string): CairnError {
   return new CairnError('BAD_REQUEST', `--lose ${safe(what)}: ${why}`, {
-    hint: 'such as --lose node:amber-fox,zone:attic; cairn peers shows them'
+    hint: 'for example --lose node:amber-fox,zone:attic; cairn peers lists them'
   })
 }
 
-/** Every living node, and every zone that has several, as each would be lost alone. */
+/** Checks the loss of each online node, and of each zone with several nodes. */
 async function eachAlone({ out, signal, ...session }: Session, peers: readonly PeerInfo[]): Promise<number> {
   const alone = lossesAlone(peers)
   if (alone.length > ASKED_MAX) {
     throw new CairnError(
       'BAD_REQUEST',
-      `there are ${count(alone.length)} nodes and zones, too many to ask of`,
+      `too many nodes and zones to check one by one: ${count(alone.length)}`,
       {
-        hint: 'name those that are meant: cairn whatif --lose amber-fox'
+        hint: 'choose some: cairn whatif --lose amber-fox'
       }
     )
   }
@@ -107,9 +109,9 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
 }
 
 interface Alone {
-  /** As it is shown. */
+  /** Label in the table. */
   lose: string
-  /** As it is asked for. */
+  /** Selector sent to the node. */
   what: string
 }
 

@@ -1,6 +1,6 @@
 /**
- * Brings a notice to people: by POST to an address, to a command of theirs, or by mail through their own
- * `sendmail`. Its text is data everywhere, never a part of a command line or a header.
+ * Alert delivery by webhook, shell command or `sendmail`. The alert text is always passed as data, never as
+ * part of a command line or header.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,12 +20,12 @@ export interface AddressedNotice extends Notice {
   atMs: number
 }
 
-/** A receiver that takes longer has not got the notice, ms. */
+/** Timeout of one delivery, ms. */
 const LIMIT_MS = 30_000
 /** Where `sendmail` is on systems that leave it out of the PATH of users. */
 const SENDMAIL = ['/usr/sbin/sendmail', '/usr/lib/sendmail']
 
-/** One function for each receiver, so that each is told by itself. */
+/** One function per receiver, so that a failing receiver does not block the others. */
 export function deliveries(
   { url, command, mail }: Receivers,
   mailers = SENDMAIL,
@@ -55,10 +55,7 @@ async function post(url: string, told: AddressedNotice): Promise<void> {
   if (!response.ok) throw new CairnError('UNREACHABLE', `${new URL(url).host} answered ${response.status}`)
 }
 
-/**
- * Runs a command in the user's shell, because it is their own line. It gets the text by stdin and in
- * variables.
- */
+/** Runs the user's command in their shell, with the text on stdin and in environment variables. */
 async function give(
   command: string,
   { node, about, isOver, text }: AddressedNotice,

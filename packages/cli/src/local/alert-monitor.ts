@@ -1,4 +1,4 @@
-/** Looks at a running node again and again, and tells its owner what they must know. */
+/** Alert loop: polls the running node, applies the alert rules and retries failed deliveries. */
 import { readFile, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -8,10 +8,7 @@ import { type AddressedNotice, deliveries, type Receivers } from './alert-delive
 import { noticesDue, type Troubles } from './alert-rules.ts'
 
 const EVERY_MS = 60_000
-/**
- * How many notices wait that a receiver did not take. Each is tried again at every look, and the oldest go
- * first.
- */
+/** Undelivered alerts queued per receiver. Each poll retries them; the oldest are dropped first. */
 const WAITING_MAX = 100
 const FILE = 'notices.json'
 
@@ -35,7 +32,7 @@ async function sendAll({ deliver, waiting }: Line): Promise<void> {
   }
 }
 
-/** Until the signal. What can't be delivered is told on the node's own output, and tried again. */
+/** Runs until the signal aborts. A failed delivery is logged and retried. */
 export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers'>, options: WatchOptions) {
   const { home, receivers, out, signal, everyMs = EVERY_MS } = options
   const path = join(home, FILE)
@@ -68,6 +65,6 @@ async function readTroubles(path: string): Promise<Troubles> {
   try {
     return JSON.parse(await readFile(path, 'utf8')) as Troubles
   } catch {
-    return {} // never written, or half of it: the worst is a notice told twice
+    return {} // missing or torn: at worst an alert is sent twice
   }
 }

@@ -1,22 +1,16 @@
 /**
- * What the owner of a node hears of without asking: data at risk or lost, a member away for a day, a disk
- * that is nearly full, and the end of each. Each is told once. What was told is remembered across restarts.
+ * Alert rules: data at risk or lost, a lost quorum or fork, a node offline for a day, a failing or nearly
+ * full disk. Each condition is reported once when it starts and once when it ends, across restarts.
  */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { plural, size } from '../output/format.ts'
 
-/**
- * How long data must be at risk before that is told, ms. One copy left is usual for seconds while a loss is
- * repaired.
- */
+/** Delay before at-risk data is reported, ms. A single copy is normal for seconds during a repair. */
 const RISK_LASTS_MS = 10 * 60_000
 /** A quorum is often missing for a moment while nodes restart. */
 const NAMES_LAST_MS = 2 * 60_000
 const AWAY_MS = 24 * 3_600_000
-/**
- * How much of the capacity is used when the disk is nearly full. It is told again only after use was below
- * the lower share.
- */
+/** Share of the capacity at which the disk alert fires. It clears below the lower share (hysteresis). */
 const FULL_SHARE = 0.9
 const ROOM_SHARE = 0.85
 
@@ -24,18 +18,18 @@ export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
     Partial<Pick<NodeStatus, 'byCopies'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
-  /** What the file system has left, bytes: others may have filled it before the node took its capacity. */
+  /** Free bytes on the file system, which other files may fill before the node reaches its capacity. */
   freeBytes?: number
 }
 
 export interface Notice {
-  /** `data`, `disk`, or `member ID`. */
+  /** Alert key, such as `data`, `disk`, `names no-quorum` or `member ID`. */
   about: string
   isOver: boolean
   text: string
 }
 
-/** Since when each trouble lasts, milliseconds since 1970, and whether its owner was told. */
+/** Active conditions: the start of each (ms since 1970), and whether it was reported. */
 export type Troubles = Record<string, { sinceMs: number; told: boolean; who?: string | undefined }>
 
 interface Trouble {
@@ -45,7 +39,7 @@ interface Trouble {
   who?: string
 }
 
-/** What is to be told now; changes `troubles` as if it was. */
+/** Returns the alerts that are due, and marks them as reported in `troubles`. */
 export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number): Notice[] {
   const { status } = seen
   const now = troublesIn(seen, troubles)
@@ -94,7 +88,7 @@ function troublesIn(
   for (const { id, name, state, self } of peers) {
     if (self || state !== 'dead') continue
     const who = name ?? id
-    found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been away for a day`, who })
+    found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been offline for a day`, who })
   }
   return found
 }

@@ -43,7 +43,10 @@ notices('each trouble is told once, after it lasted, and once more when it is ov
   assert.equal(told(seen({}, 'dead'), 0), [])
   const kept = JSON.parse(JSON.stringify(troubles)) as Troubles // a restart of the node
   assert.equal(noticesDue(kept, seen({}, 'dead'), 23 * HOUR), [])
-  assert.match(noticesDue(kept, seen({}, 'dead'), 24 * HOUR)[0]?.text ?? '', 'cellar has been away for a day')
+  assert.match(
+    noticesDue(kept, seen({}, 'dead'), 24 * HOUR)[0]?.text ?? '',
+    'cellar has been offline for a day'
+  )
   assert.match(noticesDue(kept, seen(), 30 * HOUR)[0]?.text ?? '', 'cellar is back')
 
   troubles['member cellar'] = { sinceMs: 0, told: false }

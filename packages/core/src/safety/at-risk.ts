@@ -1,7 +1,6 @@
 /**
- * The keys of blocks that would have no copy left among their holders if some members were lost. Each member
- * tells them in pages. A tally does not count spare copies and mirrors. With the keys these can be asked,
- * too, and only what nobody has is lost.
+ * Paged listing of the blocks whose holders would all be gone if given nodes were lost. Tallies ignore
+ * surplus replicas and mirrors, so the caller looks these keys up on all nodes before it calls them lost.
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
@@ -15,9 +14,9 @@ import { fromPlace, type Place } from '../placement/place.ts'
 export const PLACES_MAX = 256
 
 export const AT_RISK_MESSAGES = {
-  /** "Which of your blocks would have no copy left without these members, from this place on?" */
+  /** Requests the at-risk keys from placement group `from` onwards. */
   'ask-doomed': tagged(34, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers), from: varint }),
-  /** `next`: the place to go on from, if there is more. If a place has too many keys, some are left out. */
+  /** `next` is the cursor of the following page. A placement group with too many keys is truncated. */
   'tell-doomed': tagged(35, {
     token: varint,
     keys: list(struct({ key: blockKeyCodec, size: varint, replicas: u8 }), LIMITS.inquiryKeys),
@@ -31,7 +30,7 @@ export type AtRiskMessage = Tagged<typeof AT_RISK_MESSAGES>
 export interface AtRiskKey {
   key: BlockKey
   size: number
-  /** Its N. */
+  /** The block's replication factor. */
   replicas: number
 }
 
@@ -42,8 +41,8 @@ export interface AtRiskPage {
 }
 
 /**
- * As many keys of these places as one page takes.
- * @param after the place behind them
+ * Fills one page from these placement groups.
+ * @param after the placement group that follows them
  */
 export function pageOf(
   places: readonly Place[],

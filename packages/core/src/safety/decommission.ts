@@ -1,8 +1,7 @@
 /**
- * Whether a member may leave for good. N other members must hold each of its blocks, and must have said,
- * after it began to leave, that they stay. A member that is leaving says so to nobody. So if several leave at
- * once, the last to begin leaves N copies behind: those that it counts had not begun, and no member begins
- * after it.
+ * Safety check for decommissioning a node. N other nodes must hold each of its blocks, and must confirm after
+ * it began to leave that they are staying. A leaving node never confirms, so when several leave at once, the
+ * last to begin still leaves N copies behind.
  */
 
 import type { Reconciler } from '../anti-entropy/state.ts'
@@ -13,9 +12,9 @@ import type { Place } from '../placement/place.ts'
 import { add, addShort, type Count, isInSync, type ShortCount, takersIn } from './replica-count.ts'
 
 export interface Departure {
-  /** `go`: all is handed over. `wait`: not all yet. `stay`: some blocks would have less than N copies. */
+  /** `go`: handover complete. `wait`: in progress. `stay`: some blocks would have fewer than N copies. */
   verdict: 'go' | 'wait' | 'stay'
-  /** Blocks that too few other members have said they hold. */
+  /** Blocks that too few other nodes have confirmed. */
   left: Count
   /** Blocks that would have less than N copies however long we wait, and how many they would have. */
   short: ShortCount[]
@@ -28,7 +27,7 @@ export interface DepartureScene {
   isFirst: boolean
 }
 
-/** @param silent members that did not say that they stay */
+/** @param silent nodes that did not confirm that they are staying */
 export function departureOf(
   { reconciler, holders, isFirst }: DepartureScene,
   silent: ReadonlySet<PeerId>
@@ -48,7 +47,7 @@ export function departureOf(
 
 type Scene = Omit<DepartureScene, 'isFirst'>
 
-/** How many other holders said that they have everything of a place, and can be counted. */
+/** Number of other counted holders that confirmed a whole placement group. */
 function confirmedHolders(
   { reconciler, holders }: Scene,
   place: Place,
@@ -61,7 +60,10 @@ function confirmedHolders(
   return actingHolders(holders, slot, replicas).filter(told).length
 }
 
-/** How many full members keep what they have of a place. After we left, only they can say what that is. */
+/**
+ * Number of holders with full disks that retain the placement group. Once we are leaving, only they know how
+ * much.
+ */
 function fullHolders({ reconciler, holders }: Scene, place: Place, { slot, replicas }: SlotSummary): number {
   const isLeaving = !holders.standing.has(reconciler.self)
   const keeps = (id: PeerId): boolean => {

@@ -1,7 +1,7 @@
 /**
- * How safe the data is: how many copies each slot has, as far as members have compared. A copy counts if its
- * holder has everything of the slot. Only one member reports each slot, the first holder that has everything.
- * So the reports of all members add up to those of the network.
+ * Replica counts per slot, derived from anti-entropy state. A replica counts only if its holder has the whole
+ * slot. Exactly one node reports each slot (the first holder with all of it), so the nodes' tallies add up to
+ * the network's.
  */
 
 import { isFresh } from '../anti-entropy/recent-writes.ts'
@@ -38,15 +38,15 @@ export interface ShortCount extends Count {
 export interface Tally extends Count {
   /** Blocks with less than N copies, those with the fewest first. All others have N or more. */
   short: ShortCount[]
-  /** Those others by their N. Older members do not tell it. */
+  /** Fully replicated blocks, by replication factor. Older nodes omit this. */
   enough: ShortCount[]
-  /** Of those others: blocks in slots that changed since they were last compared, usually a moment ago. */
+  /** Fully replicated blocks in slots that changed since the last anti-entropy round. */
   unconfirmed: Count
-  /** Blocks that this member is to fetch. */
+  /** Blocks in this node's repair queue. */
   wanted: number
-  /** Bytes a second that repair brought it lately. */
+  /** Recent repair throughput of this node, bytes per second. */
   rate: number
-  /** How long until the last dead member that it knows of is replaced, ms. */
+  /** Time until the last known dead node is replaced, ms. */
   waitMs: number
 }
 
@@ -59,7 +59,7 @@ export interface TallyScene {
 
 export interface TallyOptions {
   nowMs: number
-  /** Members whose copies are taken to be lost. */
+  /** Nodes to treat as lost. */
   without?: ReadonlySet<PeerId> | undefined
 }
 
@@ -67,7 +67,7 @@ const NOBODY: ReadonlySet<PeerId> = new Set()
 
 /** One entry for each number of copies below the largest N, and one for each N. */
 const COUNTS_MAX = 2 * REPLICAS_MAX + 1
-/** Added to the N of an entry of `enough`, which travels behind those of `short`. Above every N. */
+/** Offset that marks entries of `enough`, which follow `short` on the wire. Greater than any N. */
 const ENOUGH = 128
 
 const count = { blocks: varint, bytes: varint }
@@ -118,8 +118,8 @@ export function tally(scene: TallyScene, { nowMs, without = NOBODY }: TallyOptio
 }
 
 /**
- * Places of which this member reports that some blocks would have no copy left, in the order of their
- * numbers. Spare copies and those of mirrors are in no tally. Whether there is one is asked for each key.
+ * Sorted placement groups in which some blocks would have no holder left. Surplus replicas and mirrors are
+ * not counted; the caller looks them up by key.
  */
 export function atRiskPlaces(scene: TallyScene, without: ReadonlySet<PeerId>): Place[] {
   const doomed: Place[] = []
@@ -129,7 +129,7 @@ export function atRiskPlaces(scene: TallyScene, without: ReadonlySet<PeerId>): P
   return doomed.sort((a, b) => a - b)
 }
 
-/** The places that this member reports, and what it says of each. */
+/** The placement groups that this node reports, each with its report. */
 function* reportedPlaces(
   { reconciler: state, holders }: Pick<TallyScene, 'reconciler' | 'holders'>,
   without: ReadonlySet<PeerId>,
@@ -155,7 +155,7 @@ interface PlaceReport {
   copies: number
   /** Whether the slot changed and was not compared with some holder since. */
   unsure: boolean
-  /** It is new, and most likely counted by its first holder, of which nothing is known yet. */
+  /** Newly written, and probably also counted by the first holder. */
   isEcho?: boolean
 }
 
@@ -182,7 +182,7 @@ function doubtfulPlaces({ peers }: Reconciler): Set<number> {
   return places
 }
 
-/** All holders have the same, so the first of them reports. */
+/** All holders are in sync, so the first one reports. */
 function reportInSync(
   { self }: Reconciler,
   acting: readonly PeerId[],
@@ -198,7 +198,7 @@ function countIn(acting: readonly PeerId[], without: ReadonlySet<PeerId>): numbe
   return without.size === 0 ? 0 : acting.filter((id) => without.has(id)).length
 }
 
-/** Spare copies are only reported if no holder is known to have any of the place. */
+/** Surplus replicas are reported only if no holder is known to have any block of the group. */
 function reportSurplus(
   state: Reconciler,
   acting: readonly PeerId[],
@@ -209,7 +209,7 @@ function reportSurplus(
   if (settled > 0 || acting.some(has)) return undefined
   const { blocks, replicas } = state.mine.get(place) ?? { blocks: 0, replicas: 1 }
   const copies = without.has(state.self) ? 0 : 1
-  // A stand-in's copy. The holders were sent the same, and tell if one of them lacks it.
+  // A hinted-handoff replica. The holders received the same write and will report any gap.
   if (without.size === 0 && acting.length >= replicas && isFresh(state, place, nowMs)) {
     return { below: 0, copies, unsure: true, isEcho: true }
   }
@@ -235,19 +235,19 @@ function reportDiverged(
   if (left.length >= replicas && isFresh(state, place, nowMs)) {
     return { below: 0, copies, unsure: true, isEcho: known[0] === 0 }
   }
-  // Blocks that the N-th best holder has not have less than N copies. If all have as many blocks, but not the
-  // same ones or not the same claims, at least one block differs.
+  // Blocks missing from the N-th best holder have fewer than N copies. If the counts are equal but the
+  // blocks or claims differ, at least one block is affected.
   const those = known.filter((_, i) => !without.has(acting[i] as PeerId))
   const nth = those.sort((a, b) => b - a)[replicas - 1] ?? 0
   return { below: Math.max(1, most - nth), copies, unsure }
 }
 
-/** Whether a member has everything that we have of a shared place, as far as we have compared. */
+/** Whether the peer matched us for this placement group in the last anti-entropy round. */
 export function isInSync(state: Reconciler, id: PeerId, place: number): boolean {
   return state.peers.get(id)?.differing.has(place) === false
 }
 
-/** How many of a slot's blocks a member has: as many as we if it agrees, else what it said, else none. */
+/** A peer's block count for a slot: ours if in sync, else the count it reported, else 0. */
 function blocksAt(state: Reconciler, id: PeerId, place: number, ours: number): number {
   if (isInSync(state, id, place)) return ours
   return state.peers.get(id)?.differing.get(place)?.blocks ?? 0
@@ -287,12 +287,12 @@ export function addTallies(tallies: readonly Tally[]): Tally {
   return total
 }
 
-/** Living members that can take blocks. */
+/** Online nodes that accept new blocks. */
 export function takersIn(holders: Holders): PeerId[] {
   return livingMembers(holders).filter((id) => mayTake(holders, id))
 }
 
-/** How long until all blocks have N copies, ms, from the reports. Undefined if too few can take them. */
+/** Repair ETA in ms. Undefined if too few nodes accept blocks. */
 export function safeInMs(
   holders: Holders,
   config: Pick<Config, 'replicas' | 'settleMs' | 'compareChangedMs' | 'compareIntervalMs'>,
@@ -306,7 +306,7 @@ export function safeInMs(
   }
   if (making.blocks > 0 && able < config.replicas) return undefined
   const living = livingMembers(holders).length
-  // There are as many slots as members hold N each of. Each is shared with N - 1 others.
+  // Each node holds SLOTS * N / nodes slots, and shares each with N - 1 peers.
   const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, living)
   const compareMs = config.settleMs + 2 * turnMs(config, Math.min(living - 1, sharing))
   return etaOf({ ...making, rate, able, waitMs, compareMs })

@@ -1,18 +1,17 @@
 /**
- * The messages by which one member has all others read their disks again and say what they found. The core
- * only decides which members are heard. The shell asks again and again until each is done.
+ * Messages of a network-wide scrub. The core only filters senders; the node polls each peer until it is done.
  */
 import type { PeerId } from '../base/block.ts'
 import { hex, oneOf, type Tagged, tagged, varint } from '../base/codec.ts'
 
-/** Bytes that name one scrub of the whole network. Asking again with the same name asks how far it is. */
+/** Length of a scrub run's id. Repeating a request with the same id polls its progress. */
 export const SCRUB_RUN_BYTES = 8
 const run = hex(SCRUB_RUN_BYTES)
 
 const SCRUB_STATES = ['running', 'done', 'refused'] as const
 
 export const SCRUB_MESSAGES = {
-  /** "Read your disk again for this scrub, or say how far you are." */
+  /** Starts the scrub, or polls its progress. */
   'ask-scrub': tagged(120, { run }),
   'tell-scrub': tagged(121, {
     run,

@@ -1,7 +1,6 @@
 /**
- * Asking members a question and waiting, within a limit, for their answers: how safe the data is, who holds
- * some blocks, or which blocks would have no holder left. Members that do not answer are counted, and nothing
- * is assumed about them.
+ * Scatter-gather queries with a timeout: replica tallies, holders of given blocks, and blocks at risk. Nodes
+ * that do not answer are reported as silent, and nothing is assumed about them.
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
@@ -23,25 +22,22 @@ import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
 /** How long members have to answer, ms. Above the p99 of a control round trip behind a stalled event loop. */
 export const SURVEY_TIMEOUT_MS = 1_000
-/**
- * In a larger network than this, a member must first connect to most of the others: so much longer for
- * each.
- */
+/** In a larger network a node must first connect to most peers, so the timeout grows with each one. */
 const CONNECTED_MEMBERS = 32
 const CONNECTING_MS = 10
 /** How long a member has to list a page, ms. For that it reads its index, and no blocks. A guess. */
 const PAGE_TIMEOUT_MS = 5_000
-/** Questions of callers, and questions of members to our disk. Beyond it only this member answers. */
+/** Limit on open surveys, and on store lookups for peers. Beyond it only this node's own data is reported. */
 export const SURVEYS_MAX = 128
 
 /**
- * Added to the token of a `survey`, this asks for `enough` in the answer. Older members give any token back,
- * and count their own from 1: none comes as far.
+ * Token flag that requests `enough` in the answer. Older nodes echo any token and number their own from 1, so
+ * they never set it.
  */
 const AND_ENOUGH = 2 ** 40
 
 export const SURVEY_MESSAGES = {
-  /** "How safe is the data that you report on?" With `without`, as if these members' copies were lost. */
+  /** Requests a tally, treating the nodes in `without` as lost. */
   survey: tagged(30, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers) }),
   tally: tagged(31, { token: varint, tally: tallyCodec }),
   /** "Which of these do you hold?" */
@@ -140,7 +136,7 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
     },
     end: (answers) => {
       const page = answers.get(of)
-      // a page that goes back would be asked for without end
+      // A cursor that does not advance would loop forever.
       const next = page?.more && page.next > from ? page.next : undefined
       return { type: 'doomed', request, keys: page?.keys, next }
     }
@@ -229,7 +225,7 @@ function onAnswer(surveys: Surveys, from: PeerId, answer: Answer): SurveyAction[
   return finish(surveys, answer.token, false)
 }
 
-/** Ends questions that are answered or have waited long enough. */
+/** Finishes the surveys that have timed out. */
 export function surveysTick(surveys: Surveys, nowMs: number): SurveyAction[] {
   const late = [...surveys.open].filter(([, { untilMs }]) => untilMs <= nowMs)
   return late.flatMap(([token]) => finish(surveys, token, true))

@@ -1,4 +1,4 @@
-/** Blocks that a client asks for, as a CAR: read ahead of the client, in bounded memory. */
+/** Block download route: streams the requested blocks as a CAR, with read-ahead in bounded memory. */
 
 import { type Block, carLength, carOf } from '@cairn/blocks'
 import { NOT_WANTED } from '@cairn/core'
@@ -39,7 +39,7 @@ export async function answer(
   signal.throwIfAborted() // from here on it is listened to
   const { blocks, stepBack } = ahead(node, asked, { answering, signal, asItIs })
   try {
-    // the first block comes before the first byte: when it can't be had, the answer can still say why
+    // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
     const length = first.done === true ? undefined : await lengthOf(node, asked.cids, first.value)
     const known = length === undefined ? {} : { 'content-length': length }
@@ -61,10 +61,7 @@ export async function answer(
   }
 }
 
-/**
- * The length of an answer whose blocks are all on this disk. A reader that knows it can make room for all of
- * it at once.
- */
+/** Content length, if all blocks are local. It lets the client allocate one buffer. */
 async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Promise<number | undefined> {
   if (cids.length === 1) return carLength([], [{ cid: first.cid, size: first.bytes.length }])
   if (first.bytes.length < LOOKED_UP_BYTES_MIN) return undefined
@@ -77,10 +74,9 @@ async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Pr
 }
 
 /**
- * Blocks in order, some asked for ahead. Each takes room in the budget before it is asked for, in order, so
- * that whoever holds room holds that of the block it is to write next: no deadlock. Once a block is here it
- * gives back what it does not need: small ones go by the hundred. While its reader is slow and others wait
- * for room, it steps back: what was asked for ahead is let go of, and asked for again in its turn.
+ * Ordered read-ahead. Blocks reserve memory in order before they are requested, so every response holds the
+ * reservation for its next block and cannot deadlock. The unused part is released on arrival. If the client
+ * is slow while others wait for memory, the prefetched blocks are dropped and requested again later.
  */
 function ahead(
   node: CairnNode,

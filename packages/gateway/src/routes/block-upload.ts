@@ -1,4 +1,4 @@
-/** Blocks that a client uploads, as a CAR: verified as they come in, and handed to the node in groups. */
+/** Block upload route: verifies the blocks of a CAR as they arrive, and stores them in batches. */
 
 import { type Block, keyOf, readCar } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
@@ -38,7 +38,7 @@ export async function receive(
   const declared = Number(req.headers['content-length'] ?? bytesMax)
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
-  // A request that waits here holds only its socket's buffer, and one that sends nothing takes no room.
+  // A waiting request holds only its socket buffer, and an idle one reserves no memory.
   const body = await begun(limited(awaited(readBody(req, COPIED), place), bytesMax))
   const room = await sending.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), signal)
   place.holdsRoom()
@@ -63,7 +63,7 @@ export async function receive(
   }
 }
 
-/** The same, once its first bytes are here. */
+/** Resolves with the body once its first bytes have arrived. */
 async function begun(body: AsyncGenerator<Uint8Array>): Promise<AsyncGenerator<Uint8Array>> {
   const first = await body.next()
   return (async function* () {
@@ -76,7 +76,7 @@ async function begun(body: AsyncGenerator<Uint8Array>): Promise<AsyncGenerator<U
   })()
 }
 
-/** The client is only waited for while nothing comes, and not while what came is worked on. */
+/** The idle timeout runs only while waiting for data, not while processing it. */
 async function* awaited(body: AsyncIterable<Uint8Array>, place: Place): AsyncGenerator<Uint8Array> {
   place.awaitClient()
   for await (const part of body) {
@@ -105,7 +105,7 @@ function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () =>
       verdict?.catch(() => {}) // it is heard below, unless the body fails before
       if (verdict !== undefined) open.push(verdict)
     },
-    /** Once every block so far is known to be what it is called. */
+    /** Resolves once every block so far matches its CID. */
     async all() {
       const known = open
       open = []
@@ -114,7 +114,7 @@ function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () =>
   }
 }
 
-/** What the node takes at once; it is verified by the time that it gets there. */
+/** Splits the blocks into batches, each verified before it is yielded. */
 async function* groups(blocks: AsyncIterable<Block>, room: Room): AsyncGenerator<PutBlock[]> {
   let group: PutBlock[] = []
   let bytes = 0

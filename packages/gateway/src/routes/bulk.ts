@@ -1,6 +1,6 @@
 /**
- * The two routes that move blocks, on the raw streams: in (`send`) and out (`blocks`), both as CARs.
- * Bounded whatever is asked: requests at once, and bytes in memory over all of them.
+ * Admission control for the block upload and download routes. Both concurrent requests and their total memory
+ * are bounded.
  */
 
 import type { CairnNode } from '@cairn/node'
@@ -19,7 +19,7 @@ import { answer } from './block-download.ts'
 import { receive } from './block-upload.ts'
 import type { BulkRequest } from './table.ts'
 
-/** The most bulk requests at once. Others are told BUSY (`places.ts`). A client has three in flight. */
+/** Limit on concurrent bulk requests; further ones get BUSY. A client has three in flight. */
 export const BULK_MAX = 64
 /** Bytes of all uploads together that were read and are not yet on the holders' disks. */
 const SENDING_BYTES = 32 * 1024 * 1024
@@ -70,7 +70,7 @@ export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patien
   }
 }
 
-/** A reader has no name: its connection is kept alive, as a rule, while it is told to wait. */
+/** Readers are identified by their connection, which usually stays open across retries. */
 function readerOf({ req: { socket } }: BulkRequest): string {
   return `${socket.remoteAddress} ${socket.remotePort}`
 }

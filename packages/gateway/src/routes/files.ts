@@ -1,4 +1,4 @@
-/** Whole files in: what a program in any language can send, without building blocks. */
+/** Whole-file upload routes, for programs that do not build blocks themselves. */
 import { CairnError, given } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
 import {
@@ -49,7 +49,7 @@ async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Wor
   }
 }
 
-/** The pins before the one that failed stay: others may have asked for the same since, and rely on them. */
+/** Earlier pins of the form are not rolled back, because other callers may rely on them by now. */
 function keptInPart(cause: unknown, before: number, all: number): unknown {
   if (before === 0 || !CairnError.is(cause)) return cause
   const { code, message, shellHint: hint } = cause

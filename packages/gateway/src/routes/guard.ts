@@ -1,7 +1,7 @@
 /**
- * Who may ask: the checks that run before any route does. A page in the user's browser is the attacker
- * to think of (DNS rebinding, as in CVE-2018-5702; cross-site forms), and so is whoever guesses at the
- * token. Pure but for the count of failures, whose clock is passed in.
+ * Access control that runs before every route: Host, Origin, token and content type. It defends against web
+ * pages in the user's browser (DNS rebinding as in CVE-2018-5702, cross-site forms) and against token
+ * guessing. The only state is the failure count, whose clock is injected.
  */
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
@@ -36,7 +36,7 @@ export interface Guard {
   /** Host and Origin, for every request, known route or not. @throws FORBIDDEN */
   place(asked: GuardedRequest): void
   /**
-   * Token and content type, for a route. Tells who holds the token, where one is needed.
+   * Checks the token and content type for a route, and returns the principal if a token is required.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
   right(asked: GuardedRequest, match: Match): Principal | undefined
@@ -65,7 +65,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
       if (origin === undefined || origin.toLowerCase() === `http://${host?.toLowerCase()}` || listed(origin))
         return
       throw new CairnError('FORBIDDEN', `pages of ${quoted(origin)} may not use this node`, {
-        hint: 'if you trust that page, let it in: cairn origin add https://…'
+        hint: 'if you trust that page, allow it: cairn origin add https://…'
       })
     },
     right(asked, match) {

@@ -1,4 +1,7 @@
-/** The routes whose answer is one JSON value. The guard has run before any of them. */
+/**
+ * Implementations of the routes that respond with one JSON value. The guard has already authorized the
+ * request.
+ */
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
@@ -56,7 +59,7 @@ export interface JsonRequest extends Work {
 }
 export type JsonAnswers = Record<JsonRouteName, (asking: JsonRequest) => Promise<object> | object>
 
-/** What opens something without a token. */
+/** Issuers of credentials that work without a token. */
 export interface Doors {
   signIns: SignIns
   links: ContentLinks
@@ -91,12 +94,12 @@ function aboutNode(node: CairnNode) {
       name: node.name,
       api: '/v1/node',
       docs: '/v1/docs',
-      hint: 'this is the HTTP API of a Cairn node; the command `cairn status` shows how it is'
+      hint: 'this is the HTTP API of a Cairn node; `cairn status` shows its health'
     }),
     healthz: () => ({ ok: true }),
-    // loaded when it is asked for: a start need not wait for all those schemas
+    // Loaded on demand, to keep the schemas out of startup.
     openapi: async () => (await import('./openapi.ts')).describeApi(node.version),
-    // asked for by every client before anything else: nobody else is asked for it
+    // Every client requests this first, so it must not contact other nodes.
     node: () => ({
       id: node.id,
       name: node.name,
@@ -134,7 +137,7 @@ function aboutData(node: CairnNode) {
         ...queryOf(SCHEMAS.replicas, asked.query),
         ...parsePrefixQuery(asked.query)
       }),
-    // in a private network all members know the same pins: nobody need ask the next one
+    // In a private network every node lists the same pins, so the client need not ask another.
     pins: async () => ({ pins: await node.pins(), all: !node.network.open }),
     pin: async (asked) => node.pin(cidIn(asked), check(REF_SCHEMAS.pin, await asked.json()), heard(asked)),
     unpin: async (asked) => {
@@ -219,7 +222,7 @@ function aboutUploads(node: CairnNode) {
   } satisfies Partial<JsonAnswers>
 }
 
-/** Keys, tokens and pages that may ask. */
+/** S3 keys, tokens and allowed origins. */
 function aboutAccess(node: CairnNode) {
   const keyRing = keyRingOf(node)
   const { tokens, origins } = node.access
@@ -246,8 +249,8 @@ function aboutAccess(node: CairnNode) {
     'remove-origin': async ({ params }) => {
       const origin = originOf(params.origin ?? '')
       if (await origins.remove(origin)) return { origin }
-      throw new CairnError('NOT_FOUND', `${origin} was not let in by this command`, {
-        hint: 'cairn origin ls lists those that were; others are named by cairn.toml or by --origin'
+      throw new CairnError('NOT_FOUND', `${origin} was not added with this command`, {
+        hint: 'cairn origin ls lists the added origins; others come from cairn.toml or --origin'
       })
     }
   } satisfies Partial<JsonAnswers>

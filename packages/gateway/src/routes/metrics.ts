@@ -1,14 +1,14 @@
 /**
- * What a node knows of itself, as the Prometheus text format has it (version 0.0.4). Each question counts
- * anew: nothing is kept between two but how late the event loop was. Labels are classes; the names of refs
- * that this node mirrors are the only free text, and of those there are `MIRRORS_MAX`.
+ * Prometheus metrics (text format 0.0.4), computed on each scrape. Only the event loop delay accumulates
+ * between scrapes. The only free-text labels are names that are mirrored or need attention, and both sets are
+ * bounded.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import type { CairnNode, Mirror, NodeStatus, PeerInfo, Verdict } from '@cairn/node'
 
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** Between looks at how late the event loop is, ms: less than what would disturb a probe. */
+/** Sampling interval of the event loop delay, ms. Well below the probe timeout. */
 const LOOP_LOOK_MS = 20
 const LOOP_QUANTILES = [0.5, 0.99, 1]
 const VERDICTS: readonly Verdict[] = ['healthy', 'under-replicated', 'at-risk', 'lost']
@@ -30,7 +30,7 @@ export interface Metrics {
   close(): void
 }
 
-/** Until it is first asked it costs nothing. */
+/** Sampling starts with the first scrape. */
 export function createMetrics(node: CairnNode): Metrics {
   let loop: IntervalHistogram | undefined
   return {
@@ -65,18 +65,22 @@ function ofDisk({ usage, scrub, damage }: NodeStatus): Metric[] {
   return [
     gauge('cairn_store_blocks', 'Blocks on this disk.', usage.blocks),
     gauge('cairn_store_block_bytes', 'Bytes of the blocks on this disk.', usage.bytes),
-    gauge('cairn_store_disk_bytes', 'All that is on this disk: blocks, claims, index.', usage.diskBytes),
-    gauge('cairn_store_capacity_bytes', 'What this node may take of the disk.', usage.capacity),
-    gauge('cairn_store_full', '1 while blocks are refused for want of room.', Number(usage.full)),
-    gauge('cairn_store_read_only', '1 while the disk takes no writes.', Number(usage.readOnly)),
-    gauge('cairn_scrub_verified_bytes', 'Read again and found good within seven days.', scrub.verified),
-    gauge('cairn_scrub_bytes', 'What is to be read again within seven days.', scrub.total),
-    counter('cairn_damaged_blocks_total', 'Copies found damaged on this disk, ever.', damage.found),
-    counter('cairn_healed_blocks_total', 'Of those, how many were replaced, or need not be.', damage.healed)
+    gauge('cairn_store_disk_bytes', 'Disk space used by blocks, claims and the index.', usage.diskBytes),
+    gauge('cairn_store_capacity_bytes', 'Disk space that this node may use.', usage.capacity),
+    gauge('cairn_store_full', '1 while writes are refused for lack of space.', Number(usage.full)),
+    gauge('cairn_store_read_only', '1 while the disk is read-only.', Number(usage.readOnly)),
+    gauge('cairn_scrub_verified_bytes', 'Bytes verified by a scrub in the last seven days.', scrub.verified),
+    gauge('cairn_scrub_bytes', 'Bytes to scrub every seven days.', scrub.total),
+    counter('cairn_damaged_blocks_total', 'Corrupt replicas found on this disk.', damage.found),
+    counter(
+      'cairn_healed_blocks_total',
+      'Corrupt replicas that were repaired or were surplus.',
+      damage.healed
+    )
   ]
 }
 
-/** As all living members tell it together, so the same from each of them. */
+/** Network-wide figures, which are the same on every node. */
 function ofNetwork(status: NodeStatus): Metric[] {
   const { verdict, wanted, byCopies, bytesByCopies, repairing, etaSeconds } = status
   const by = (counts: readonly number[]): Sample[] => counts.map((count, copies) => [{ copies }, count])
@@ -84,18 +88,22 @@ function ofNetwork(status: NodeStatus): Metric[] {
   return [
     gauge(
       'cairn_verdict',
-      'How safe all data is: 1 for what `cairn status` says, 0 for the others.',
+      'Health verdict: 1 for the one that `cairn status` shows, 0 for the others.',
       VERDICTS.map((one) => [{ verdict: one }, Number(one === verdict)])
     ),
-    gauge('cairn_copies_wanted', 'N of the network.', wanted),
-    gauge('cairn_network_blocks', 'Blocks by living copies; the last is N or more.', by(byCopies)),
-    gauge('cairn_network_bytes', 'Bytes of blocks by living copies.', by(bytesByCopies)),
-    gauge('cairn_network_risk_bytes', 'Bytes that one more loss would take, or that are lost.', risk),
-    gauge('cairn_network_short_blocks', 'Blocks below N.', repairing.blocks),
-    gauge('cairn_network_short_bytes', 'Bytes of blocks below N.', repairing.bytes),
+    gauge('cairn_copies_wanted', 'Replication factor of the network.', wanted),
+    gauge(
+      'cairn_network_blocks',
+      'Blocks by number of online copies; the highest label means that many or more.',
+      by(byCopies)
+    ),
+    gauge('cairn_network_bytes', 'Bytes by number of online copies.', by(bytesByCopies)),
+    gauge('cairn_network_risk_bytes', 'Bytes that are lost or have a single copy left.', risk),
+    gauge('cairn_network_short_blocks', 'Under-replicated blocks.', repairing.blocks),
+    gauge('cairn_network_short_bytes', 'Bytes of under-replicated blocks.', repairing.bytes),
     gauge(
       'cairn_network_safe_in_seconds',
-      'Until all has N copies; absent while that cannot be said.',
+      'Estimated time until repair is complete; absent if unknown.',
       etaSeconds === undefined ? [] : etaSeconds
     )
   ]
@@ -122,17 +130,17 @@ function ofMembers(peers: readonly PeerInfo[]): Metric[] {
   return [
     gauge(
       'cairn_members',
-      'Members by state, this one among them.',
+      'Nodes by state, including this one.',
       STATES.map((state) => [{ state }, count((peer) => peer.state === state)])
     ),
     gauge(
       'cairn_members_connected',
-      'Members that this one is connected to.',
+      'Nodes that this node is connected to.',
       count(({ connected, self }) => connected && !self)
     ),
     gauge(
       'cairn_members_faulty',
-      'Members that lied about what they hold.',
+      'Nodes that failed a storage audit.',
       count(({ audit }) => audit?.fault !== undefined)
     )
   ]
@@ -160,13 +168,13 @@ function ofFlow(node: CairnNode): Metric[] {
     [{ why: 'again' }, asked.again]
   ]
   return [
-    gauge('cairn_transfers', 'Transfers of blocks that this node began and that go on.', flow.transfers),
-    gauge('cairn_flow_bytes', 'Bytes of blocks in memory, on their way.', held),
-    counter('cairn_sent_bytes_total', 'Blocks and their claims sent to members, since the start.', sent),
-    counter('cairn_received_bytes_total', 'Blocks that came from members, since the start.', received),
-    counter('cairn_read_questions_total', 'Blocks asked of members for readers, and why.', reads),
-    counter('cairn_repaired_blocks_total', 'Blocks that repair brought, since the start.', repaired.blocks),
-    counter('cairn_repaired_bytes_total', 'Bytes that repair brought, since the start.', repaired.bytes)
+    gauge('cairn_transfers', 'Block transfers in progress that this node started.', flow.transfers),
+    gauge('cairn_flow_bytes', 'Bytes of in-flight blocks in memory.', held),
+    counter('cairn_sent_bytes_total', 'Bytes of blocks and claims sent to other nodes.', sent),
+    counter('cairn_received_bytes_total', 'Bytes of blocks received from other nodes.', received),
+    counter('cairn_read_questions_total', 'Block requests sent to other nodes for reads, by reason.', reads),
+    counter('cairn_repaired_blocks_total', 'Blocks fetched by repair.', repaired.blocks),
+    counter('cairn_repaired_bytes_total', 'Bytes fetched by repair.', repaired.bytes)
   ]
 }
 
@@ -180,17 +188,17 @@ function ofMirrors(mirrors: readonly Mirror[]): Metric[] {
     gauge('cairn_mirrors', 'Names that this node mirrors.', mirrors.length),
     gauge(
       'cairn_mirror_lag_seconds',
-      'Since the first update that is not here was seen; 0 with none.',
+      'Age of the oldest update that is not mirrored yet; 0 if up to date.',
       by(({ lag }) => lag.ms / 1_000)
     ),
     gauge(
       'cairn_mirror_updates_behind',
-      'Updates beyond the whole root; absent while there is none.',
+      'Updates since the last complete version; absent before the first.',
       by(({ lag }) => lag.updates)
     ),
     gauge(
       'cairn_mirror_heard_seconds',
-      'Since a majority of its voters told of the name; absent before.',
+      'Time since a quorum last confirmed the name; absent before the first time.',
       by(({ lag }) => lag.heardMs && lag.heardMs / 1_000)
     )
   ]
@@ -205,10 +213,14 @@ function ofProcess(loop: IntervalHistogram | undefined): Metric[] {
   }
   const late: Sample[] = loop?.count ? LOOP_QUANTILES.map((quantile) => [{ quantile }, lateS(quantile)]) : []
   return [
-    gauge('cairn_event_loop_delay_seconds', 'How late the event loop was since it was last asked.', late),
-    counter('process_cpu_seconds_total', 'Processor time of the process.', (user + system) / 1e6),
-    gauge('process_resident_memory_bytes', 'Memory of the process.', process.memoryUsage.rss()),
-    gauge('process_start_time_seconds', 'When it began, since 1970.', performance.timeOrigin / 1_000)
+    gauge('cairn_event_loop_delay_seconds', 'Event loop delay since the last scrape.', late),
+    counter('process_cpu_seconds_total', 'CPU time of the process.', (user + system) / 1e6),
+    gauge('process_resident_memory_bytes', 'Resident memory of the process.', process.memoryUsage.rss()),
+    gauge(
+      'process_start_time_seconds',
+      'Start time of the process since the Unix epoch.',
+      performance.timeOrigin / 1_000
+    )
   ]
 }
 

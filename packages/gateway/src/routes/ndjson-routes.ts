@@ -1,4 +1,4 @@
-/** Routes that answer with lines of JSON while something goes on: events, a scrub, proofs, leaving. */
+/** Routes that stream newline-delimited JSON: events, and the progress of scrub, prove and leave. */
 import type { ServerResponse } from 'node:http'
 import { CairnError } from '@cairn/core'
 import { type CairnNode, toJson } from '@cairn/node'
@@ -8,7 +8,7 @@ import { parseEventTypes, queryOf } from '../http/schemas.ts'
 import { QUERIES } from '../http/schemas-query.ts'
 import { disconnectSignal, sendJson, write } from '../http/streams.ts'
 
-/** Between heartbeats, that tell a quiet stream from a dead one, ms. Below usual proxies' 30-60 s. */
+/** Heartbeat interval, ms. Below the idle timeout of common proxies (30 to 60 s). */
 const HEARTBEAT_MS = 15_000
 /** Streams of events at once. A dashboard has one. */
 const EVENT_STREAMS_MAX = 64
@@ -60,7 +60,7 @@ export function createNdjsonRoutes(
     prove: (res, root) => sendWithHeartbeat(res, (asked) => node.proofOf(root, asked), late),
     async leave(res, query) {
       const { force } = queryOf(QUERIES.leave, query)
-      // leaving goes on without the asker; who knows no heartbeats passes over a blank before a line
+      // Leaving continues if the client disconnects. Clients without heartbeat support skip leading blanks.
       const leave = async ({ onProgress }: Work): Promise<object> => {
         await node.leave({ onProgress, force: force !== undefined })
         res.shouldKeepAlive = false
@@ -88,7 +88,7 @@ async function streamEvents(
     return
   }
   const gone = disconnectSignal(res)
-  const events = node.events(gone) // before the head: whoever has seen that misses nothing after it
+  const events = node.events(gone) // subscribe first, so that no event after the headers is missed
   begin(res)
   const heartbeat = setInterval(() => res.write(HEARTBEAT), HEARTBEAT_MS)
   try {

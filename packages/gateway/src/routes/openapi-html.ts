@@ -1,4 +1,4 @@
-/** The description of the API as a page for people. It asks nobody for anything, and has no script. */
+/** HTML rendering of the OpenAPI description. It has no scripts and loads nothing. */
 import { createHash } from 'node:crypto'
 import { escapeHtml } from '../web/html.ts'
 import type { Description, Operation } from './openapi.ts'

@@ -1,4 +1,4 @@
-/** The HTTP API as OpenAPI 3.1, made of the table of routes and of the schemas that go with them. */
+/** OpenAPI 3.1 description, generated from the route table and the schemas. */
 import * as z from 'zod'
 import { LINES_TYPE } from '../http/heartbeat.ts'
 import { ROUTE_DOCS, type RouteDoc } from './route-docs.ts'
@@ -12,7 +12,7 @@ const ERROR = z
       message: z.string(),
       hint: z.string().optional().describe('what to do next'),
       retryable: z.boolean().describe('whether the same request may succeed later'),
-      exit: z.number().describe('with which the command ends')
+      exit: z.number().describe('exit code of the CLI for this error')
     })
   })
   .meta({ id: 'Error' })
@@ -47,8 +47,8 @@ export function describeApi(version: string): Description {
     paths[path] = { ...paths[path], [route.method.toLowerCase()]: operationOf(route, { schemas, failure }) }
   }
   const description =
-    'HEAD is answered wherever GET is. Work that takes long is answered in lines of JSON, of which the ' +
-    `last is the answer, for who accepts ${LINES_TYPE}.`
+    'Every GET route also answers HEAD. Long operations stream lines of JSON, the last of which is ' +
+    `the result, if the client accepts ${LINES_TYPE}.`
   return {
     openapi: '3.1.0',
     info: { title: 'Cairn', version, description },
@@ -68,15 +68,15 @@ function operationOf(route: Route, { schemas, failure }: { schemas: Named; failu
     ...(route.access === 'open' ? {} : { security: securityOf(route) }),
     responses: {
       [content === undefined ? '204' : '200']: {
-        description: 'It is done, or told.',
+        description: 'Success.',
         ...(content === undefined ? {} : { content })
       },
-      default: { description: 'Why not, and what to do next.', content: failure }
+      default: { description: 'An error, with a hint.', content: failure }
     }
   }
 }
 
-/** Each entry is enough by itself. `all` is the token in the node's home. */
+/** Each entry is sufficient on its own. `all` is the token in the node's data directory. */
 function securityOf({ access, may }: Route): Record<string, readonly string[]>[] {
   const tokens =
     may.length === 0 ? [{ token: ['all'] }] : may.map((need) => ({ token: need === 'any' ? [] : [need] }))
@@ -85,7 +85,7 @@ function securityOf({ access, may }: Route): Record<string, readonly string[]>[]
 
 const PARAMETERS: Readonly<Record<string, string>> = {
   owner: 'self, or the id of a key; the names of a network have its own (`network.owner` of /v1/node)',
-  path: 'below the name, with slashes between directories'
+  path: 'slash-separated path below the name'
 }
 
 function pathParameters({ path }: Route): Operation['parameters'] {

@@ -1,7 +1,4 @@
-/**
- * What each route is for, takes and answers, in the schemas that check it. The compiler misses a route that
- * is not here.
- */
+/** Summary, request schema and response schema of each route. A missing route is a compile error. */
 import * as z from 'zod'
 import { SCHEMAS } from '../http/schemas.ts'
 import { ACCESS_SCHEMAS } from '../http/schemas-access.ts'
@@ -34,16 +31,16 @@ const S3_KEY = z.object({
 
 export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   hint: {
-    about: 'What answers here.',
+    about: 'Identifies this server.',
     answer: json({ cairn: text, name: text, api: text, docs: text, hint: text })
   },
-  healthz: { about: 'Whether the node answers at all.', answer: json({ ok: flag }) },
-  openapi: { about: 'This description, for tools.', answer: { json: z.looseObject({}) } },
-  docs: { about: 'This description, for people.', answer: { type: 'text/html' } },
-  page: { about: 'Parts of the page that a browser shows at /.', answer: { type: 'text/html' } },
-  metrics: { about: 'What Prometheus collects.', answer: { type: 'text/plain' } },
+  healthz: { about: 'Liveness check.', answer: json({ ok: flag }) },
+  openapi: { about: 'This description as OpenAPI.', answer: { json: z.looseObject({}) } },
+  docs: { about: 'This description as HTML.', answer: { type: 'text/html' } },
+  page: { about: 'Assets of the web UI, which is served at /.', answer: { type: 'text/html' } },
+  metrics: { about: 'Prometheus metrics.', answer: { type: 'text/plain' } },
   node: {
-    about: 'Which node this is.',
+    about: 'Identity, version and disk usage of this node.',
     answer: json({
       ...{ id: peer, name: text, version: text, api: number, addresses: z.array(text), home: text },
       network: z.object({
@@ -54,47 +51,47 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     })
   },
   token: {
-    about: 'What the token of the request may.',
+    about: 'Permissions of the token in this request.',
     answer: json({
       may: z.array(text),
       ...{ id: text.optional(), createdMs: number.optional(), expiresMs: number.optional() }
     })
   },
-  tokens: { about: 'Tokens that were made.', answer: json({ tokens: z.array(shapes.token) }) },
+  tokens: { about: 'Lists the restricted tokens.', answer: json({ tokens: z.array(shapes.token) }) },
   'add-token': {
-    about: 'Makes a token. Its text is told this once.',
+    about: 'Creates a restricted token. Its secret is returned only once.',
     body: ACCESS_SCHEMAS.token,
     answer: { json: shapes.token.extend({ token: text }) }
   },
-  'remove-token': { about: 'Ends a token.', answer: done },
+  'remove-token': { about: 'Revokes a token.', answer: done },
   'add-bucket': {
-    about: 'Makes a name that holds objects, encrypted if asked.',
+    about: 'Creates a bucket, optionally encrypted.',
     body: OBJECT_SCHEMAS.bucket,
-    answer: json({ created: z.boolean().describe('false: it was there already') })
+    answer: json({ created: z.boolean().describe('false if it already existed') })
   },
   'change-object': {
-    about: 'Keeps an uploaded file under a key of a name, or removes that key.',
+    about: 'Stores an uploaded file under a key of a bucket, or deletes the key.',
     body: OBJECT_SCHEMAS.change,
     answer: done
   },
   'replace-bucket': {
-    about: 'Takes an encrypted bucket as a client has changed it.',
+    about: 'Replaces the root of an encrypted bucket with one that the client built.',
     body: OBJECT_SCHEMAS.changed,
     answer: done
   },
-  origins: { about: 'Pages elsewhere that may call.', answer: json({ origins: z.array(text) }) },
+  origins: { about: 'Lists the origins allowed by CORS.', answer: json({ origins: z.array(text) }) },
   'add-origin': {
-    about: 'Lets the pages of an origin in.',
+    about: 'Allows an origin.',
     body: ACCESS_SCHEMAS.origin,
     answer: json({ origin: text })
   },
-  'remove-origin': { about: 'Lets them in no more.', answer: json({ origin: text }) },
+  'remove-origin': { about: 'Removes an allowed origin.', answer: json({ origin: text }) },
   'add-sign-in': {
-    about: 'The path of the page with a code that signs one browser in, once, within an hour.',
+    about: 'Creates a single-use sign-in link for the web UI, valid for an hour.',
     answer: json({ path: text })
   },
   'sign-in': {
-    about: 'Gives the token for such a code.',
+    about: 'Exchanges a sign-in code for the token.',
     body: ACCESS_SCHEMAS.signIn,
     answer: json({ token: text })
   },
@@ -104,54 +101,57 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: json({ path: text, untilMs: number })
   },
   content: {
-    about: 'Content by such a path: a file as it is, a folder as a zip.',
+    about: 'Opens a link: a file as it is, a folder as a zip.',
     query: z.object({
-      filename: z.string().optional().describe('what it is called'),
-      download: z.enum(['true']).optional().describe('to be saved and not shown')
+      filename: z.string().optional().describe('file name for the download'),
+      download: z.enum(['true']).optional().describe('download instead of displaying')
     }),
     answer: { type: 'application/octet-stream' }
   },
   status: {
-    about: 'How safe all data is.',
+    about: 'Health of the network: replicas, quorums and forks.',
     query: SCHEMAS.without,
     answer: { json: shapes.status }
   },
   'status-of': {
-    about: 'How safe a file or directory is.',
+    about: 'Replication status of a file or directory.',
     query: SCHEMAS.statusOf,
     answer: { json: shapes.dagStatus }
   },
-  peers: { about: 'The members.', answer: json({ peers: z.array(shapes.peerInfo) }) },
-  'forget-peer': { about: 'Tells no more of a member that is gone for good.', answer: done },
-  lending: { about: 'What the disk and the line give to other members.', answer: { json: shapes.lending } },
-  outlook: { about: 'How other members see the node.', answer: { json: shapes.outlook } },
-  refused: { about: 'What the node serves to nobody.', answer: json({ cids: z.array(cid) }) },
+  peers: { about: 'Lists the nodes.', answer: json({ peers: z.array(shapes.peerInfo) }) },
+  'forget-peer': { about: 'Removes a dead node from the list.', answer: done },
+  lending: { about: 'Disk space and bandwidth provided to other nodes.', answer: { json: shapes.lending } },
+  outlook: { about: 'Checks whether other nodes can reach this one.', answer: { json: shapes.outlook } },
+  refused: {
+    about: 'Lists the blocks that this node refuses to serve.',
+    answer: json({ cids: z.array(cid) })
+  },
   refuse: {
-    about: 'Serves these blocks to nobody from now on; with `undo`, to everybody again.',
+    about: 'Stops serving these blocks; with `undo`, serves them again.',
     body: SCHEMAS.refuse,
     answer: done
   },
-  invite: { about: 'What lets another machine join.', answer: json({ invite: text }) },
+  invite: { about: 'Returns an invite with which another node can join.', answer: json({ invite: text }) },
   pins: {
-    about: 'What is kept without a name. `all`: other nodes know no more.',
+    about: 'Lists pins. `all` is true if no other node has more.',
     answer: json({ pins: z.array(shapes.pin), all: flag })
   },
   pin: {
-    about: 'Keeps what is stored, or changes its pin.',
+    about: 'Pins stored content, or changes its pin.',
     body: REF_SCHEMAS.pin,
     answer: { json: shapes.pin }
   },
-  unpin: { about: 'Ends a pin.', query: QUERIES.unpin, answer: done },
-  usage: { about: 'What each name and pin takes.', answer: { json: shapes.report } },
-  garbage: { about: 'What nobody keeps any more.', answer: { json: shapes.garbage } },
-  collect: { about: 'Frees that at once.', answer: { json: shapes.garbage } },
+  unpin: { about: 'Removes a pin.', query: QUERIES.unpin, answer: done },
+  usage: { about: 'Storage used by each name and pin.', answer: { json: shapes.report } },
+  garbage: { about: 'Counts unreferenced blocks.', answer: { json: shapes.garbage } },
+  collect: { about: 'Runs garbage collection now.', answer: { json: shapes.garbage } },
   refs: {
-    about: 'All names.',
+    about: 'Lists all names.',
     query: QUERIES.refs,
     answer: json({ self: peer, refs: z.array(shapes.refRecord) })
   },
   ref: {
-    about: 'What a name points to; an empty answer where there is none.',
+    about: 'Reads a name. The response is empty if it does not exist.',
     query: QUERIES.ref,
     answer: json({ ref: shapes.ref.optional() })
   },
@@ -161,12 +161,12 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: { json: shapes.refSet }
   },
   'draft-ref': {
-    about: 'The next record of a name, for who signs with a key of their own.',
+    about: 'Drafts the next record of a name, for a client that signs with its own key.',
     body: REF_SCHEMAS.update,
     answer: { json: shapes.draft }
   },
   'propose-ref': {
-    about: 'Puts a signed record to the vote.',
+    about: 'Proposes a signed record to the voters.',
     body: REF_SCHEMAS.proposed,
     answer: { json: shapes.proposed }
   },
@@ -177,29 +177,29 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: { json: shapes.mirror }
   },
   'promote-mirror': {
-    about: 'Makes a name of its own of a mirror.',
+    about: 'Promotes a mirror to an independent name.',
     body: REF_SCHEMAS.promotion,
     answer: { json: shapes.promotion }
   },
-  'remove-mirror': { about: 'Ends a mirror.', answer: done },
-  's3-keys': { about: 'Keys of S3 clients.', answer: json({ keys: z.array(S3_KEY) }) },
-  'add-s3-key': { about: 'Makes one.', body: SCHEMAS.s3Key, answer: { json: S3_KEY } },
-  'remove-s3-key': { about: 'Ends one.', answer: done },
+  'remove-mirror': { about: 'Removes a mirror.', answer: done },
+  's3-keys': { about: 'Lists the S3 access keys.', answer: json({ keys: z.array(S3_KEY) }) },
+  'add-s3-key': { about: 'Creates an S3 access key.', body: SCHEMAS.s3Key, answer: { json: S3_KEY } },
+  'remove-s3-key': { about: 'Revokes an S3 access key.', answer: done },
   events: {
-    about: 'What happens from now on, without end.',
+    about: 'Streams the events of this node.',
     query: SCHEMAS.events,
     answer: { lines: shapes.event }
   },
   blocks: {
-    about: 'Blocks by their CIDs, in the order asked.',
+    about: 'Returns blocks as a CAR, in the order requested.',
     body: SCHEMAS.blocks,
     query: SCHEMAS.blocksQuery,
     answer: { type: 'application/vnd.ipld.car' }
   },
   'put-files': {
     about:
-      'Keeps the body as a file, or each file of a form. If one of them can’t be pinned, the error says ' +
-      'how many are kept, and the same form sent again makes no second copy of them.',
+      'Stores and pins the body, or each file of a form. If one fails, the error says how many were ' +
+      'stored. Sending the form again creates no duplicates.',
     query: SCHEMAS.putFiles,
     answer: json({ files: z.array(z.object({ name: text.optional(), cid, size: number })) })
   },
@@ -209,34 +209,34 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   },
   'remove-file': { about: 'Removes a file from under a name.', answer: 'nothing' },
   send: {
-    about: 'Blocks of an upload. Its id is 32 hexadecimal digits that the sender chose.',
+    about: 'Uploads blocks. The client chooses the upload id: 32 hexadecimal digits.',
     query: SCHEMAS.put,
     answer: { json: shapes.outcome }
   },
   keep: {
-    about: 'Keeps blocks that may be held already, and tells which must be sent.',
+    about: 'Claims blocks that are already stored, and returns those that must be sent.',
     body: SCHEMAS.keep,
     query: SCHEMAS.put,
     answer: { json: shapes.outcome }
   },
   finish: {
-    about: 'Makes a pin of an upload.',
+    about: 'Completes an upload and pins it.',
     body: SCHEMAS.finish,
     query: SCHEMAS.finishQuery,
     answer: { json: shapes.pin }
   },
-  end: { about: 'Ends an upload that no pin is made of.', answer: done },
+  end: { about: 'Ends an upload without pinning it.', answer: done },
   prove: {
-    about: 'Asks each holder of each block to prove that it has it.',
+    about: 'Challenges every holder of every block to prove that it stores it.',
     answer: { lines: shapes.proof.extend({ done: flag }) }
   },
   scrub: {
-    about: 'Reads the disk again, and mends what is damaged.',
+    about: 'Scrubs the disk and repairs corrupt replicas.',
     query: QUERIES.scrub,
     answer: { lines: z.union([shapes.scrub, shapes.networkScrub]).and(z.object({ done: flag })) }
   },
   leave: {
-    about: 'Hands over what the node holds, and leaves for good.',
+    about: 'Hands over the data of this node and leaves the network.',
     query: QUERIES.leave,
     answer: { lines: z.object({ left: flag, done: flag }) }
   },

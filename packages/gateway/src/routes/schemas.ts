@@ -1,4 +1,4 @@
-/** What a node's types are as JSON, for the description of the API: the compiler compares the two. */
+/** JSON schemas of the API's responses. The compiler checks each against the node's type. */
 
 import type { PeerId } from '@cairn/core'
 import type {
@@ -47,7 +47,7 @@ function shapeOf<T>() {
 export const text = z.string()
 export const number = z.number()
 export const flag = z.boolean()
-export const peer = text.describe('the id of a member, or of a key')
+export const peer = text.describe('id of a node or key')
 export const cid = text.describe('a CID')
 const hex = text.describe('bytes, in hexadecimal digits')
 const atMs = number.describe('ms since 1970')
@@ -59,12 +59,12 @@ export const outcome = shapeOf<Outcome>()(
   z.object({
     blocks: number,
     bytes: number,
-    replicas: number.describe('copies that every block has at least'),
+    replicas: number.describe('lowest number of copies of any block'),
     wanted: number,
     needed: number,
     holders: z.array(z.object(holder)),
     short: z.array(z.object({ cid, replicas: number, reason: text })),
-    absent: z.array(cid).describe('to be sent'),
+    absent: z.array(cid).describe('blocks that must be sent'),
     receipts: z.array(z.object({ receipt: hex, items: hex })).optional()
   }),
   'Outcome'
@@ -79,7 +79,7 @@ export const pin = shapeOf<Pin>()(
     bytes: number,
     digests: cid.optional(),
     createdMs: atMs,
-    lifetimeMs: number.describe('0: without end')
+    lifetimeMs: number.describe('0 means forever')
   }),
   'Pin'
 )
@@ -248,7 +248,7 @@ export const refRecord = shapeOf<RefRecordView>()(
 const receipts = z.array(z.object({ peer, name: text, timeMs: atMs, receipt: hex }))
 const refUpdate = shapeOf<RefUpdate>()(refRecord.extend({ receipts }), 'RefUpdate')
 export const refSet = refUpdate.extend({
-  stored: outcome.optional().describe('of what came with a new name')
+  stored: outcome.optional().describe('result of storing the blocks sent with a new name')
 })
 export const ref = shapeOf<RefView>()(
   refUpdate.extend({ rivals: z.array(refRecord), forks: z.array(refRecord), quorum: flag }),

@@ -1,7 +1,6 @@
 /**
- * Every route of the HTTP API as data: who may use it, what its body is, how it is answered. The guard,
- * the dispatch and the tests of what is refused are all generated from this one table, so a route
- * that isn't in it does not exist and one that is can't be left unguarded.
+ * Route table of the HTTP API: path, permissions, body type and response type. The guard, the dispatcher and
+ * the access tests are all derived from it, so no route can be left unguarded.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Need } from '../http/token-scopes.ts'
@@ -25,11 +24,11 @@ interface RouteShape {
   /** `:name` stands for one segment, `*name` at the end for all that follow. */
   path: string
   /**
-   * `open` needs nothing but a good Host and Origin; `token` needs the bearer token too, and so does `read`
-   * where others than this machine's own programs can ask.
+   * `open` needs only a valid Host and Origin. `token` also needs a bearer token, and so does `read` if the
+   * API is reachable from other machines.
    */
   access: 'open' | 'read' | 'token'
-  /** Which tokens will do, where one is needed, beside that of the node itself: for none write none. */
+  /** Permissions of restricted tokens that grant access. Empty: only the node's own token. */
   may: readonly Need[]
   /** `file`: any bytes, of any type. */
   body: 'none' | 'json' | 'car' | 'file'
@@ -47,7 +46,7 @@ const TABLE = [
   { kind: 'json', name: 'openapi', path: '/openapi.json', ...open },
   { kind: 'stream', name: 'docs', path: '/v1/docs', ...open },
   { kind: 'stream', name: 'metrics', path: '/metrics', ...read },
-  // asked for by every client first, whatever it may
+  // Every client requests this first, whatever its permissions.
   { kind: 'json', name: 'node', path: '/v1/node', ...read, may: ['any'] },
   { kind: 'json', name: 'token', path: '/v1/token', ...open, access: 'token', may: ['any'] },
   { kind: 'json', name: 'status', path: '/v1/status', ...read },
@@ -83,10 +82,10 @@ const TABLE = [
   { kind: 'json', name: 'origins', path: '/v1/origins', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'add-origin', path: '/v1/origins', ...act, may: [] },
   { kind: 'json', name: 'remove-origin', path: '/v1/origins/:origin', ...end, may: [] },
-  // the page signs in with a code that is good once, and gets the token for it
+  // The web UI exchanges a single-use code for the token.
   { kind: 'json', name: 'add-sign-in', path: '/v1/sign-ins', ...act, may: [], body: 'none' },
   { kind: 'json', name: 'sign-in', path: '/v1/sign-in', ...open, method: 'POST', body: 'json' },
-  // a link to content opens that alone, without a token: whoever may read can make one
+  // Any reader can create a link, which opens one file or folder without a token.
   { kind: 'json', name: 'link-content', path: '/v1/content/:cid', ...read, method: 'POST' },
   { kind: 'stream', name: 'content', path: '/v1/content/:key/*path', ...open },
   { kind: 'stream', name: 'events', path: '/v1/events', ...read },
@@ -166,6 +165,6 @@ function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment)
   } catch {
-    return segment // no UTF-8 in percent signs: who checks the parameter says what it is
+    return segment // invalid percent-encoding: validation of the parameter reports it
   }
 }

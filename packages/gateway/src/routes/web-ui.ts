@@ -1,6 +1,5 @@
 /**
- * The page of a node. It comes from the origin of the API, where the page's own script runs and nothing else:
- * files that people keep are never sent as a part of it.
+ * Static assets of the web UI. They share the API's origin, so stored files are never served as part of them.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { sendAsset } from '../http/web-ui-assets.ts'

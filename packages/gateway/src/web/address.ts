@@ -1,4 +1,4 @@
-/** What a URL names: `/ipfs/CID/path`, or `/name/NAME/path` for what a name points to now. */
+/** Parser for gateway URLs: `/ipfs/CID/path` and `/name/NAME/path`. */
 import { isInlined, parseCid } from '@cairn/blocks'
 import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -42,7 +42,7 @@ function decode(piece: string): string {
   try {
     return decodeURIComponent(piece)
   } catch {
-    throw new CairnError('BAD_REQUEST', 'the path has percent signs that are no UTF-8', {
+    throw new CairnError('BAD_REQUEST', 'the path is not valid percent-encoded UTF-8', {
       hint: 'write a percent sign as %25'
     })
   }

@@ -1,6 +1,6 @@
 /**
- * Answers take turns: only so many go on at once, and the next wait. While somebody waits, an answer whose
- * reader has taken nothing for some seconds is cut. A player that pauses asks again for the rest.
+ * Admission control for downloads: a bounded number run, and the rest queue. While requests are queued, a
+ * download whose client has stalled is disconnected. A paused media player resumes with a range request.
  */
 import type { ServerResponse } from 'node:http'
 import { createBudget } from '../http/budget.ts'
@@ -8,19 +8,19 @@ import { HttpError } from './http-error.ts'
 
 /** How many answers are under way at once, each with up to 16 blocks in memory. */
 const ANSWERS_MAX = 64
-/** How many wait. Others are told to come back. */
+/** Queue limit. Further requests get 503. */
 const WAITING_MAX = 1_024
-/** A reader that takes nothing for this long may lose its turn, ms. Above a round trip and a lost packet. */
+/** Stall time after which a download may be disconnected, ms. Above a round trip and a retransmission. */
 const IDLE_MS = 5_000
 /** How often to look at the readers while somebody waits, ms. */
 const LOOK_MS = 250
 
-/** Does the work in its turn. @throws Refusal when too many wait */
+/** Runs the work once it is admitted. @throws HttpError if the queue is full */
 export type Turns = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
 
 export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turns {
   const budget = createBudget(answersMax)
-  /** What each reader had taken when it was last seen to take some. */
+  /** Bytes sent to each client when it last made progress. */
   const running = new Map<ServerResponse, { bytes: number; atMs: number }>()
 
   const cutIdle = (): void => {

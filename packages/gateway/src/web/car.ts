@@ -1,4 +1,4 @@
-/** The blocks of what a path leads to, as a CAR: for who checks each one, as with any trustless gateway. */
+/** CAR responses as in the IPFS trustless gateway specification, for clients that verify every block. */
 import {
   type Block,
   carOf,
@@ -22,17 +22,17 @@ export interface CarRequest {
   scope: Scope
   /** The bytes of a file that are asked for. A negative number counts from its end. */
   bytes: { from: number; to: number | undefined } | undefined
-  /** Whether a block comes again each time that it is met. */
+  /** Whether duplicate blocks are sent each time they occur. */
   repeats: boolean
 }
 
-/** @throws Refusal */
+/** @throws HttpError */
 export function parseCarRequest(query: URLSearchParams, { parameters }: RequestedFormat): CarRequest {
   const scope = query.get('dag-scope')
   if (scope !== null && scope !== 'block' && scope !== 'entity' && scope !== 'all')
     throw new HttpError(400, 'dag-scope is block, entity or all')
   const version = query.get('car-version') ?? parameters.get('version') ?? '1'
-  if (version !== '1') throw new HttpError(406, 'CARs are of version 1 here')
+  if (version !== '1') throw new HttpError(406, 'only CAR version 1 is supported')
   const bytes = entityBytes(query.get('entity-bytes'))
   const repeats = (query.get('car-dups') ?? parameters.get('dups')) === 'y'
   return { scope: scope ?? (bytes === undefined ? 'all' : 'entity'), bytes, repeats }
@@ -60,9 +60,9 @@ export function carBytes(found: Found, asked: CarRequest, getBlock: GetBlock): A
   return carOf([found.cid], blocksOf(found, asked, getBlock))
 }
 
-/** How many leaves are remembered as given, at some 90 bytes each. Further ones may be given again. */
+/** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be sent twice. */
 const REMEMBERED_MAX = 500_000
-/** How many nodes may lie above one another. */
+/** Limit on the depth of a DAG. */
 const DEPTH_MAX = 2_048
 
 interface Item {
@@ -118,7 +118,7 @@ function itemsBelow(item: Item, bytes: Uint8Array, scope: Scope): Item[] {
   return node.links.map((link) => ({ cid: cidIn(link), depth }))
 }
 
-/** What it takes to list a directory: links to its further parts have no name of an entry. */
+/** The shards needed to list a directory. Links to shards have no entry name. */
 function shardsBelow(node: UnixfsNode, depth: number): Item[] {
   if (node.type !== 'shard') return []
   const width = (2 ** node.bits - 1).toString(16).length

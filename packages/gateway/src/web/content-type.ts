@@ -1,8 +1,8 @@
-/** What kind of content bytes are, by their name and by how they begin, and how a browser is told. */
+/** Content-Type detection by file name and leading bytes, and the Content-Disposition header. */
 import { fileTypeFromBuffer } from 'file-type'
 import mime from 'mime'
 
-/** How many bytes at the beginning tell a kind. */
+/** Leading bytes used for detection. */
 export const SNIFFED_BYTES = 4_100
 const UNKNOWN = 'application/octet-stream'
 const TEXT = /^(text\/|application\/(javascript|xml|xhtml\+xml)$|image\/svg\+xml$)/
@@ -61,7 +61,7 @@ function isJson(text: string): boolean {
   }
 }
 
-/** What a browser does with it, and the name under which it is saved. */
+/** Content-Disposition with an ASCII fallback name (RFC 6266). */
 export function disposition(how: 'inline' | 'attachment', name: string): string {
   const plain = name.replace(/[^\u0020-\u007e]/g, '_').replace(/["\\]/g, '\\$&')
   const exact =

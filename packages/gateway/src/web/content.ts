@@ -1,4 +1,4 @@
-/** Bytes of a known length as an answer: all of them, a range, or word that the reader has them already. */
+/** Responses of known length, with range and conditional requests. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { Range } from '@cairn/node'
 import { evaluateRead, matchesIfRange } from '../http/conditions.ts'
@@ -37,7 +37,7 @@ export async function sendContent(asked: FileRequest, content: Content): Promise
   res.end()
 }
 
-/** @throws Refusal when a condition of the request does not hold */
+/** @throws HttpError if a precondition fails */
 export function isUnchanged({ req }: FileRequest, version: { etag: string; modifiedMs?: number }): boolean {
   const verdict = evaluateRead((name) => textOf(req.headers[name]), version)
   if (verdict === 'failed') throw new HttpError(412, `it is another version now: ${version.etag}`)
@@ -50,7 +50,7 @@ export function sendUnchanged({ res }: FileRequest, headers: OutgoingHttpHeaders
   res.end()
 }
 
-/** The first of the ranges that are asked for. None if the reader's part is of another version. */
+/** The first requested range. Undefined if If-Range names another version. */
 function askedRange({ req }: FileRequest, content: Content): Range | undefined {
   const { size } = content
   const isSame = matchesIfRange(textOf(req.headers['if-range']), content)

@@ -1,4 +1,4 @@
-/** Blocks that are documents and no files: JSON and CBOR, whose links a path can follow. */
+/** IPLD documents (JSON and CBOR blocks), and path traversal through their links. */
 import type { Link } from '@cairn/blocks'
 import * as dagCbor from '@ipld/dag-cbor'
 import * as dagJson from '@ipld/dag-json'
@@ -21,12 +21,12 @@ export function documentOf({ code }: CID): DocumentFormat | undefined {
   return DOCUMENTS.get(code)
 }
 
-/** The format in which a document is told: its own, or plain JSON or CBOR if it is a kind of that. */
+/** A document is served in its own format, or as plain JSON or CBOR if it is a subset of that. */
 export function canServeAs(format: DocumentFormat, wanted: Format): boolean {
   return wanted === format || `dag-${wanted}` === format
 }
 
-/** Where a link of a directory leads: to files, or to blocks of another kind. @throws Refusal */
+/** The target of a directory link. @throws HttpError */
 export function cidIn({ cid }: Pick<Link, 'cid'>): CID {
   try {
     return CID.decode(cid)
@@ -35,20 +35,20 @@ export function cidIn({ cid }: Pick<Link, 'cid'>): CID {
   }
 }
 
-/** @throws Refusal for bytes that are not what their CID says */
+/** @throws HttpError if the bytes do not match the CID's codec */
 export function decodeDocument(cid: CID, bytes: Uint8Array): unknown {
   const format = documentOf(cid)
   const decoder = format === 'dag-cbor' || format === 'cbor' ? dagCbor : dagJson
   try {
     return decoder.decode(bytes)
   } catch {
-    throw new HttpError(422, `${cid} is no ${format}`)
+    throw new HttpError(422, `${cid} is not valid ${format}`)
   }
 }
 
 /**
- * The first link on the path, and how many names led to it.
- * @throws Refusal where there is nothing, or something that is no link
+ * The first link on the path, and the number of segments consumed.
+ * @throws HttpError if the path is missing or does not end at a link
  */
 export function followNames(
   cid: CID,
@@ -64,7 +64,7 @@ export function followNames(
   }
   throw new HttpError(
     501,
-    `${names.join('/')} is a part of the document ${cid}: only whole documents are told`
+    `${names.join('/')} is inside the document ${cid}: only whole documents are served`
   )
 }
 

@@ -1,4 +1,4 @@
-/** In which format something is wanted: as a page shows it, or as blocks that the reader can check. */
+/** Content negotiation by `?format=` and the Accept header. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { HttpError } from './http-error.ts'
 
@@ -31,7 +31,7 @@ export function typeOf(format: keyof typeof TYPES): string {
   return TYPES[format]
 }
 
-/** `?format=` counts before the Accept header. @throws Refusal */
+/** `?format=` takes precedence over Accept. @throws HttpError */
 export function negotiateFormat(query: URLSearchParams, headers: IncomingHttpHeaders): RequestedFormat {
   const kinds = kindsIn(headers.accept ?? '')
   const asked = query.get('format')
@@ -51,7 +51,7 @@ interface Kind {
   parameters: ReadonlyMap<string, string>
 }
 
-/** The kinds, the most wanted first. */
+/** Media types in order of preference. */
 function kindsIn(accept: string): Kind[] {
   return accept
     .split(',', KINDS_MAX)

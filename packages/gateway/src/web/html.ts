@@ -1,4 +1,4 @@
-/** Pages that this server makes itself: the listing of a directory, and a document to look at. */
+/** Generated HTML: directory listings and document previews. */
 import { type Entry, type GetBlock, pageOf, readDirectory, readNode } from '@cairn/blocks'
 import * as dagJson from '@ipld/dag-json'
 import type { CID } from 'multiformats/cid'

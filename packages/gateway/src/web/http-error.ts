@@ -1,7 +1,7 @@
-/** An answer that is no content: its status, and a sentence for who reads it. */
+/** Error response of the file gateway: an HTTP status and a one-line message. */
 import { CairnError, type ErrorCode } from '@cairn/core'
 
-/** The code that a program reads if no error of the node stands behind the refusal. */
+/** Error codes for responses that no CairnError caused. */
 const CODES: Readonly<Record<number, ErrorCode>> = {
   403: 'FORBIDDEN',
   404: 'NOT_FOUND',

@@ -1,4 +1,4 @@
-/** Files as clients send them: a body that is one file, or a form with any number of them. */
+/** Parser for uploads: a raw body with one file, or multipart/form-data with several. */
 import { on } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import type { Readable } from 'node:stream'

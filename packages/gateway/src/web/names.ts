@@ -1,4 +1,4 @@
-/** What a name points to now, and how a file gets under one. */
+/** Name resolution and object updates for the file gateway. */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import type { Change } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
@@ -7,8 +7,7 @@ import { HttpError } from './http-error.ts'
 import type { Site } from './request.ts'
 
 /**
- * The root that a majority of the name's voters has. If they can't be asked, the one that this node knows, so
- * that reading goes on while members are away.
+ * Resolves by a quorum read. Without a quorum it uses the last root that this node knows, so reads continue.
  */
 export async function rootOf(
   { refs, network, id }: Pick<Site, 'refs' | 'network' | 'id'>,
@@ -28,7 +27,9 @@ export async function rootOf(
 /** @throws CairnError FORBIDDEN */
 export function checkOpen(name: string): void {
   if (isHidden(name))
-    throw new CairnError('FORBIDDEN', `${fromRefName(name)} is Cairn's own`, { hint: 'choose another name' })
+    throw new CairnError('FORBIDDEN', `the name ${fromRefName(name)} is reserved`, {
+      hint: 'choose another name'
+    })
 }
 
 /** Changes an object below a name; the first one makes the name. */

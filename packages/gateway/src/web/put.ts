@@ -1,4 +1,4 @@
-/** `PUT` and `DELETE` of `/name/NAME/path`: one file under a name, without blocks to be built by who asks. */
+/** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -65,7 +65,7 @@ interface Kept {
 }
 
 /**
- * What keeps the files of a name. Where strangers would hold them, the name is there first, and encrypted.
+ * The file store for a name. In a public network the name is created first, so that its files are encrypted.
  */
 async function filesOf({ buckets, files, network }: Writable, name: string): Promise<Writable['files']> {
   const found = await buckets.encrypted(name)
@@ -98,17 +98,17 @@ async function putFile(
 /** @throws CairnError FORBIDDEN, BAD_REQUEST */
 function placeOf({ root, path, isFolder }: Address): Place {
   if (!('name' in root) || root.owner !== undefined)
-    throw new CairnError('FORBIDDEN', 'only what is under names of the network can be changed so', {
+    throw new CairnError('FORBIDDEN', 'only names owned by the network can be changed this way', {
       hint: 'write /name/NAME/path'
     })
   if (path.length === 0 || isFolder)
-    throw new CairnError('BAD_REQUEST', 'the path ends in no name of a file', {
+    throw new CairnError('BAD_REQUEST', 'the path must end in a file name', {
       hint: 'write /name/NAME/path'
     })
   return { name: root.name, key: path.join('/') }
 }
 
-/** What curl and `fetch` say of all that they send says nothing: then the name tells. */
+/** Default types of curl and `fetch`. They carry no information, so the file name decides. */
 const UNSAID = /^(application\/(x-www-form-urlencoded|octet-stream)|text\/plain; *charset=utf-8)$/i
 
 function typeFor(given: string | undefined, key: string): string | undefined {

@@ -1,11 +1,11 @@
-/** What each answer is made from: the request as it was understood, and where files are read. */
+/** Request context of the file gateway. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { GetBlock } from '@cairn/blocks'
 import type { Buckets, CairnNode } from '@cairn/node'
 import type { Address } from './address.ts'
 import type { RequestedFormat } from './formats.ts'
 
-/** What files by URL need of a node. */
+/** The parts of a node that the file gateway uses. */
 export type Site = Pick<
   CairnNode,
   'id' | 'network' | 'token' | 'access' | 'files' | 'refs' | 'get' | 'sizes'
@@ -18,6 +18,6 @@ export interface FileRequest {
   req: IncomingMessage
   res: ServerResponse
   getBlock: GetBlock
-  /** Aborted when the asker has gone. */
+  /** Aborted when the client disconnects. */
   signal: AbortSignal
 }

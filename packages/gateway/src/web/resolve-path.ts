@@ -1,4 +1,6 @@
-/** Where a path leads: through directories, buckets and documents, and by which blocks. */
+/**
+ * Path resolution through directories, buckets and IPLD documents. It records the blocks that prove the path.
+ */
 import {
   type GetBlock,
   getObject,
@@ -43,7 +45,7 @@ export type Found =
   /** JSON, CBOR, or what a CID carries itself. */
   | (Place & { readonly type: 'document'; readonly bytes: Uint8Array })
 
-/** @throws Refusal, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
+/** @throws HttpError, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
 export async function find(root: CID, path: readonly string[], getBlock: GetBlock): Promise<Found> {
   if (path.length > NAMES_MAX) throw new HttpError(414, `a path has up to ${NAMES_MAX} names`)
   const roots = [root]
@@ -65,7 +67,7 @@ export async function find(root: CID, path: readonly string[], getBlock: GetBloc
 
 type Ended = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
 
-/** One name further, or several where a document or a bucket takes them together. */
+/** Resolves one segment, or several in a document or bucket. */
 async function step(
   at: CID,
   path: readonly string[],
@@ -79,7 +81,7 @@ async function step(
   if (node.type === 'bucket') return inBucket(at, path.join('/'), getBlock)
   if (node.type === 'directory') {
     const named = (form: string | undefined) => node.links.find(({ name }) => name === form)
-    // accents are composed in two ways, and nobody sees in which
+    // Composed and decomposed accents look the same, so both are accepted.
     const link = named(path[0]) ?? named(path[0]?.normalize('NFC')) ?? named(path[0]?.normalize('NFD'))
     if (link === undefined) throw new HttpError(404, `${at} holds no ${path[0]}`)
     return { to: cidIn(link), used: 1 }

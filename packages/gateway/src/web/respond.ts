@@ -1,4 +1,4 @@
-/** What a path led to as an answer, in the format that was asked for. */
+/** Responses of the file gateway: a resolved path in the negotiated format. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -17,9 +17,9 @@ import { type File, type Folder, type Found, find } from './resolve-path.ts'
 import { tarOf } from './tar.ts'
 import { zipOf } from './zip.ts'
 
-/** For what a CID names, which never changes. A year, as other gateways say it. */
+/** Content under a CID is immutable. The lifetime is the one that other IPFS gateways use. */
 const FOREVER = 'public, max-age=29030400, immutable'
-/** For pages of this server's own, whose looks may change. */
+/** For generated pages, whose layout may change. */
 const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
 
 export async function respond(asked: FileRequest, found: Found): Promise<void> {
@@ -36,7 +36,10 @@ export async function respond(asked: FileRequest, found: Found): Promise<void> {
   }
   if (found.type === 'document') return tellDocument(asked, found)
   if (format === 'dag-json' || format === 'dag-cbor')
-    throw new HttpError(406, `${found.cid} is no ${format}: it is told as it is, or as raw, car or tar`)
+    throw new HttpError(
+      406,
+      `${found.cid} is not ${format}: request it without a format, or as raw, car or tar`
+    )
   if (found.type === 'file') return tellFile(asked, found, found.cid)
   if (found.type === 'directory') return tellFolder(asked, found)
   return sendContent(asked, {
@@ -46,7 +49,7 @@ export async function respond(asked: FileRequest, found: Found): Promise<void> {
   })
 }
 
-/** A name may point elsewhere at any moment: its reader asks each time whether it changed. */
+/** A name can change at any time, so clients must revalidate. */
 function cached({ address }: FileRequest, lasting = FOREVER): OutgoingHttpHeaders {
   return { 'cache-control': 'cid' in address.root ? lasting : 'no-cache' }
 }
@@ -90,7 +93,7 @@ async function tellBlock(asked: FileRequest, { cid }: Found): Promise<void> {
   })
 }
 
-/** Made while it is read: its length is not known, and it has no ranges but `entity-bytes`. */
+/** A streamed response of unknown length. It supports no ranges except `entity-bytes`. */
 async function tellMade(
   asked: FileRequest,
   { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
@@ -113,7 +116,7 @@ function tellCar(asked: FileRequest, found: Found): Promise<void> {
   })
 }
 
-/** Of a bucket's folder the part that is below it, not the whole bucket. */
+/** For a folder in a bucket, the subtree below its prefix. */
 function treeOf({ getBlock }: FileRequest, found: Found): CID | Promise<CID> {
   const prefix = found.type === 'directory' ? (found.prefix ?? '') : ''
   return prefix === '' ? found.cid : resolvePath(found.cid, prefix.slice(0, -1).split('/'), getBlock)
@@ -154,7 +157,7 @@ async function tellDocument(asked: FileRequest, { cid, bytes }: Found & { type: 
     format === 'zip' ||
     !canServeAs(own, format)
   )
-    throw new HttpError(406, `${cid} is ${own}, and told as nothing else`)
+    throw new HttpError(406, `${cid} is ${own}, and cannot be converted`)
   const isJson = own.endsWith('json')
   const name = `${cid}.${isJson ? 'json' : 'cbor'}`
   return sendContent(asked, {

@@ -1,6 +1,6 @@
 /**
- * Files by URL, on an origin of their own: whatever a page in them does, it can reach neither the API of the
- * node nor what other pages keep. Without the token it reads, and changes nothing.
+ * File gateway server. It has its own origin and sandboxes stored pages, so they can reach neither the node's
+ * API nor each other's storage. Without a token it is read-only.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
@@ -32,11 +32,11 @@ export interface ServeFilesOptions {
   host?: string
   /** 7490 by default. 0 takes a free port. */
   port?: number
-  /** Names by which this server may be asked, beside loopback's, addresses in numbers, and `host`. */
+  /** Host names accepted in addition to loopback names, IP addresses and `host`. */
   hosts?: readonly string[]
   /** Origins of pages that may read what is under names. All pages may read what a CID names. */
   origins?: readonly string[]
-  /** Told of what should never happen. Standard error by default. */
+  /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
   /** How soon a change that takes long is answered before it is over. */
   patience?: HeartbeatTiming
@@ -78,7 +78,7 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
   return listen(server, { host, port, flag: '--files' })
 }
 
-/** What pages in files may do. They work as they do elsewhere, but have no origin. */
+/** Sandbox permissions of stored pages. They work normally, but have an opaque origin. */
 const ALLOWED = [
   'allow-scripts',
   'allow-forms',
@@ -87,7 +87,7 @@ const ALLOWED = [
   'allow-popups-to-escape-sandbox',
   'allow-downloads'
 ]
-/** What is common to every answer; pages in files run, but as if each came from nowhere. */
+/** Headers of every response. */
 const HEADERS = {
   'x-content-type-options': 'nosniff',
   'content-security-policy': `sandbox ${ALLOWED.join(' ')}`,
@@ -127,11 +127,11 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     await parts.inTurn(res, signal, () => changeFile(parts.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
-    throw new HttpError(405, `${method} is for nothing here`, { allow })
+    throw new HttpError(405, `${method} is not allowed here`, { allow })
   }
 }
 
-/** @throws Refusal */
+/** @throws HttpError */
 function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): void {
   const name = hostName(headers.host)
   if (name !== undefined && (hosts.has(name) || isAddress(name))) return
@@ -141,7 +141,7 @@ function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): vo
   )
 }
 
-/** Who knows a CID may have what it names. Names can be guessed: only listed pages read and change them. */
+/** CORS. Knowing a CID grants access to it. Names can be guessed, so only allowed origins may use them. */
 function allowReading(
   { origins, site }: Parts,
   { root }: Address,
@@ -174,7 +174,7 @@ async function read(
   const root = 'cid' in address.root ? address.root.cid : await rootOf(site, address.root)
   const asked: FileRequest = { site, address, wanted, req, res, getBlock, signal }
   const found = await find(root, address.path, getBlock).catch((error: unknown) => {
-    // asked for something that nobody has, a gateway says so by 404
+    // Gateways answer 404 for content that no node provides.
     if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
     throw error
   })
@@ -189,12 +189,12 @@ function refusalOf(cause: unknown, onBug: (error: unknown) => void): HttpError {
   return new HttpError(error.status, `${error.message}${hint}`, errorHeaders(error), error)
 }
 
-/** Who changes a file, or asks for JSON, is answered as by the node's API; all others by a sentence. */
+/** Writes and requests that accept JSON get JSON errors, as from the API. Others get plain text. */
 function isProgram({ method, headers }: IncomingMessage): boolean {
   return method === 'PUT' || method === 'DELETE' || /\bapplication\/json\b/i.test(headers.accept ?? '')
 }
 
-/** A sentence as the whole answer, or, when one has begun, a cut: a torn file must not look whole. */
+/** Sends the error, or aborts a response that has begun, so that a truncated file never looks complete. */
 function sendRefusal(
   res: ServerResponse,
   { status, message, headers, error }: HttpError,

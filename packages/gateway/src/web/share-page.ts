@@ -1,6 +1,6 @@
 /**
- * The page of links to encrypted files, `/open/CID`: it is the same for all of them. The key is in the part
- * of the address that no browser sends, and the page decrypts what it reads from `/ipfs`.
+ * Static page for share links (`/open/CID`). The key is in the URL fragment, which browsers never send, and
+ * the page decrypts what it reads from `/ipfs`.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
@@ -9,13 +9,13 @@ import { HttpError } from './http-error.ts'
 
 const PARTS = ['open.js', 'main.css', 'icon.svg']
 
-/** Undefined where something else is asked for. @throws Refusal, CairnError BAD_CID */
+/** Undefined for other URLs. @throws HttpError, CairnError BAD_CID */
 export function openPage(asked: { req: IncomingMessage; res: ServerResponse }): Promise<void> | undefined {
   const { method, url = '' } = asked.req
   const [, name] = /^\/open\/([^/?]+)\/?(?:\?.*)?$/.exec(url) ?? []
   if (name === undefined) return undefined
   if (method !== 'GET' && method !== 'HEAD')
-    throw new HttpError(405, 'a link is only read', { allow: 'GET, HEAD' })
+    throw new HttpError(405, 'share links are read-only', { allow: 'GET, HEAD' })
   const isPart = PARTS.includes(name)
   if (!isPart) parseCid(name)
   return sendAsset(asked, { name: isPart ? name : 'open.html', media: "'self' blob:" })

@@ -1,4 +1,4 @@
-/** A file or a directory as a tar archive, made while it is read. */
+/** Streaming tar archive of a file or directory. */
 import type { GetBlock } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
 import { createTarPacker, type TarPackController } from 'modern-tar'
@@ -11,7 +11,7 @@ interface Source {
   signal: AbortSignal
 }
 
-/** Its root is called as its CID. What is no path on a disk ends it with an error. */
+/** The top-level entry is named after the CID. */
 export function tarOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
   const { readable, controller } = createTarPacker()
   pack(cid, controller, source).then(

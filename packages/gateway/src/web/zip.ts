@@ -1,4 +1,4 @@
-/** A directory as a zip, made while it is read: what every system opens without another program. */
+/** Streaming zip archive of a directory. */
 import type { GetBlock, WalkEntry } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
 import { makeZip } from 'client-zip'
@@ -13,7 +13,7 @@ interface Source {
 
 type Entries = Parameters<typeof makeZip>[0]
 
-/** What is in the directory, without a folder round it: who unpacks it gets one named as the zip. */
+/** The archive has no top-level folder, because unpacking tools create one named after the zip. */
 export function zipOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
   return makeZip(entriesOf(cid, source) as Entries, { buffersAreUTF8: true })
 }

@@ -1,19 +1,16 @@
 /**
- * Clocks that differ by minutes. Receipts carry the time at which they were signed, and what is kept for a
- * time ends by the clock of each member: the owner should know when one is wrong.
+ * Clock skew warnings, from the timestamps in peers' receipts. Lifetimes expire by each node's own clock, so
+ * the operator should know when one is wrong.
  */
 import type { PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { Clocks } from '../shell/subsystems.ts'
 
-/**
- * Clocks that differ by more than this are told of, ms. An answer takes less, and so do clocks differ that
- * are set by the network.
- */
+/** Skew that triggers a warning, ms. Well above response times and the error of NTP. */
 const APART_MS = 2 * 60_000
-/** How long until the same member is told of again, ms. */
+/** Interval between warnings about the same peer, ms. */
 const AGAIN_MS = 24 * 3_600_000
-/** How many members are remembered. The one that was told of longest ago goes first. */
+/** Peers whose last warning is remembered. The oldest entry is evicted first. */
 const TOLD_MAX = 1_000
 
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {
@@ -31,7 +28,7 @@ export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | '
       if (told.size > TOLD_MAX) told.delete(told.keys().next().value as PeerId)
       const way = aheadMs > 0 ? 'ahead of' : 'behind'
       const what = `the clock of ${nameOf(peer)} is ${apart(Math.abs(aheadMs))} ${way} this machine's`
-      log('warn', `${what}: set whichever is wrong, or what is kept for a time ends at the wrong one`)
+      log('warn', `${what}: correct the wrong clock, or data with a lifetime will expire at the wrong time`)
     }
   }
 }

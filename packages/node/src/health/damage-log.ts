@@ -1,7 +1,6 @@
 /**
- * Remembers which copies were found damaged on this disk, and when they were whole again, also after a
- * restart. The newest are shown first, the oldest are dropped first. The store finds the damage, and the core
- * brings a good copy.
+ * Persistent log of corrupt replicas on this disk and of their repair. The store detects corruption and the
+ * core fetches a good copy. The newest entries are shown first, and the oldest are dropped first.
  */
 
 import { join } from 'node:path'
@@ -15,10 +14,10 @@ import type { Damage } from '../shell/subsystems.ts'
 
 const FILE = 'damage.json'
 const VERSION = 1
-/** Damaged copies that are remembered by name. All are counted. */
+/** Entries retained. The totals count all of them. */
 const ENTRIES_MAX = 1_000
 const SHOWN_MAX = 20
-/** Between looks for lost blocks that are here again, ms, and how many one look takes. */
+/** Interval between checks for repaired blocks, ms, and blocks per check. */
 const LOOK_MS = 1_000
 const LOOKED_UP_MAX = 256
 
@@ -29,11 +28,11 @@ interface Entry {
   healedMs?: number
   /** N of the block when the damage was found. */
   replicas?: number
-  /** It was a spare copy. Nothing brings it back, and N other members hold the block. */
+  /** A surplus replica: it is not fetched again, because N other nodes hold the block. */
   besides?: boolean
 }
 
-/** Which of these this node need not hold, while N others do. */
+/** Selects the blocks that this node need not hold and that N other nodes have. */
 export type Besides = (some: readonly { key: BlockKey; replicas: number }[]) => Promise<ReadonlySet<BlockKey>>
 
 interface Kept {
@@ -128,7 +127,7 @@ function heal(kept: Kept, key: BlockKey, besides: boolean): void {
   }
 }
 
-/** A history that can't be read does not keep the node from starting. A new one is begun. */
+/** An unreadable log is replaced by an empty one, and does not prevent startup. */
 async function read(path: string, log: Shell['log']): Promise<Kept> {
   const none: Kept = { v: VERSION, found: 0, healed: 0, entries: [] }
   try {

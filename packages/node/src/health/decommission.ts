@@ -1,7 +1,7 @@
 /**
- * Leaving for good. The one rule has the other members take over what this node holds. This only waits for
- * that, says how far it is, and gives up if nothing moves. If the others could not keep N copies without this
- * node, it stays. A forced leave neither waits nor stays.
+ * Decommissioning. Repair moves this node's blocks to the other nodes; this module waits for that, reports
+ * progress and gives up if it stalls. The node stays if the others cannot keep N copies. A forced leave skips
+ * both the check and the wait.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, counted, type Departure, mayLeave, members } from '@cairn/core'
@@ -9,16 +9,16 @@ import type { LeaveOptions } from '../api/node.ts'
 import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** How often to look what is still to be handed over, ms. */
+/** Polling interval during the handover, ms. */
 const LOOK_MS = 200
 /** A handover without progress is given up after this, ms. Retries of a repair are up to 30 s apart. */
 const STALL_MS = 60_000
-/** How long the last messages of a leaving member have to get out, ms. */
+/** Time for the final messages to be sent, ms. */
 const FAREWELL_MS = 300
-/** How many of the names and pins are named that would have too few copies. */
+/** Names and pins listed in the refusal. */
 const NAMED_MAX = 5
 
-/** Resolves once the others hold everything, unless it was forced, and know that this member has left. */
+/** Resolves once the data is handed over (unless forced) and the departure is announced. */
 export async function depart(shell: Shell, options: LeaveOptions): Promise<void> {
   options.signal?.throwIfAborted()
   shell.usable()
@@ -36,7 +36,7 @@ export async function depart(shell: Shell, options: LeaveOptions): Promise<void>
   await wait(FAREWELL_MS)
 }
 
-/** Waits until N others have said that they hold each block, and that they stay. */
+/** Waits until N other nodes have confirmed each block, and that they are staying. */
 async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS }: LeaveOptions) {
   let least = Number.POSITIVE_INFINITY
   let movedMs = performance.now()
@@ -63,7 +63,7 @@ async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS
   }
 }
 
-/** Whether the other members stay. Asked about no block, a member only answers if it does. */
+/** An empty inquiry is answered only by nodes that are not leaving. */
 async function othersStay(shell: Shell): Promise<boolean> {
   const { silent } = await inquire(shell, [])
   await shell.told()
@@ -75,12 +75,12 @@ function stalled(blocks: number): CairnError {
     'TOO_FEW_REPLICAS',
     `the others took nothing more, and ${counted(blocks, 'block')} would be left behind`,
     {
-      hint: 'the others are full or away: add room and leave again, or stop and keep the disk'
+      hint: 'the other nodes are full or offline: add space and leave again, or stop and keep the disk'
     }
   )
 }
 
-/** The reason why this node must stay: how many copies would be left of what, and who is missing. */
+/** The refusal to leave, with the replica counts that would remain. */
 async function tooFew(shell: Shell, { short }: Departure): Promise<CairnError> {
   const others = members(shell.core.membership).filter(({ id }) => id !== shell.id)
   const leaving = others.filter(({ state }) => state === 'leaving').map(({ id }) => shell.nameOf(id))
@@ -93,9 +93,7 @@ async function tooFew(shell: Shell, { short }: Departure): Promise<CairnError> {
     short[0]?.copies === 0 ? 'LAST_COPY' : 'TOO_FEW_REPLICAS',
     `${shell.nameOf(shell.id)} can't leave: ${counts.join(', ')} left without it${names}${rivals}`,
     {
-      hint:
-        'start another member or make room on the others first; ' +
-        'or give up these copies: cairn leave --force'
+      hint: 'add a node or free space on the others first; ' + 'or give up these copies: cairn leave --force'
     }
   )
 }

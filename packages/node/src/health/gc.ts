@@ -1,15 +1,17 @@
-/** Counts the unclaimed blocks on this node, and collects them without a grace time. */
+/**
+ * Garbage collection on demand: counts this node's unclaimed blocks, or collects them without a grace period.
+ */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** How often to look what is left, ms. */
+/** Polling interval, ms. */
 const LOOK_MS = 200
-/** If nothing is collected for this long, ms, the rest waits for other members. Above a round's limit. */
+/** Time without progress after which the rest is left to wait for peers, ms. Longer than a GC round. */
 const STALL_MS = 15_000
 /**
- * If nothing is collected for this long, ms, what has ended since is given no grace time either, and all
- * slots are looked into again.
+ * Time without progress after which newer tombstones also skip the grace period and all slots are rescanned,
+ * ms.
  */
 const HURRY_MS = 2_000
 

@@ -1,4 +1,4 @@
-/** The members that `node:a` and `zone:x` mean, in questions about what would happen if they were lost. */
+/** Resolution of the selectors `node:NAME` and `zone:NAME` in what-if queries. */
 import { CairnError, DATA_LIMITS, type Member, type PeerId } from '@cairn/core'
 
 /** An id may be shortened, but must still name a single member. */
@@ -15,7 +15,7 @@ export function selectNodes(texts: readonly string[], all: readonly Member[]): P
     const meant = kind === 'zone:' ? inZone(name, all) : kind === 'node:' ? [named(name, all)] : undefined
     if (meant === undefined) {
       throw new CairnError('BAD_REQUEST', `${text} is neither a node nor a zone`, {
-        hint: 'node:NAME, node:ID or zone:ZONE; cairn peers shows them'
+        hint: 'use node:NAME, node:ID or zone:ZONE; cairn peers lists them'
       })
     }
     for (const { id } of meant) lost.add(id)
@@ -30,7 +30,7 @@ export function selectNodes(texts: readonly string[], all: readonly Member[]): P
 
 function inZone(zone: string, all: readonly Member[]): Member[] {
   const meant = all.filter((member) => member.zone === zone)
-  if (meant.length === 0) throw unknown(`no member says that it is in zone ${zone}`)
+  if (meant.length === 0) throw unknown(`no node is in zone ${zone}`)
   return meant
 }
 
@@ -39,9 +39,9 @@ function named(name: string, all: readonly Member[]): Member {
     return member.name === name || (name.length >= ID_CHARS_MIN && member.id.startsWith(name))
   })
   const [one] = meant
-  if (one === undefined) throw unknown(`no member is called ${name}`)
+  if (one === undefined) throw unknown(`no node is called ${name}`)
   if (meant.length > 1) {
-    throw new CairnError('BAD_REQUEST', `${meant.length} members are called ${name}`, {
+    throw new CairnError('BAD_REQUEST', `${meant.length} nodes are called ${name}`, {
       hint: 'name it by its id: cairn peers'
     })
   }
@@ -49,5 +49,5 @@ function named(name: string, all: readonly Member[]): Member {
 }
 
 function unknown(message: string): CairnError {
-  return new CairnError('NOT_FOUND', message, { hint: 'cairn peers shows the members and their zones' })
+  return new CairnError('NOT_FOUND', message, { hint: 'cairn peers lists the nodes and their zones' })
 }

@@ -1,7 +1,6 @@
 /**
- * How other members see this node: at which address, and whether a new connection to its port gets through.
- * Each member that is asked dials the address from which it sees the asker, and no other, so that nobody can
- * have it knock elsewhere.
+ * Reachability check by dial-back: peers report the address at which they see this node and try to connect to
+ * it. A peer dials only the requester's observed address, so it cannot be used to probe other hosts.
  */
 import type { Outlook } from '@cairn/blocks'
 import { decode, encode, list, optional, type PeerId, struct, text, u16 } from '@cairn/core'
@@ -22,7 +21,7 @@ const ADDRESS_BYTES_MAX = 100
 const question = struct({ ports: list(u16, PORTS_MAX) })
 const answer = struct({ host: optional(text(ADDRESS_BYTES_MAX)), reached: list(u16, PORTS_MAX) })
 
-/** @param opened further ports, which a router leads here */
+/** @param opened additional ports that a router forwards to this node */
 export async function outlookOf(
   { core, transport, network }: Shell,
   opened: readonly number[] = []
@@ -45,10 +44,10 @@ export async function outlookOf(
   return { ports, told: transport.addresses(), seen, isPublic: network.genesis !== undefined }
 }
 
-/** Before a router is asked again that did not help, ms. A guess. */
+/** Delay before UPnP is tried again after it did not help, ms. A guess. */
 const ROUTER_MS = 60 * 60_000
 
-/** What most of those that answered reached it at, without `/p2p`. */
+/** Addresses at which a majority of the responding peers reached this node, without `/p2p`. */
 export function agreedAddresses(seen: Outlook['seen']): string[] {
   const counts = new Map<string, number>()
   for (const { host, reached } of seen) {
@@ -61,9 +60,8 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
 }
 
 /**
- * Behind a router a node does not know its address on the internet. Once members can't dial it (core's
- * `reach.ts`), it asks them where they see it. If a new connection to there gets through, it tells that
- * address. If none does, it asks the router to let others in.
+ * External address discovery behind NAT. When peers cannot dial this node, it asks them for its observed
+ * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping by UPnP.
  */
 export function createOutside(shell: () => Shell): Outside {
   let isLooking = false
@@ -111,7 +109,7 @@ export function createOutside(shell: () => Shell): Outside {
   }
 }
 
-/** Answers others, one question of each at a time. */
+/** Serves dial-back requests, one per peer at a time. */
 export function answerOutlook(shell: Pick<Shell, 'answerers' | 'transport'>): void {
   const under = new Set<PeerId>()
   const look: RpcResponder = async (from, content) => {

@@ -1,25 +1,25 @@
 /**
- * Compares forecasts of when all blocks are safe with what happened. A forecast is made if somebody asks
- * while blocks are short of copies. From then on this node looks until none is, and tells both times.
+ * Comparison of a repair ETA with the actual duration. After an ETA is given out, the node polls until the
+ * repair is complete and reports both times.
  */
 import type { Forecast } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** The shortest time between looks, ms. Each asks all members. */
+/** Minimum polling interval, ms. Each poll surveys all nodes. */
 const LOOK_MS = 1_000
-/** In a long repair the looks are further apart: by this part of the time that it has taken so far. */
+/** The interval grows to this share of the elapsed time. */
 const LOOK_PART = 0.05
 /** A forecast that has not come true after this is dropped, ms. */
 const LIMIT_MS = 24 * 3_600_000
 
 export interface Forecasts {
-  /** Blocks are short of copies until then. Only the first forecast counts until it is over. */
+  /** Records an ETA. Later ones are ignored until this repair is complete. */
   made(etaMs: number, left: { blocks: number; bytes: number }): void
   /** The last forecast that is over. */
   last(): Forecast | undefined
 }
 
-/** @param isSafe asks the members whether no block is short any more. Rejects once the node has stopped */
+/** @param isSafe whether all blocks are fully replicated. Rejects once the node has stopped */
 export function createForecasts(shell: Pick<Shell, 'events'>, isSafe: () => Promise<boolean>): Forecasts {
   let watched = false
   let last: Forecast | undefined

@@ -1,7 +1,6 @@
 /**
- * A scrub of the whole network. Every living member is asked to read its disk again, and asked again until it
- * is done. The results are added up, and members that do not answer are named. Only in a private network: in
- * an open one anybody could keep all disks busy.
+ * Network-wide scrub: starts a scrub on every online node, polls until each is done, and sums the results.
+ * Silent nodes are named. Private networks only, because in a public one anybody could keep all disks busy.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -16,9 +15,9 @@ import type { NetworkScrubs } from '../shell/subsystems.ts'
 const ASK_MS = 500
 /** A member that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
 const SILENT_MS = 20_000
-/** Other members can begin a scrub here once in this time, ms. Further ones are refused. */
+/** Minimum interval between scrubs that peers start here, ms. */
 const BEGIN_MS = 10_000
-/** How many scrubs of other members are remembered: they ask until they have heard the end. */
+/** Finished runs that are remembered, because peers poll until they get the result. */
 const RUNS_MAX = 8
 
 type Told = Extract<ScrubMessage, { type: 'tell-scrub' }>

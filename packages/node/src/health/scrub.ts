@@ -1,25 +1,19 @@
-/**
- * A scrub on demand. Everything on this disk is read again at once. Damaged copies are waited for until they
- * are back from other members.
- */
+/** Scrub on demand: verifies the whole disk now, then waits for corrupt replicas to be fetched again. */
 import { setTimeout as wait } from 'node:timers/promises'
 import { type BlockKey, CairnError } from '@cairn/core'
 import type { DiskStore } from '@cairn/store'
 import type { CairnNode, ScrubOptions, ScrubResult } from '../api/node.ts'
 
-/**
- * If no damaged copy has come back for this long, ms, the rest is no longer waited for. Above the longest
- * wait between two tries to fetch it (`retryMaxMs`).
- */
+/** Time without a repaired replica after which waiting stops, ms. Longer than `retryMaxMs`. */
 const STALL_MS = 45_000
 /** How often to look whether they are back, ms. */
 const LOOK_MS = 200
-/** Blocks that one look takes, because a disk may have lost very many. */
+/** Blocks checked per poll. A disk may have lost very many. */
 const LOOKED_UP = 64
 
 export type Scrubbed = Pick<DiskStore, 'heads' | 'scrubNow' | 'scrubStatus' | 'usage'>
 
-/** @param isBesides whether a copy was a spare one, so that nothing brings it back */
+/** @param isBesides whether a replica was surplus, and so is not fetched again */
 export function scrubOf(
   disk: Scrubbed,
   usable: () => void,

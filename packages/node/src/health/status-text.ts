@@ -1,4 +1,4 @@
-/** Says in one plain sentence why the data is as safe as it is: what is being done, or what it waits for. */
+/** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
 import { keyOf } from '@cairn/blocks'
 import {
   counted,
@@ -20,7 +20,7 @@ import { offlineNodes } from './forget.ts'
 export interface ReasonInput {
   verdict: Verdict
   wanted: number
-  /** Blocks that want fewer copies than that, and have them. */
+  /** Fully replicated blocks whose own replication factor is lower. */
   fewer?: number
   /** Blocks with less than N copies. */
   short: number
@@ -35,8 +35,8 @@ export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }
     const newcomers = newcomersOf(shell)
     const wait =
       newcomers.length === 0
-        ? `${placed.length} of ${wanted} members: ${blocks} to copy once a member joins`
-        : `${placed.length} of ${wanted} members with a seat: ${blocks} to copy once a newcomer gets one ` +
+        ? `${placed.length} of ${wanted} nodes online: ${blocks} to copy once a node joins or comes back`
+        : `${placed.length} of ${wanted} nodes have a seat: ${blocks} to copy once a new node gets one ` +
           `(${namesOf(shell, newcomers)})`
     return `${wait}${awayText(shell)}${quiet}`
   }
@@ -44,11 +44,11 @@ export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }
     const zones = zonesText(placed, wanted)
     return `every block has ${copiesText(wanted, fewer)}${zones}${awayText(shell)}${quiet}`
   }
-  if (short === 0) return `nobody knows of a block below ${counted(wanted, 'copy', 'copies')}${quiet}`
+  if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
   const able = takersIn(shell.core.holders).length
   if (able < wanted) {
     const full = placed.length - able
-    return `${blocks} to copy once there is room: ${full} of ${placed.length} members are full${quiet}`
+    return `${blocks} to copy once there is free space: ${full} of ${placed.length} nodes are full${quiet}`
   }
   const braked = repairPausedFor(shell.core)
   if (braked !== undefined) return `${brakeText(braked, short, wanted)}${quiet}`
@@ -81,12 +81,12 @@ export async function unpinnedReason(
   const lost = byCopies[0] ?? 0
   const quiet = quietText(shell, silent)
   const away = offlineNodes(shell)
-  const perhaps = away.length === 0 ? '' : `; away, and may have it: ${namesOf(shell, away)}`
+  const perhaps = away.length === 0 ? '' : `; offline, and may have it: ${namesOf(shell, away)}`
   if (lost === 1 && blocks === 1) {
     const why = away.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
-    return `no member has it${why}${perhaps}${quiet}`
+    return `no node has it${why}${perhaps}${quiet}`
   }
-  if (lost > 0) return `no member has a copy of ${lost} of ${counted(blocks, 'block')}${perhaps}${quiet}`
+  if (lost > 0) return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${perhaps}${quiet}`
   for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
     if (claims.length === 0) continue
     if (!isEnded(claims)) return undefined
@@ -118,31 +118,31 @@ export function whatIfReason(
   return `without ${who}: ${left}${quiet}`
 }
 
-/** Members that are cut off from us may have taken puts that nobody here knows of. */
+/** Offline nodes are named, because they may have accepted writes that are not counted here. */
 function awayText(shell: Shell): string {
   const away = offlineNodes(shell)
   if (away.length === 0) return ''
-  const text = `; away: ${namesOf(shell, away)}, and what only they know of is not counted`
+  const text = `; offline: ${namesOf(shell, away)}`
   return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isLiving(state))
     ? text
     : `${text}. ${whyAlone(shell, away)}`
 }
 
-/** A connected member that counts as away talks to another process with this node's identity. */
+/** A peer that is connected but counts as offline is talking to another process with this node's identity. */
 function whyAlone({ transport }: Shell, away: readonly PeerId[]): string {
   const connected = new Set(transport.connectedPeers())
   return away.some((id) => connected.has(id)) ? TWIN : MOVED
 }
 
 const TWIN =
-  'They let this node in and say nothing, as they do while another process runs with a copy of this home: ' +
-  'stop one of the two. Another node begins with an empty home: cairn join INVITE --home DIR'
+  'They connect but do not answer, so another process may be using a copy of this data directory: ' +
+  'stop one of the two. A new node needs an empty directory: cairn join INVITE --home DIR'
 
 const MOVED =
   'If their addresses changed, start this node again with the address of one: cairn start --join ADDRESS ' +
   '(`cairn invite` prints it there)'
 
-/** Told once to the owner of a node that meets nobody, though it remembers others. */
+/** Warning for a node that reaches none of the peers it remembers. */
 export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
   const nearby = shell.transport.looks() ? ' This node now asks for them on the local network.' : ''
   const why = whyAlone(shell, missed)
@@ -151,10 +151,10 @@ export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
 
 function quietText(shell: Shell, silent: readonly PeerId[]): string {
   if (silent.length === 0) return ''
-  return `; no answer from ${namesOf(shell, silent)}: what only they know of is not counted`
+  return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
-/** Those whose copies may count: among strangers these are the members with a seat. */
+/** Nodes whose replicas count. In a public network they need a seat. */
 function membersPlaced({ core: { membership, holders } }: Shell): Member[] {
   const { standing, newcomers } = holders
   return members(membership).filter(({ id }) => standing.get(id)?.living && !newcomers.has(id))
@@ -168,8 +168,8 @@ function zonesText(placed: readonly Member[], wanted: number): string {
 
 function brakeText(braked: { members: number; ms: number }, short: number, wanted: number): string {
   return (
-    `${counted(short, 'block')} with fewer than ${wanted} copies. ${braked.members} members with over a ` +
-    'third of the capacity vanished together, as in a partition: if they stay away, all is repaired in ' +
-    `${Math.ceil(braked.ms / 60_000)} min; until then, what is down to one copy`
+    `${counted(short, 'block')} with fewer than ${wanted} copies. ${braked.members} nodes with over a ` +
+    'third of the capacity went offline together, as in a partition. Full repair starts in ' +
+    `${Math.ceil(braked.ms / 60_000)} min; until then, only last copies are repaired`
   )
 }

@@ -1,6 +1,6 @@
 /**
- * How safe the data is, as `status` says it: for the whole network from the reports of all members, and for
- * one DAG block by block.
+ * Health status of the network, from a survey of all online nodes, and of one DAG, block by block. The
+ * verdict is never `healthy` while a node is silent or a name needs attention.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
@@ -15,7 +15,7 @@ import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 
-/** The network's safety, as all living members tell it together. */
+/** Network-wide health. */
 export interface SafetyReporter {
   /** With `without`, as if the copies of these members were lost. `StatusOptions` describes `foretell`. */
   tell(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
@@ -55,33 +55,26 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
 
 type Surveyed = Answered & { type: 'surveyed' }
 
-/**
- * How long it takes until members have compared what is new, ms. Above core's FRESH_MS: for at
- * least that long they call nothing new short.
- */
+/** Time for anti-entropy to confirm new writes, ms. Longer than core's FRESH_MS. */
 const COMPARED_MS = 3_250
-/** How much longer that takes for each block here: what thousands of them differ in is told in parts. */
+/** Additional time per local block, because large differences are exchanged in pages. */
 const COMPARED_MS_PER_BLOCK = 0.5
 const COMPARED_MS_MAX = 8_000
-/** For how long somebody is taken to go on writing, ms. As long as a person looks on: a guess. */
+/** How long a continuous write load is assumed to last, ms. A guess. */
 const WRITING_MS = 30_000
-/**
- * How long between two questions to all members, ms. They compare no more often, and answer 32 questions a
- * second.
- */
+/** Interval between surveys, ms. Anti-entropy runs no more often, and nodes answer 32 surveys a second. */
 const AGAIN_MS = 250
 
 /**
- * What a put has just sent to N holders is not known to be with all of them until they have compared it. So
- * members are asked again while there is something new and nothing else says that a block is short: no holder
- * lacks a block that it knows of, nobody who died is still to be made up for, and enough members take blocks.
- * What looks short after that is short. While somebody writes all the time there is always something new, and
- * it is told as such.
+ * New writes look under-replicated until anti-entropy has confirmed them. The survey is therefore repeated
+ * for a limited time while there are unconfirmed blocks and no other sign of a shortage: no repair queue, no
+ * dead node awaiting replacement, and enough nodes with free space. Under continuous writes it returns at
+ * once and reports them as unconfirmed.
  */
 function surveysOf(shell: Shell): () => Promise<Surveyed> {
-  /** Whether blocks looked short all that time. Then the next caller need not wait. */
+  /** Whether the shortage outlasted the wait. The next caller then does not wait. */
   let isShort = false
-  /** Until then somebody is taken to write on and on, ms, and nobody waits for what is new. */
+  /** End of the assumed continuous write load, ms. */
   let writingUntilMs = 0
   return async () => {
     const comparedMs = COMPARED_MS + COMPARED_MS_PER_BLOCK * shell.store.usage().blocks
@@ -104,7 +97,7 @@ function surveysOf(shell: Shell): () => Promise<Surveyed> {
   }
 }
 
-/** Whether there is another sign that blocks are short than that members differ. */
+/** Whether anything besides anti-entropy differences indicates a shortage. */
 function lacks({ core: { holders }, network }: Shell, { tally, silent }: Surveyed): boolean {
   const { wanted, waitMs } = tally
   return wanted > 0 || waitMs > 0 || silent.length > 0 || takersIn(holders).length < network.replicas
@@ -124,7 +117,7 @@ function tell(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safe
   const counted = verdictOf(lacking, wanted)
   // Some slots may only be reported by a member that does not answer.
   const verdict = counted === 'healthy' && silent.length > 0 ? 'under-replicated' : counted
-  // Each holder tells of what it has not compared, so their number says little.
+  // Every holder reports its own unconfirmed blocks, so their sum is not shown.
   const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
   const reason =
     without === undefined
@@ -145,7 +138,7 @@ function byCopiesOf(
   const bytesByCopies = [...byCopies]
   const whole = { blocks: tally.blocks, bytes: tally.bytes }
   for (const { copies, blocks, bytes } of tally.short) {
-    // these have a copy, and are short of a higher N of their own
+    // These have a copy, and are below their own higher replication factor.
     if (copies > 0 && wanted === 1) continue
     const at = Math.min(copies, wanted - 1)
     byCopies[at] = (byCopies[at] ?? 0) + blocks
@@ -153,7 +146,7 @@ function byCopiesOf(
     whole.blocks -= blocks
     whole.bytes -= bytes
   }
-  // they are counted with the whole ones: programs take what is below `wanted` for a lack of copies
+  // They count as fully replicated, because programs treat every index below `wanted` as a shortage.
   const fewer = tally.enough.filter(({ copies }) => copies < wanted)
   byCopies[wanted] = Math.max(0, whole.blocks)
   bytesByCopies[wanted] = Math.max(0, whole.bytes)
@@ -267,7 +260,7 @@ async function dagStatus(
     ? whatIfReason(shell, without, { short: belowN, wanted, silent: [...silent] })
     : ((await unpinnedReason(shell, root, { ...total, wanted, silent: [...silent] })) ??
       reasonOf(shell, { verdict, wanted, short: left.blocks, silent: [...silent] }))
-  // at the latest with the whole network, because blocks with the fewest copies go first
+  // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
   const etaMs = left.blocks === 0 ? 0 : supposed ? undefined : await networkEtaMs(shell)
   return {
     root,

@@ -1,6 +1,6 @@
 /**
- * Proof on demand. Every holder of every block in a DAG is asked for a random range of it, with a nonce. What
- * it signs is compared with the block as it was read and verified here.
+ * Proof of storage on demand. Every holder of every block in a DAG is challenged with a random range and a
+ * nonce, and its signed answer is checked against the verified block.
  */
 import { randomBytes } from 'node:crypto'
 import { keyOf } from '@cairn/blocks'

@@ -1,7 +1,6 @@
 /**
- * Spare copies, which are on members that are no holders. A tally only counts holders. So if some members
- * were lost, all others are asked about each block without a holder left: they may have a spare copy, as a
- * stand-in or a mirror. This also finds out which damaged copy need not be replaced.
+ * Lookup of surplus replicas (hinted handoffs and mirrors), which tallies do not count. Used by what-if
+ * queries before a block is called lost, and to decide that a corrupt replica needs no replacement.
  */
 import {
   type AtRiskKey,
@@ -16,18 +15,18 @@ import {
 import { ask, INQUIRY_KEYS, inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** Blocks that are asked about one by one. For any others, only their holders count. */
+/** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
 /** Pages of one member. With one key for each place they have that many keys. */
 const PAGES_MAX = 256
 
 interface Told {
   keys: Map<BlockKey, AtRiskKey>
-  /** As often as members reported them. Two members may report a spare copy of the same block. */
+  /** Includes duplicates: two nodes may report surplus replicas of the same block. */
   count: Count
 }
 
-/** The tally without those blocks among the lost ones of which there is a spare copy. */
+/** Corrects the tally for apparently lost blocks that have a surplus replica. */
 export async function countSurplusReplicas(
   shell: Shell,
   tally: Tally,
@@ -46,7 +45,7 @@ export async function countSurplusReplicas(
   return counted(tally, told, left)
 }
 
-/** Blocks without a holder left, as each living member reports them, even one that is taken to be lost. */
+/** Blocks with no holder left, as reported by every online node, including those treated as lost. */
 async function doomedKeys(shell: Shell, without: readonly PeerId[]): Promise<Told> {
   const told: Told = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
   for (const { id, state } of members(shell.core.membership)) {

@@ -19,7 +19,10 @@ clocks('a clock that is hours apart is told once, and again when it was right me
   heard(peer, 3 * HOUR, 0)
   heard(peer, 4 * HOUR, HOUR)
   assert.is(told.length, 1)
-  assert.match(told[0] ?? '', "warn the clock of old-pc is 3 hours ahead of this machine's: set whichever")
+  assert.match(
+    told[0] ?? '',
+    "warn the clock of old-pc is 3 hours ahead of this machine's: correct the wrong clock"
+  )
   heard(peer, 2 * HOUR, 2 * HOUR)
   heard(peer, 0, 72 * HOUR)
   assert.match(told[1] ?? '', 'is 3 days behind')

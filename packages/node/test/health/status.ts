@@ -115,7 +115,8 @@ safety(
     assert.match((await net.at(1).statusOf(kept.cid)).reason, 'it was removed, and will be collected')
 
     await net.at(2).stop()
-    const mayHave = async () => (await net.at(1).statusOf(never.cid)).reason.includes('away, and may have it')
+    const mayHave = async () =>
+      (await net.at(1).statusOf(never.cid)).reason.includes('offline, and may have it')
     await eventually(mayHave, 'a member that is away may have what the others have not')
   })
 )

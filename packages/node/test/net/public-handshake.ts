@@ -301,7 +301,7 @@ strangers(
       const { short } = await uploadOn(joiner).put(blocksOf(3))
       assert.equal([founder.stored().blocks, joiner.stored().blocks], [3, 0])
       assert.match(short[0]?.reason ?? '', `no seat yet, so that copies there do not count: ${joiner.name}`)
-      const waits = `1 of 2 members with a seat: 3 blocks to copy once a newcomer gets one (${joiner.name})`
+      const waits = `1 of 2 nodes have a seat: 3 blocks to copy once a new node gets one (${joiner.name})`
       assert.is((await founder.status()).reason, waits)
       // A twentieth of the founder's disk is for members without a seat.
       const refusal = await uploadOn(joiner)

@@ -1,4 +1,4 @@
-/** What lies at a place: the entries of a folder, or one file. */
+/** Current route, and loading of the folder or file that it names. */
 import { stat } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { signal } from '@preact/signals'

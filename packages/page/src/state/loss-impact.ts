@@ -1,4 +1,4 @@
-/** For each machine, what would be lost with it: asked one by one, and again once something changed. */
+/** Impact of losing each node, from one what-if query per node. Reloaded when the network changes. */
 import type { PeerInfo } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { type Loss, lossOf } from '../text/loss-impact.ts'
@@ -6,10 +6,7 @@ import { client, peers, status } from './state.ts'
 
 export const losses = signal<ReadonlyMap<PeerInfo['id'], Loss>>(new Map())
 
-/**
- * In a larger network these questions to all members cost more than they tell. There `cairn whatif` asks
- * them.
- */
+/** In a larger network these surveys cost too much. Use `cairn whatif` there. */
 const MEMBERS_MAX = 16
 
 /** The state that the answers belong to, and that of the last look. */

@@ -1,4 +1,4 @@
-/** What is kept, by name: the list, and how many copies there are of each while not all is safe. */
+/** List of names and pins, with their replica counts while the network is not healthy. */
 import { type Pin, putFacts, type Ref } from '@cairn/client'
 import { KEYS_BUCKET } from '@cairn/core'
 import { signal } from '@preact/signals'
@@ -19,10 +19,7 @@ export interface Named {
 }
 
 export const names = signal<readonly Named[] | undefined>(undefined)
-/**
- * For each root, how many copies there are of the block that has the fewest. Asked only while something is
- * short.
- */
+/** Lowest replica count of each root. Loaded only while the network is not healthy. */
 export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 
 /** How many roots are asked about in one round. Each is a question to all members for every block. */
@@ -105,7 +102,7 @@ export async function countCopies(): Promise<void> {
       copiesOf.value = new Map(copiesOf.value).set(`${root}`, copies)
     }
   } catch {
-    // the next look says why nobody answers, and it is asked again after that
+    // The next poll reports the connection error and tries again.
   } finally {
     counting = false
   }

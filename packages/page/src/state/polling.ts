@@ -1,6 +1,6 @@
 /**
- * Keeps the page true: listens to what the node tells, and looks again when something happened, often while
- * blocks are short and seldom while all is well. A page that nobody sees asks for nothing.
+ * Status polling: after each event, every second during a repair, and rarely while healthy. A hidden tab
+ * makes no requests.
  */
 import { CairnError, type Client, type NodeEvent } from '@cairn/client'
 import { isError } from '@cairn/core'
@@ -9,7 +9,7 @@ import { loadLossImpact } from './loss-impact.ts'
 import { countCopies } from './names.ts'
 import { connectionError, logActivity, node, status, updatePeers, updateStatus } from './state.ts'
 
-/** How often to look while blocks are short, ms. Each look asks all members. */
+/** Polling interval while the network is not healthy, ms. Each poll surveys all nodes. */
 const BUSY_MS = 1_000
 const CALM_MS = 10_000
 /** How long to wait after an event for those that come with it, ms. */
@@ -52,7 +52,7 @@ async function listen(
     try {
       for await (const event of client.events({ signal })) onEvent(event)
     } catch {
-      // `look` hears the same of the node, and says it
+      // The polling loop gets the same error and reports it.
     }
     await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
   }

@@ -1,4 +1,4 @@
-/** Who looks at the page: with the token of the node, with one that may less, or with none. */
+/** Sign-in state: the node's token, a restricted token, or none. */
 import { CairnError, createClient } from '@cairn/client'
 import { parseRoute } from '../text/route.ts'
 import { route } from './browse.ts'
@@ -83,5 +83,5 @@ async function rightsOf(token: string): Promise<Rights> {
   const response = await fetch('/v1/token', { headers: { authorization: `Bearer ${token}` } })
   const said = (await response.json()) as { may?: string[]; error?: { message: string } }
   if (response.ok) return { may: said.may ?? [] }
-  throw new CairnError('UNAUTHORIZED', said.error?.message ?? 'the token is not the one of this node')
+  throw new CairnError('UNAUTHORIZED', said.error?.message ?? 'this node does not accept the token')
 }

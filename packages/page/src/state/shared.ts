@@ -1,7 +1,4 @@
-/**
- * What a link leads to. The node that sends this page has the blocks and can't read them: the key is in the
- * part of the address that browsers keep to themselves, and everything is decrypted here.
- */
+/** Client-side decryption of a share link. The key is in the URL fragment, so the node never sees it. */
 import { type Client, createClient, parseLink } from '@cairn/client'
 
 /** How many files are listed. `cairn get` is for the rest of a larger folder. */

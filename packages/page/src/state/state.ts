@@ -1,11 +1,11 @@
-/** All that the page knows, as signals: what reads one is drawn again when it changes. */
+/** Shared state of the web UI, as signals. */
 import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
 import { computed, signal } from '@preact/signals'
 import { type Activity, added, memberLines, turnOf, wholeLine } from '../text/activity.ts'
 import { printable } from '../text/printable.ts'
 import { followed, type Point, rateOf } from '../text/repair-history.ts'
 
-/** What the token may do: all, `read`, `put`, `name:NAME`. Without a token nothing. */
+/** Permissions of the token: `all`, `read`, `put`, `name:NAME`. Empty without a token. */
 export interface Rights {
   may: readonly string[]
 }
@@ -18,22 +18,19 @@ export const status = signal<NodeStatus | undefined>(undefined)
 export const peers = signal<readonly PeerInfo[]>([])
 export const activity = signal<readonly Activity[]>([])
 export const repairHistory = signal<readonly Point[]>([])
-/** Why nothing new comes from the node, and since when. */
+/** The current connection error, and when it began. */
 export const connectionError = signal<{ sinceMs: number; text: string; needsToken: boolean } | undefined>(
   undefined
 )
 
-/** Why a link that was to sign in did not. */
+/** The reason why a sign-in link failed. */
 export const signInError = signal('')
 
 export const rate = computed(() => rateOf(repairHistory.value))
 export const isOwner = computed(() => rights.value.may.includes('all'))
 export const mayPut = computed(() => isOwner.value || rights.value.may.includes('put'))
 
-/**
- * For how long blocks that look short are no news, ms. Those put a moment ago do until their holders have
- * compared them.
- */
+/** Delay before under-replication is logged, ms. New writes look under-replicated until anti-entropy runs. */
 const NEWS_MS = 3_000
 
 /** Since when blocks are short, and what was told last. */
@@ -53,12 +50,12 @@ export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
   peers.value = members
 }
 
-/** Takes what a look at all members brought. */
+/** Applies the result of a status poll. */
 export function updateStatus(next: NodeStatus, atMs: number): void {
   status.value = next
   const isSafe = next.verdict === 'healthy'
   if (!isSafe) short ??= { sinceMs: atMs }
-  // nothing is known to be short while a member is silent that may know of some: it is told by its name
+  // A silent node with no known shortage is logged by its name instead.
   const isUnsure = next.verdict === 'under-replicated' && next.repairing.blocks === 0
   const isLasting = peers.value.some(isAway) || atMs - (short?.sinceMs ?? atMs) >= NEWS_MS
   if (isSafe || (isLasting && !isUnsure)) {

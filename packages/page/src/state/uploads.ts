@@ -1,4 +1,4 @@
-/** What is being put: dropped files and folders on their way to as many machines as are wanted. */
+/** Uploads in progress, and collection of dropped or chosen files. */
 import type { PutResult } from '@cairn/client'
 import { signal } from '@preact/signals'
 import type { Route } from '../text/route.ts'

@@ -1,4 +1,4 @@
-/** What happened, as lines for a person: what the node tells, and what changed between two looks. */
+/** Activity log entries, from node events and from differences between polls. */
 import type { NodeEvent, NodeStatus, PeerInfo } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 import { duration } from './times.ts'
@@ -20,7 +20,7 @@ export function lineOf(event: NodeEvent): Activity | undefined {
     case 'block-lost':
       return { atMs, tone: 'bad', text: `Block ${event.cid}: ${sentence(event.reason)}` }
     case 'fault':
-      return { atMs, tone: 'bad', text: `${event.name} lied about what it holds: its copies do not count.` }
+      return { atMs, tone: 'bad', text: `${event.name} failed a storage audit: its copies do not count.` }
     case 'log':
       return event.level === 'info' ? undefined : { atMs, tone: 'warn', text: sentence(event.text) }
     default:
@@ -31,10 +31,10 @@ export function lineOf(event: NodeEvent): Activity | undefined {
 type Member = Pick<PeerInfo, 'id' | 'name' | 'state'>
 
 const STATES: Record<Member['state'], Omit<Activity, 'atMs'>> = {
-  alive: { tone: 'good', text: 'is here' },
-  suspect: { tone: 'warn', text: 'does not answer' },
-  dead: { tone: 'bad', text: 'is gone' },
-  leaving: { tone: 'plain', text: 'is leaving, and hands over what it holds' },
+  alive: { tone: 'good', text: 'is online' },
+  suspect: { tone: 'warn', text: 'is not responding' },
+  dead: { tone: 'bad', text: 'is offline' },
+  leaving: { tone: 'plain', text: 'is leaving and handing over its data' },
   left: { tone: 'plain', text: 'has left' }
 }
 
@@ -90,10 +90,10 @@ export function turnOf(
     return { atMs, tone: 'good', text: `Everything has ${copies} again${took}.` }
   }
   const what = `${counted(now.repairing.blocks, 'block')} (${sized(now.repairing.bytes)})`
-  if (now.verdict === 'lost') return { atMs, tone: 'bad', text: 'Of some blocks no copy is left.' }
+  if (now.verdict === 'lost') return { atMs, tone: 'bad', text: 'Some blocks have no copy online.' }
   if (now.nameProblems?.length) return { atMs, tone: 'bad', text: 'Some names or buckets need attention.' }
   if (now.verdict === 'at-risk')
-    return { atMs, tone: 'warn', text: `${what} to copy; of some there is one copy.` }
+    return { atMs, tone: 'warn', text: `${what} to repair; some have only one copy.` }
   return { atMs, tone: 'warn', text: `${what} with fewer than ${copies}.` }
 }
 

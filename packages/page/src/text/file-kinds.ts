@@ -1,4 +1,4 @@
-/** What the page can show of a file, by its name: what every browser draws, plays or reads. */
+/** Preview type of a file, by its extension. */
 
 export type Kind = 'picture' | 'film' | 'sound' | 'text' | 'other'
 

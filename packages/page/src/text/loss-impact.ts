@@ -1,4 +1,4 @@
-/** What would go with one machine, in a sentence. */
+/** One-line impact of losing a node. */
 import type { Safety } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 
@@ -11,14 +11,17 @@ export interface Loss {
 export function lossOf({
   byCopies,
   bytesByCopies,
-  blocks
-}: Pick<Safety, 'byCopies' | 'bytesByCopies' | 'blocks'>): Loss {
+  blocks,
+  nameProblems = []
+}: Pick<Safety, 'byCopies' | 'bytesByCopies' | 'blocks' | 'nameProblems'>): Loss {
   const least = byCopies.findIndex((some) => some > 0)
   if (blocks === 0 || least < 0) return { tone: 'soft', text: 'Nothing would be lost with it.' }
   if (least === 0) {
     const lost = `${counted(byCopies[0] ?? 0, 'block')} (${sized(bytesByCopies[0] ?? 0)})`
     return { tone: 'bad', text: `${lost} would be lost with it.` }
   }
-  const left = least === 1 ? 'of some one copy is left' : `${least} copies of everything are left`
+  if (nameProblems.some(({ problem }) => problem === 'no-quorum'))
+    return { tone: 'warn', text: 'Without it, some names would have no quorum.' }
+  const left = least === 1 ? 'some data would have one copy' : `everything would have ${least} copies`
   return { tone: least === 1 ? 'warn' : 'soft', text: `Without it, ${left}.` }
 }

@@ -1,4 +1,4 @@
-/** Names from outside, as they are shown: what would turn the text round, or hide it, is spelled out. */
+/** Escaping of control and bidirectional characters in untrusted names. */
 
 /** Control characters, and those that turn what follows round: `\u{202e}gpj.exe` reads `exe.jpg`. */
 const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu

@@ -1,4 +1,4 @@
-/** How the repair goes: what was short at each look, and how fast that becomes less. */
+/** Time series of under-replicated bytes, and the repair rate derived from it. */
 
 export interface Point {
   atMs: number

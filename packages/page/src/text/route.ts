@@ -1,7 +1,4 @@
-/**
- * Where the page is: `#/name/OWNER/NAME/path` below what a name points to now, `#/cid/CID/TITLE/path` below
- * what never changes. Any text can be a name, so each piece is encoded.
- */
+/** Hash routes: `#/name/OWNER/NAME/path` and `#/cid/CID/TITLE/path`. Every segment is percent-encoded. */
 
 export interface Route {
   at: 'name' | 'cid'

@@ -1,4 +1,4 @@
-/** How times look to a person on the page. Sizes and counts look as everywhere (`sized`, `counted`). */
+/** Formatting of times and durations. */
 import { counted } from '@cairn/core'
 
 const STEPS: readonly [unit: string, seconds: number, until: number][] = [

@@ -1,4 +1,4 @@
-/** What people drop on the page: how it is called, so that it never takes the place of something else. */
+/** Names for uploads, chosen so that an upload never replaces existing data. */
 
 export interface Dropped {
   /** The path from the dropped folder on. For a single file its name. */

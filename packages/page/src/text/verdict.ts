@@ -1,10 +1,10 @@
-/** The first thing that the page says: how safe everything is, why, and when it will be safe. */
+/** Headline of the web UI: health verdict, reason and repair ETA. */
 import type { NodeStatus, Verdict } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 import { duration } from './times.ts'
 
 export interface HealthSummary {
-  /** How it looks: nothing to do, work under way, a person should look, data is gone. */
+  /** Severity: healthy, repairing, needs attention, or data unavailable. */
   tone: 'calm' | 'busy' | 'warn' | 'bad'
   title: string
   /** One sentence. */
@@ -80,26 +80,26 @@ function titleOf(status: Told): string {
       return 'Everything is safe'
     case 'under-replicated':
       if (isRepairing(status)) return 'Repairing'
-      return status.repairing.blocks === 0 ? 'Not sure yet' : 'Fewer copies than you want'
+      return status.repairing.blocks === 0 ? 'Waiting for some nodes' : 'Under-replicated'
     case 'at-risk':
-      return 'At risk: a single copy of some of it'
+      return 'At risk: some data has only one copy'
     case 'lost':
-      return 'Some of it has no copy left'
+      return 'Some data has no copy online'
   }
 }
 
 function whyOf({ verdict, reason, blocks, bytes, byCopies }: Told): string {
   if (verdict === 'healthy')
-    return `${sentence(reason)} That is ${sized(bytes)} in ${counted(blocks, 'block')}.`
+    return `${sentence(reason)} Stored: ${sized(bytes)} in ${counted(blocks, 'block')}.`
   const gone = byCopies[0] ?? 0
-  const back = gone > 0 ? ' Members that are away may still have it: start them again.' : ''
+  const back = gone > 0 ? ' Offline nodes may still have it: start them again.' : ''
   return sentence(reason) + back
 }
 
 function emptyText({ wanted, alive }: Told): Pick<HealthSummary, 'tone' | 'title' | 'why'> {
-  const why = `What you add is copied to ${counted(wanted, 'machine')}.`
+  const why = `Uploads are copied to ${counted(wanted, 'node')}.`
   if (alive >= wanted) return { tone: 'calm', title: 'Ready for your first files', why }
-  const missing = counted(wanted - alive, 'more machine')
+  const missing = counted(wanted - alive, 'more node')
   return {
     tone: 'warn',
     title: `Add ${missing}`,

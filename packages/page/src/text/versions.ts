@@ -1,7 +1,4 @@
-/**
- * What is kept, but is nothing that a person put there for itself: earlier states of a name, which a put
- * spared or a backup keeps, and the network's own settings.
- */
+/** Filter that hides earlier versions and the network's own settings from the file list. */
 import { COPIES_NAME } from '@cairn/core'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */

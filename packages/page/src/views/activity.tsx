@@ -1,4 +1,4 @@
-/** What happened since the page was opened, the newest first. */
+/** Activity log since the page was opened, newest first. */
 import { activity } from '../state/state.ts'
 import { clock } from '../text/times.ts'
 
@@ -10,7 +10,7 @@ export function ActivityLog() {
   return (
     <section class="panel story" aria-labelledby="story">
       <header>
-        <h2 id="story">What happened</h2>
+        <h2 id="story">Activity</h2>
       </header>
       {lines.length === 0 ? (
         <p class="soft">Nothing since you opened this page.</p>

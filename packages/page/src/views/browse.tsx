@@ -1,4 +1,4 @@
-/** A name from inside: its folders and files, its earlier versions, and what can be done with it. */
+/** File browser for one name: its contents, actions and earlier versions. */
 import { useEffect, useState } from 'preact/hooks'
 import { type Content, contentAt, go, rootAt } from '../state/browse.ts'
 import { linkTo, savedAs } from '../state/links.ts'
@@ -38,11 +38,11 @@ export function Browse({ at }: { at: Route }) {
       <DropZone {...(into === undefined ? {} : { into })}>
         {content !== undefined && <Actions at={at} content={content} encrypted={encrypted} />}
         {error !== undefined && <p class="bad">{error}</p>}
-        {error === undefined && content === undefined && <p class="soft">Reading…</p>}
+        {error === undefined && content === undefined && <p class="soft">Loading…</p>}
         {encrypted && (
           <p>
-            This is encrypted. Who put it gets it back with <code>cairn get</code>, and gives others a link to
-            it with <code>cairn share</code>.
+            This is encrypted. On a computer that has the key, download it with <code>cairn get</code> or
+            create a link with <code>cairn share</code>.
           </p>
         )}
         {content?.type === 'directory' && !encrypted && <Folder at={at} content={content} />}
@@ -57,7 +57,7 @@ export function Browse({ at }: { at: Route }) {
 function Crumbs({ at }: { at: Route }) {
   const steps = [at, ...at.path].map((_, i): Route => ({ ...at, path: at.path.slice(0, i) }))
   return (
-    <nav class="crumbs" aria-label="Where this is">
+    <nav class="crumbs" aria-label="Breadcrumb">
       <a href="#/">Files</a>
       {steps.slice(0, -1).map((step) => (
         <a key={hashOf(step)} href={hashOf(step)}>

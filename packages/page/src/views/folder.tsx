@@ -1,4 +1,4 @@
-/** The entries of a folder: pictures to look at, and the rest by name. */
+/** Folder listing, with thumbnails for images. */
 import { sized } from '@cairn/core'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Content, Entry } from '../state/browse.ts'
@@ -35,7 +35,7 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
           <Tile key={name} root={content.root} at={below(at, name)} />
         ))}
       </ul>
-      {more && <p class="soft">There are more: these are the first {entries.length}.</p>}
+      {more && <p class="soft">Showing the first {entries.length} entries.</p>}
     </>
   )
 }

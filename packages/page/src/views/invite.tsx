@@ -1,4 +1,4 @@
-/** Adding a machine: what to type there, and the same to be scanned. */
+/** Dialog for adding a node: the join command and its QR code. */
 
 import { useRef, useState } from 'preact/hooks'
 import encodeQR from 'qr'
@@ -26,10 +26,10 @@ export function Invite() {
   return (
     <>
       <button type="button" class="quiet" onClick={open}>
-        Add a machine
+        Add a node
       </button>
       <dialog ref={dialog} aria-labelledby="invite" onClose={() => setInvite(undefined)}>
-        <h2 id="invite">Add a machine</h2>
+        <h2 id="invite">Add a node</h2>
         {isHereOnly && (
           <p class="warn">
             Other machines can't reach this node yet: stop it, and start it with{' '}
@@ -45,13 +45,14 @@ export function Invite() {
         )}
         {invite !== undefined && (
           <>
-            <p>Run this there:</p>
+            <p>Run this on the new computer:</p>
             <textarea readOnly rows={6} onFocus={selectAll} aria-label="Command">
               {`cairn join '${invite}'`}
             </textarea>
             <QrCode text={invite} />
             <p class="soft small">
-              Whoever has this invite can join, read everything, and add machines: give it to nobody else.
+              Keep this invite secret. Anyone who has it can join, read all unencrypted data and invite
+              others.
             </p>
           </>
         )}

@@ -1,4 +1,4 @@
-/** What is kept, by name, each with its size, its copies and its age. */
+/** Table of names and pins, with size, replica count and age. */
 import { sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
 import { mayPut, status } from '../state/state.ts'
@@ -19,9 +19,9 @@ export function Names() {
       <DropZone>
         <Puts />
         {all === undefined ? (
-          <p class="soft">Reading the list…</p>
+          <p class="soft">Loading…</p>
         ) : all.length === 0 ? (
-          <p class="soft">Nothing is kept yet.</p>
+          <p class="soft">No files yet.</p>
         ) : (
           <table>
             <thead>
@@ -43,7 +43,7 @@ export function Names() {
             </tbody>
           </table>
         )}
-        {mayPut.value && <p class="soft small hint">Drop files or folders here to keep them.</p>}
+        {mayPut.value && <p class="soft small hint">Drop files or folders here to upload them.</p>}
       </DropZone>
     </section>
   )

@@ -1,15 +1,15 @@
-/** The members: who is there, what each offers, and what would go with it. */
+/** Node list: state, capacity, version, and the impact of losing each node. */
 import type { PeerInfo } from '@cairn/client'
-import { counted, sized } from '@cairn/core'
+import { sized } from '@cairn/core'
 import { losses } from '../state/loss-impact.ts'
 import { client, isOwner, node, peers, status } from '../state/state.ts'
 import { ago } from '../text/times.ts'
 import { Invite } from './invite.tsx'
 
 const STATES: Record<PeerInfo['state'], string> = {
-  alive: 'here',
-  suspect: 'does not answer',
-  dead: 'gone',
+  alive: 'online',
+  suspect: 'not responding',
+  dead: 'offline',
   leaving: 'leaving',
   left: 'has left'
 }
@@ -22,9 +22,9 @@ export function Nodes() {
   return (
     <section class="panel machines" aria-labelledby="machines">
       <header>
-        <h2 id="machines">Machines</h2>
+        <h2 id="machines">Nodes</h2>
         <span class="soft">
-          {here === all.length ? `all ${here} here` : `${here} of ${counted(all.length, 'machine')} here`}
+          {here === all.length ? `all ${here} online` : `${here} of ${all.length} online`}
         </span>
       </header>
       <ul>
@@ -45,7 +45,7 @@ function stateOf({ state, goneMs }: PeerInfo): string {
   return goneMs === undefined ? STATES[state] : `${STATES[state]}, last seen ${ago(goneMs)}`
 }
 
-/** Offered for a member that will not come back, once its copies are made up for. */
+/** Button for a dead node. It is hidden until repair has replaced the node's copies. */
 function Forget({ peer }: { peer: PeerInfo }) {
   const isMadeUpFor = status.value?.verdict === 'healthy'
   if (!isOwner.value || !isMadeUpFor || (peer.state !== 'dead' && peer.state !== 'left')) return null
@@ -55,7 +55,7 @@ function Forget({ peer }: { peer: PeerInfo }) {
   }
   return (
     <button type="button" class="quiet small" onClick={forget}>
-      Forget it
+      Remove from list
     </button>
   )
 }
@@ -64,8 +64,13 @@ function Machine({ peer }: { peer: PeerInfo }) {
   const { state, self, capacity, zone, full, audit } = peer
   const usage = self ? node.value?.usage : undefined
   const room =
-    usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} taken`
-  const facts = [room, ...(zone === undefined ? [] : [zone]), ...(full ? ['full'] : [])]
+    usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} used`
+  const facts = [
+    room,
+    ...(zone === undefined ? [] : [zone]),
+    ...(full ? ['full'] : []),
+    ...(peer.version === '' ? [] : [`v${peer.version}`])
+  ]
   // The answers hold only while the network is whole.
   const isWhole = status.value?.verdict === 'healthy'
   const loss = state === 'alive' && isWhole ? losses.value.get(peer.id) : undefined
@@ -73,12 +78,12 @@ function Machine({ peer }: { peer: PeerInfo }) {
     <li class={state}>
       <span class="dot" aria-hidden="true" />
       <div>
-        <strong>{nameOf(peer)}</strong> <span class="soft">{self ? 'this one' : stateOf(peer)}</span>
+        <strong>{nameOf(peer)}</strong> <span class="soft">{self ? 'this node' : stateOf(peer)}</span>
         <div class="soft small">{facts.join(' · ')}</div>
         <Forget peer={peer} />
         {loss !== undefined && <div class={`small ${loss.tone}`}>{loss.text}</div>}
         {audit?.fault !== undefined && (
-          <div class="small bad">It lied about what it holds: its copies do not count.</div>
+          <div class="small bad">Failed a storage audit: its copies do not count.</div>
         )}
       </div>
     </li>

@@ -1,4 +1,4 @@
-/** How much had too few copies, over the last minutes: a loss is a step up, its repair the way down. */
+/** Chart of under-replicated bytes over the last minutes. */
 import { sized } from '@cairn/core'
 import { COURSE_MS, type Point } from '../text/repair-history.ts'
 
@@ -21,10 +21,7 @@ export function RepairChart({ course, rate }: { course: readonly Point[]; rate: 
   )
   const start = x(seen[0]?.atMs ?? last.atMs).toFixed(1)
   const pace = rate > 0 ? `, ${sized(rate)} a second` : ''
-  const label =
-    last.bytes > 0
-      ? `${sized(last.bytes)} to copy${pace}`
-      : `${sized(most)} had too few copies, and has them again`
+  const label = last.bytes > 0 ? `${sized(last.bytes)} to repair${pace}` : `${sized(most)} repaired`
   return (
     <figure class="course">
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>

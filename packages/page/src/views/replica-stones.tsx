@@ -1,4 +1,4 @@
-/** Copies as a cairn: a stone for each that is wanted, solid where every block has that many. */
+/** Replica indicator: one stone per wanted copy, solid if every block has that copy. */
 
 /** The most stones that are drawn. */
 const STONES_MAX = 5

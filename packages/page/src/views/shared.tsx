@@ -1,4 +1,4 @@
-/** The files that a link leads to: each can be saved, and a picture, a film or a sound looked at. */
+/** File list of a share link, with download and media preview. */
 import { isError, sized } from '@cairn/core'
 import { useSignal } from '@preact/signals'
 import type { Opened, SharedFile } from '../state/shared.ts'
@@ -16,20 +16,19 @@ export function Shared({ opened }: { opened: Opened }) {
       <header>
         <h1>{title}</h1>
       </header>
-      {files.length === 0 && <p class="soft">There is no file in it.</p>}
+      {files.length === 0 && <p class="soft">This folder is empty.</p>}
       <ul class="shared">
         {files.map((file) => (
           <Row key={file.name} file={file} opened={opened} />
         ))}
       </ul>
-      {isCut && <p class="soft">There are more: these are the first {files.length}.</p>}
+      {isCut && <p class="soft">Showing the first {files.length} files.</p>}
       <p class="soft small">
-        Decrypted by this page. The node that keeps the files can not read them. All of it at once: cairn get
-        and this address, in quotes.
+        The files are decrypted in your browser; the server cannot read them. To download all of them, run
+        cairn get with this address in quotes.
       </p>
       <p class="soft small">
-        Whoever made this link can take it back, and it ends by itself. What was saved before stays with who
-        saved it.
+        This link expires, and its sender can revoke it. Files that you have saved stay yours.
       </p>
     </section>
   )
@@ -39,7 +38,7 @@ export function Shared({ opened }: { opened: Opened }) {
 export function Unopened({ why }: { why: Error & { hint?: string } }) {
   return (
     <section class="panel names" role="alert">
-      <h1>This link can not be opened</h1>
+      <h1>This link cannot be opened</h1>
       <p class="bad sentence">{why.message}</p>
       {why.hint !== undefined && <p class="soft sentence">{why.hint}</p>}
     </section>
@@ -73,7 +72,8 @@ function Row({ file, opened }: { file: SharedFile; opened: Opened }) {
       <span>{file.name}</span> <span class="soft">{sized(file.size)}</span>{' '}
       {SHOWN.includes(kind) && shown.value === '' && (
         <button type="button" disabled={isBusy} onClick={() => fetched(show)}>
-          Look
+          {' '}
+          View{' '}
         </button>
       )}{' '}
       <button type="button" disabled={isBusy} onClick={() => fetched((url) => save(url, file.name))}>

@@ -1,4 +1,4 @@
-/** Who looks: signing in with a token, and out again. */
+/** Sign-in form and sign-out button. */
 import { useRef, useState } from 'preact/hooks'
 import { signIn, signOut } from '../state/session.ts'
 import { connectionError, rights } from '../state/state.ts'
@@ -53,15 +53,15 @@ function TokenForm({ onDone }: { onDone: () => void }) {
   }
   return (
     <form onSubmit={submit}>
-      {/* by which a password store tells it from others */}
+      {/* lets password managers identify the entry */}
       <input name="username" autocomplete="username" value="cairn" readOnly hidden />
       <label>
         Token
         <input name="token" type="password" autocomplete="current-password" required spellcheck={false} />
       </label>
       <p class="soft small">
-        <code>cairn open</code> on the machine of the node signs you in. Else the token is in the file{' '}
-        <code>token</code> in the home of the node, usually <code>~/.cairn/token</code>.
+        Run <code>cairn open</code> on the node to sign in, or copy the file <code>token</code> in its data
+        directory, usually <code>~/.cairn/token</code>.
       </p>
       {error !== '' && (
         <p role="alert" class="bad">

@@ -1,4 +1,4 @@
-/** Adding files: dropped anywhere on the panel, or chosen; and how far those are that are on their way. */
+/** Upload controls: drop zone, file choosers and progress list. */
 import { counted, sized } from '@cairn/core'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
@@ -36,8 +36,8 @@ export function AddButtons({ into }: { into?: string }) {
   if (!mayPut.value) return null
   return (
     <div class="buttons">
-      <Chooser label={into === undefined ? 'Add files' : 'New version'} into={into} />
-      <Chooser label={into === undefined ? 'Add a folder' : 'New version of a folder'} into={into} folder />
+      <Chooser label={into === undefined ? 'Add files' : 'Replace with files…'} into={into} />
+      <Chooser label={into === undefined ? 'Add a folder' : 'Replace with a folder…'} into={into} folder />
     </div>
   )
 }
@@ -54,7 +54,11 @@ function Chooser({
   const input = useRef<HTMLInputElement>(null)
   return (
     <>
-      <button type="button" class={folder ? 'quiet' : ''} onClick={() => input.current?.click()}>
+      <button
+        type="button"
+        class={folder || into !== undefined ? 'quiet' : ''}
+        onClick={() => input.current?.click()}
+      >
         {label}
       </button>
       <input
@@ -82,7 +86,7 @@ export function AddOnly() {
         <AddButtons />
         <Puts />
         <p class="soft small hint">
-          Drop files or folders here to keep them. What is kept here you may not see.
+          Drop files or folders here to upload them. Your token does not allow viewing files.
         </p>
       </DropZone>
     </section>
@@ -121,8 +125,8 @@ function Put({ one }: { one: Putting }) {
         )}
         {kept !== undefined && (
           <p class={kept.replicas < kept.wanted ? 'warn' : 'good'}>
-            Kept on {counted(kept.replicas, 'machine')}
-            {kept.replicas < kept.wanted && `, of ${kept.wanted} wanted: the rest follows by itself`}
+            Stored on {counted(kept.replicas, 'node')}
+            {kept.replicas < kept.wanted && ` of ${kept.wanted}. The other copies follow automatically.`}
           </p>
         )}
       </div>

@@ -1,4 +1,4 @@
-/** The head of the page: how safe everything is, why, when it will be, and how the repair goes. */
+/** Health banner: verdict, reason, names that need attention, and repair progress. */
 import { connectionError, rate, repairHistory, status } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { summarize } from '../text/verdict.ts'
@@ -10,7 +10,7 @@ export function Verdict() {
   if (seen === undefined) {
     return (
       <section class="verdict waiting" aria-busy="true">
-        <p>Asking all machines…</p>
+        <p>Checking all nodes…</p>
       </section>
     )
   }

@@ -1,4 +1,4 @@
-/** What a name pointed to before, as far as it is still kept; and its removal. */
+/** Retained earlier versions of a name, and the dialog that removes a name or pin. */
 import { rootsKept } from '@cairn/client'
 import { useRef, useState } from 'preact/hooks'
 import { loadNames, type Named, names } from '../state/names.ts'
@@ -19,6 +19,7 @@ interface Version {
   root: Named['root']
   title: string
   text: string
+  isPinned?: boolean
 }
 
 /** The versions that its record tells of, and those that puts and backups pinned. */
@@ -36,6 +37,7 @@ function pastOf({ ref, name }: Named): Version[] {
     ...pins.map(({ root, name: title, putMs = 0 }) => ({
       root,
       title,
+      isPinned: true,
       text: new Date(putMs).toLocaleString('en-GB')
     }))
   ]
@@ -55,7 +57,7 @@ export function Versions({ at }: { at: Route }) {
           </li>
         ))}
       </ol>
-      {past.length === 0 && <p class="soft small">None is kept.</p>}
+      {past.length === 0 && <p class="soft small">No earlier versions are stored.</p>}
     </details>
   )
 }
@@ -86,7 +88,13 @@ export function Remove({ at, onDone }: { at: Route; onDone: () => void }) {
       </button>
       <dialog ref={dialog} aria-labelledby="remove">
         <h2 id="remove">Remove {printable(named.name)}?</h2>
-        <p>It goes from every machine. What other names keep as well stays.</p>
+        <p>It is removed from all nodes. Data that other names also use stays.</p>
+        {pastOf(named).some(({ isPinned }) => isPinned) && (
+          <p>
+            Its earlier versions stay and keep using space. They appear as separate rows, where you can remove
+            them.
+          </p>
+        )}
         {error !== '' && (
           <p class="bad" role="alert">
             {error}
@@ -97,7 +105,7 @@ export function Remove({ at, onDone }: { at: Route; onDone: () => void }) {
             Remove it
           </button>
           <button type="button" class="quiet" onClick={() => dialog.current?.close()}>
-            Keep it
+            Cancel
           </button>
         </div>
       </dialog>

@@ -1,4 +1,4 @@
-/** One file: a picture, a film, a sound or text to look at; anything else to save. */
+/** File preview for images, video, audio and text. */
 import type { Client } from '@cairn/client'
 import { sized } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
@@ -35,7 +35,7 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
       {url !== undefined && !failed && kind === 'sound' && <audio src={url} controls onError={onError} />}
       {kind === 'text' && <Text where={where} isWhole={(content.size ?? 0) <= TEXT_BYTES_MAX} />}
       {(failed || kind === 'other') && (
-        <p class="soft">This browser can't show it: download it to open it.</p>
+        <p class="soft">No preview is available. Download the file to open it.</p>
       )}
       <figcaption class="soft">{content.size !== undefined && sized(content.size)}</figcaption>
     </figure>
@@ -62,7 +62,7 @@ function useRead(
 /** A symlink is kept as it was, and leads nowhere here. */
 function Target({ where }: { where: string }) {
   const { text, failure } = useRead((node) => targetAt(node, where), where)
-  return <p class="soft">{failure ?? (text === undefined ? '' : `A link to ${text}`)}</p>
+  return <p class="soft">{failure ?? (text === undefined ? '' : `Symbolic link to ${text}`)}</p>
 }
 
 function Text({ where, isWhole }: { where: string; isWhole: boolean }) {
@@ -71,7 +71,7 @@ function Text({ where, isWhole }: { where: string; isWhole: boolean }) {
   return (
     <>
       <pre>{text}</pre>
-      {!isWhole && <p class="soft">This is how it begins: download it for the rest.</p>}
+      {!isWhole && <p class="soft">Only the beginning is shown. Download the file to see all of it.</p>}
     </>
   )
 }

@@ -11,7 +11,7 @@ story('a loss is told in its steps, each once', () => {
   const lines = steps.slice(1).flatMap((state, i) => memberLines(seen(steps[i] as 'alive'), seen(state), 1))
   assert.equal(
     lines.map(({ text }) => text),
-    ['amber-fox does not answer.', 'amber-fox is gone.', 'amber-fox is here.']
+    ['amber-fox is not responding.', 'amber-fox is offline.', 'amber-fox is online.']
   )
 })
 

@@ -20,15 +20,15 @@ verdict('says what is so, and no more', () => {
     [
       // nobody can take them: that is no repair
       { ...short, verdict: 'under-replicated', reason: 'x', byCopies: [0, 0, 4, 6] },
-      ['warn', 'Fewer copies than you want', 2, '']
+      ['warn', 'Under-replicated', 2, '']
     ],
     [
       { ...short, verdict: 'at-risk', reason: 'x', byCopies: [0, 1, 3, 6], etaSeconds: 90 },
-      ['warn', 'At risk: a single copy of some of it', 1, 'Safe again in about 90 seconds.']
+      ['warn', 'At risk: some data has only one copy', 1, 'Safe again in about 90 seconds.']
     ],
     [
       { ...short, verdict: 'lost', reason: 'x', byCopies: [1, 0, 3, 6], etaSeconds: 600 },
-      ['bad', 'Some of it has no copy left', 0, 'The rest is safe in about 10 minutes.']
+      ['bad', 'Some data has no copy online', 0, 'The rest is safe in about 10 minutes.']
     ]
   ] as const
   for (const [status, said] of table) {
@@ -48,7 +48,7 @@ verdict('an empty network of too few machines is not called ready', () => {
   } as const
   assert.is(summarize({ ...empty, byCopies: [0, 0, 0, 0] }).title, 'Ready for your first files')
   const alone = summarize({ ...empty, byCopies: [0, 0, 0, 0], alive: 1 })
-  assert.equal([alone.tone, alone.title], ['warn', 'Add 2 more machines'])
+  assert.equal([alone.tone, alone.title], ['warn', 'Add 2 more nodes'])
 })
 
 verdict.run()
