@@ -77,10 +77,13 @@ scrub(
     assert.equal(healedAll, [0, turned.length, turned.length], first.stdout)
     assert.ok((blocks as number) >= share.length, 'all of the disk was read')
     const again = await cairn(['scrub', '--now', '--home', victim.home])
-    assert.match(again.stdout, /blocks \(.*\) read, all of them good/)
+    assert.match(again.stdout, /blocks \(.*\) read, no damage found/)
     const status = await cairn(['status', '--home', victim.home])
     const since = `${turned.length} damaged copies found since the start`
-    assert.match(status.stdout, new RegExp(`scrub +100 % read again in 7 days, all since .* ago; ${since}`))
+    assert.match(
+      status.stdout,
+      new RegExp(`scrub +100 % verified in the last 7 days, oldest check .* ago; ${since}`)
+    )
 
     await healed(nodes, REPAIR_MS)
     const other = nodes[2] as Node
@@ -102,7 +105,7 @@ scrub(
     const history = await eventually('both are noted', REPAIR_MS, async (tell) => {
       const { stdout } = await cairn(['scrub', '--home', other.home])
       tell(stdout)
-      return /2 damaged copies found in all, 2 made good/.test(stdout) ? stdout : undefined
+      return /2 damaged copies found in total, 2 repaired/.test(stdout) ? stdout : undefined
     })
     assert.is(history.match(/damaged, found .* ago, replaced after/g)?.length, 2)
 

@@ -61,7 +61,7 @@ async function inEmptySystem(folder: string, command: string): Promise<void> {
     })
   assert.match((await inside('0:0', { HOME: '/data' })).stdout, /^cairn \d/)
   assert.match((await inside('1000:1000', { CAIRN_HOME: '/tmp/home' })).stdout, /^cairn \d/)
-  assert.match((await inside('1000:1000', {})).stderr, 'name a folder for the node')
+  assert.match((await inside('1000:1000', {})).stderr, 'give a data directory')
 }
 
 executable.run()

@@ -54,8 +54,8 @@ mirrors(
     assert.match(metrics, /\ncairn_received_bytes_total\{way="(pushed|fetched)"\} [1-9]/)
 
     const willing = await cairn([...at(two), 'mirror', 'add', 'photos', '--auto'])
-    assert.is(willing.stdout, 'photos  mirrored here once it is read much\n', willing.stderr)
-    assert.match((await cairn([...at(two), 'mirror', 'ls'])).stdout, /waiting until it is read much/)
+    assert.is(willing.stdout, 'photos  will be mirrored when it is read heavily\n', willing.stderr)
+    assert.match((await cairn([...at(two), 'mirror', 'ls'])).stdout, /waiting for read demand/)
 
     signal([mirror], 'SIGSTOP') // what the primary does now, the mirror has not
     const later = join(folder, 'later')
@@ -81,7 +81,7 @@ mirrors(
       updates === 0 ? [] : [2],
       'what is known beyond it is named'
     )
-    assert.match((await cairn([...at(mirror), 'mirror', 'ls'])).stderr, /mirrors nothing/)
+    assert.match((await cairn([...at(mirror), 'mirror', 'ls'])).stderr, /No mirrors on this node/)
 
     await writeFile(join(path, 'written.txt'), 'during the outage')
     const written = await cairn([...at(mirror), '--json', 'put', path, '--name', 'photos', '--ack', 'one'])
@@ -158,7 +158,10 @@ mirrors(
     assert.is(got.exit, 0, got.stderr)
     const sums = await cairn(['--home', home, 'sums', 'photos'])
     assert.is(sums.exit, 0, sums.stderr)
-    assert.is((await cairn(['--home', home, 'pin', 'ls'])).stderr, 'nothing is pinned yet: cairn put PATH\n')
+    assert.is(
+      (await cairn(['--home', home, 'pin', 'ls'])).stderr,
+      'Nothing is pinned yet. Add data: cairn put PATH\n'
+    )
     assert.is(await rootOf(out), await rootOf(path))
     const written = await cairn(['--home', home, '--json', 'put', out, '--name', 'photos'])
     assert.ok(written.exit === 0 || written.exit === 6, written.stderr)

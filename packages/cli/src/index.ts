@@ -1,4 +1,4 @@
-/** What scripts use of the command: the cluster on this machine, and the client of its nodes. */
+/** CLI internals for scripts: the local cluster and its client. */
 export {
   addNode,
   type ClusterNode,

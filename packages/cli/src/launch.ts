@@ -1,6 +1,6 @@
 /**
- * Where the published command begins: where Node is too old it fetches another, or says so. It keeps compiled
- * code, which halves the time that a command takes to start. Imports nothing that an old Node lacks.
+ * Entry point of the published CLI. On an old Node it fetches a newer one or reports the problem, so it
+ * imports nothing that an old Node lacks. It enables the compile cache, which halves startup time.
  */
 import module from 'node:module'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ function launch(): void {
       return
     }
     process.stderr.write(`error: ${tooOld}\n`)
-    process.stderr.write('hint: install it, and run the same command again\n')
+    process.stderr.write('hint: upgrade Node, and run the same command again\n')
     process.exitCode = 1
     return
   }
@@ -30,8 +30,8 @@ function launch(): void {
 }
 
 /**
- * A node is a hundred files beside this one. For each, Node would look whether it is a link, and read which
- * kind of module it is: a tenth of the start.
+ * Resolves sibling modules directly. Node would check about a hundred files for symlinks and module type,
+ * which costs a tenth of the startup time.
  */
 function findAtOnce(): void {
   const folder = new URL('.', import.meta.url).href

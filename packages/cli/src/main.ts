@@ -1,4 +1,4 @@
-/** The process: arguments in, one exit code out. Everything else is in the commands. */
+/** CLI entry point: parses the arguments, runs one command and sets the exit code. */
 
 import { enableV8Tuning } from '@cairn/blocks'
 import { hideInvite } from './local/process-title.ts'
@@ -17,7 +17,7 @@ async function main(args: readonly string[]): Promise<number> {
   } catch (error) {
     const failure = error instanceof CommanderError ? usageError(error, commandOf(args, root)) : error
     if (failure === undefined) return EXIT.ok
-    // the arguments were not understood, so their own word for the output is looked for by hand
+    // Parsing failed, so look for the output flags directly.
     const out = outputOf(program.streams, {
       json: args.includes('--json'),
       color: !args.includes('--no-color')
@@ -32,16 +32,16 @@ function flushed(stream: NodeJS.WriteStream): Promise<void> {
   })
 }
 
-// A reader that went away (`| head`) is no failure of the command; a disk that is full is one.
+// A closed pipe (`| head`) is not a failure; a full disk is.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(EXIT.ok)
   const { message, exit } = describeFailure(error)
   process.stderr.write(`error: the output could not be written: ${message}\n`, () => process.exit(exit))
 })
-// When stderr is closed, messages can't be shown anywhere: the exit code still tells how it went.
+// If stderr is closed there is nowhere to report it. The exit code still gives the outcome.
 process.stderr.on('error', () => {})
 
-// in a shell and in compose files a variable that is empty was not set
+// Treat empty variables as unset, as shells and compose files do.
 for (const [name, value] of Object.entries(process.env)) {
   if (name.startsWith('CAIRN_') && value === '') delete process.env[name]
 }
@@ -51,4 +51,4 @@ enableV8Tuning() // the CLI owns its process
 hideInvite(process.argv.slice(2))
 const exit = await main(process.argv.slice(2))
 await Promise.all([flushed(process.stdout), flushed(process.stderr)])
-process.exit(exit) // sockets kept alive for reuse must not keep the command alive
+process.exit(exit) // idle keep-alive sockets must not delay the exit

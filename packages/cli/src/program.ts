@@ -1,30 +1,26 @@
-/**
- * The `cairn` command as commander knows it: global options, the list of commands, and usage errors in
- * the same shape as all others.
- */
+/** The commander program: global options, the command table, and usage errors in the common error format. */
 
 import { CairnError } from '@cairn/core'
 import { type Argument, Command, CommanderError, Help, type Option } from 'commander'
+import { EXIT_MEANINGS } from './output/failure.ts'
 import { operand } from './output/format.ts'
 import { collect, parseDuration } from './session/parse.ts'
 import type { Program } from './session/session.ts'
 
 const FOOT = `
-Exit codes:  0 ok              6 stored but under-replicated
-             1 failure         7 integrity
-             2 usage           8 not allowed
-             3 no node there   9 full
-             4 not found      10 stored, but for what could not be read
-             5 timeout, or nobody has it
-           130 Ctrl-C        143 told by the system to end
+Exit codes:
+${Object.entries(EXIT_MEANINGS)
+  .map(([code, meaning]) => `${code.padStart(5)}  ${meaning}`)
+  .join('\n')}
 
-First steps: cairn cluster start 5      five nodes on this machine
-             echo hi | cairn put -      keep something on three of them
-             cairn status               how safe it is`
+First steps:
+  cairn cluster start 5      start five nodes on this machine
+  echo hi | cairn put -      store data on three of them
+  cairn status               check the health of the network`
 
 type Add = (root: Command, program: Program) => void
 
-/** Each command by its name, in the order of the help. Its code is loaded when it is asked for. */
+/** Commands by name, in help order. Each is loaded on demand. */
 const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<Add>>>][] = Object.entries({
   'Data:': {
     put: async () => (await import('./commands/put.ts')).addPut,
@@ -86,11 +82,11 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
   }
 })
 
-/** Ask for what all commands have in common, wherever they stand. */
+/** Flags that need every command loaded, wherever they appear. */
 const VERSION = ['--version', '-V']
 const ABOUT_ALL = ['--help', '-h', ...VERSION]
 
-/** What the arguments need: the one command that they name, or all, to be told or to say what was meant. */
+/** Loads only the command that the arguments name, or all of them for help and suggestions. */
 export async function buildProgram(program: Program, args: readonly string[]): Promise<Command> {
   const root = globalProgram()
   const name = nameIn(args, root)
@@ -104,20 +100,20 @@ export async function buildProgram(program: Program, args: readonly string[]): P
   return root
 }
 
-/** The one command that is needed; undefined when it takes all to answer. */
+/** The command to load. Undefined if all are needed. */
 function nameIn(args: readonly string[], root: Command): string | undefined {
   const [first = ''] = args
   if (args.length === 1 && VERSION.includes(first)) return 'version'
   return args.some((arg) => ABOUT_ALL.includes(arg)) ? undefined : firstWord(args, root)
 }
 
-/** The first that is no option and no option's value. */
+/** The first argument that is neither an option nor an option's value. */
 function firstWord(args: readonly string[], { options }: Command): string | undefined {
   const valued = options.flatMap(({ required, long }) => (required && long !== undefined ? [long] : []))
   return args.find((arg, i) => !arg.startsWith('-') && !valued.includes(args[i - 1] ?? ''))
 }
 
-/** `cairn put` or `cairn ref set`, as hints name what was asked for. */
+/** The command path for hints, such as `cairn put` or `cairn ref set`. */
 export function commandOf(args: readonly string[], root: Command): string {
   const word = firstWord(args, root)
   if (word === undefined) return 'cairn'
@@ -126,10 +122,7 @@ export function commandOf(args: readonly string[], root: Command): string {
   return ['cairn', word, ...(below?.some((one) => one.name() === next) ? [next] : [])].join(' ')
 }
 
-/**
- * Has `cairn help gett` say what `cairn gett` does: commander tells nothing of a command there that it does
- * not know.
- */
+/** Makes `cairn help gett` behave like `cairn gett`: commander's help does not report unknown commands. */
 export function askedOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.indexOf('help')
   const word = args[at + 1]
@@ -139,26 +132,26 @@ export function askedOf(args: readonly string[], root: Command): readonly string
 
 function globalProgram(): Command {
   return new Command('cairn')
-    .description('A block store without a centre: every block on N machines, repaired by itself')
-    .option('--home <DIR>', 'where the node keeps its data (CAIRN_HOME; default ~/.cairn)')
-    .option('--node <URL>', 'a node to talk to; again for others to fall back on (CAIRN_NODE)', collect)
+    .description('A self-healing peer-to-peer store')
+    .option('--home <DIR>', 'data directory (CAIRN_HOME; default: ~/.cairn)')
+    .option('--node <URL>', 'node to connect to; repeat for failover (CAIRN_NODE)', collect)
     .option('--key <NAME>', "sign names with this key instead of the node's (CAIRN_KEY; see cairn key)")
-    .option('--json', 'one JSON object a line on stdout, errors included')
-    .option('-q, --quiet', 'no prose, no progress')
-    .option('--timeout <TIME>', 'give up after, e.g. 30s', (text) => parseDuration(text))
-    .option('--no-direct', 'ask the node for every block, not also its holders (CAIRN_DIRECT=0)')
-    .option('--no-color', 'no colours (NO_COLOR)')
-    .helpOption('-h, --help', 'help for a command')
-    .helpCommand('help [COMMAND]', 'help for a command')
+    .option('--json', 'print JSON lines, including errors, to stdout')
+    .option('-q, --quiet', 'print only results, warnings and errors')
+    .option('--timeout <TIME>', 'give up after this time, e.g. 30s', (text) => parseDuration(text))
+    .option('--no-direct', 'read blocks through the node, not from their holders (CAIRN_DIRECT=0)')
+    .option('--no-color', 'disable colours (NO_COLOR)')
+    .helpOption('-h, --help', 'show help')
+    .helpCommand('help [COMMAND]', 'show help for a command')
     .configureHelp({ showGlobalOptions: true, subcommandTerm, commandDescription, optionDescription })
     .addHelpText('after', FOOT)
     .exitOverride()
-    .configureOutput({ writeErr: () => {} }) // shown by main, in the shape of every other error
+    .configureOutput({ writeErr: () => {} }) // main prints these in the common format
 }
 
 /**
- * The help of all commands has their names alone, and that of one command what each of its own takes: with
- * more there is no room for what they do in a terminal of 80 columns.
+ * The top-level help lists names only, so that summaries fit in 80 columns. Subcommands show their arguments
+ * too.
  */
 function subcommandTerm(command: Command): string {
   const args = command.parent?.parent ? command.registeredArguments.map(argumentTerm) : []
@@ -170,18 +163,18 @@ function argumentTerm(argument: Argument): string {
   return argument.required ? `<${name}>` : `[${name}]`
 }
 
-/** What its line among the others says, if there is no more to say. */
+/** Falls back to the summary if a command has no description. */
 function commandDescription(command: Command): string {
   const [first = '', ...rest] = command.summary()
   return command.description() || (first === '' ? '' : `${first.toUpperCase()}${rest.join('')}.`)
 }
 
-/** Commander would tell what stands for a value that is left out, which is no value that a person types. */
+/** Hides an option's preset, an internal value that users never type. */
 function optionDescription(option: Option): string {
   return new Help().optionDescription(Object.create(option, { presetArg: { value: undefined } }))
 }
 
-/** Commander's own complaint, as an error with a next step; `undefined` when it was only asked for help. */
+/** Converts commander's error to one with a hint. Undefined if help was requested. */
 export function usageError(error: CommanderError, command: string): CairnError | undefined {
   if (error.exitCode === 0) return undefined
   if (error.code === 'commander.help') {
@@ -192,13 +185,13 @@ export function usageError(error: CommanderError, command: string): CairnError |
   const dashed = /^unknown option '(-[^-].+)'$/.exec(message.trim())?.[1]
   if (dashed !== undefined && meant === undefined) {
     return new CairnError('BAD_REQUEST', message.trim(), {
-      hint: `${command} --help; a name that begins with a dash stands last: ${command} ${operand(dashed)}`
+      hint: `${command} --help; put a name that starts with a dash last: ${command} ${operand(dashed)}`
     })
   }
   if (error.code === 'commander.excessArguments' && /^cairn (?:put|backup)$/.test(command)) {
     // `*.jpg` may be thousands of names
     return new CairnError('BAD_REQUEST', message.trim().replace(/(but got \d+): [\s\S]*$/, '$1'), {
-      hint: `put the folder that they are in, or one at a time: ${command} --help`
+      hint: `give their folder, or one path at a time: ${command} --help`
     })
   }
   const known = error.code === 'commander.unknownCommand' ? command.replace(wordIn(message), '') : command
@@ -207,7 +200,7 @@ export function usageError(error: CommanderError, command: string): CairnError |
   })
 }
 
-/** ` word` of `unknown command 'word'`, which has no help to ask for. */
+/** Extracts ` word` from `unknown command 'word'`, to remove it from the hint. */
 function wordIn(message: string): string {
   return ` ${/'(.*)'/.exec(message)?.[1]}`
 }

@@ -1,4 +1,4 @@
-/** What the published library imports first: an old Node says so, and not which function it lacks. */
+/** First import of the published library: on an old Node it throws a version error, not an obscure one. */
 import { tooOldText } from './local/node-version.ts'
 
 const tooOld = tooOldText('cairn-store')

@@ -1,6 +1,6 @@
 /**
- * Where the one-file build begins. Node can load neither native code nor several modules from inside its own
- * binary: they are laid into the cache on the first start, and run from there as an installed package is.
+ * Entry point of the single-file build. Node cannot load native code or multiple modules from its own binary,
+ * so the first start unpacks them into the cache and runs them from there.
  */
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -8,9 +8,9 @@ import { dirname, join } from 'node:path'
 import { getAsset, getRawAsset } from 'node:sea'
 import { cacheFolder } from './local/caches.ts'
 
-/** The asset that names all others, each by its path. */
+/** The asset that lists all other assets by path. */
 interface Contents {
-  /** Differs with every build. */
+  /** Unique per build. */
   id: string
   files: { path: string; bytes: number }[]
 }
@@ -21,7 +21,7 @@ function isWhole(folder: string, { files }: Contents): boolean {
   )
 }
 
-/** Another process may do the same at this moment: the folder appears whole, and either's will do. */
+/** Safe against a concurrent unpack: the folder is renamed into place, and either copy is valid. */
 function unpack(folder: string, contents: Contents): void {
   const part = `${folder}.${process.pid}`
   for (const { path } of contents.files) {
@@ -29,7 +29,7 @@ function unpack(folder: string, contents: Contents): void {
     writeFileSync(join(part, path), new Uint8Array(getRawAsset(path)))
   }
   try {
-    rmSync(folder, { recursive: true, force: true }) // a part of it was lost
+    rmSync(folder, { recursive: true, force: true }) // it is incomplete
     renameSync(part, folder)
   } catch (error) {
     rmSync(part, { recursive: true, force: true })
@@ -41,13 +41,13 @@ function start(): void {
   const contents = JSON.parse(getAsset('contents', 'utf8')) as Contents
   const cache = cacheFolder()
   try {
-    if (cache === undefined) throw new Error('no folder for it can be written')
+    if (cache === undefined) throw new Error('no writable cache folder')
     const folder = join(cache, contents.id)
     if (!isWhole(folder, contents)) unpack(folder, contents)
     createRequire(join(folder, 'package.json'))('./dist/code/cairn.js')
   } catch (error) {
     process.stderr.write(`error: cairn could not unpack itself: ${(error as Error).message}\n`)
-    process.stderr.write('hint: name a folder of your own: CAIRN_CACHE=/path/to/folder cairn ...\n')
+    process.stderr.write('hint: choose a writable folder: CAIRN_CACHE=/path/to/folder cairn ...\n')
     process.exitCode = 1
   }
 }

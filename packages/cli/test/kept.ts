@@ -63,7 +63,7 @@ kept('of several things with one title the command says how to tell them apart',
     await writeFile(file, 'two')
     const two = await put(file)
     const forATime = await cairn('put', file, '--lifetime', '1h')
-    assert.match(forATime.stderr, /without --name this is kept without end/)
+    assert.match(forATime.stderr, /no effect without --name; this pin never expires/)
     const unsure = await cairn('cat', 'report.txt')
     assert.is(unsure.exit, 2)
     assert.match(unsure.stderr, new RegExp(`2 different things.*${two}, put .*${one}, put`, 's'))
@@ -79,10 +79,7 @@ kept('a wrong folder that is put under a name twice ends nothing for a month', a
     const wrong = join(folder, 'wrong.txt')
     await writeFile(wrong, 'wrong')
     const told = await cairn('put', wrong, '--name', 'photos')
-    assert.match(
-      told.stderr,
-      /most of what photos was \(2\.5 MB\) is not in this: .* until \d{4}-.* as photos@1/
-    )
+    assert.match(told.stderr, /this replaced most of photos \(2\.5 MB\); .* until \d{4}-.* as photos@1/)
     await writeFile(wrong, 'wrong again')
     assert.is((await cairn('put', wrong, '--name', 'photos')).exit, 0)
     assert.match((await cairn('ref', 'log', 'photos')).stdout, new RegExp(` 1 +${cid} +kept until \\d{4}-`))
@@ -115,7 +112,7 @@ kept(
       await put(join(folder, 'tree'), '--name', 'photos')
       const earlier = await cairn('rm', 'photos@1')
       assert.is(earlier.exit, 4)
-      assert.match(earlier.stderr, 'photos@1 is not kept by itself: photos keeps it')
+      assert.match(earlier.stderr, 'photos@1 has no pin of its own: it is part of photos')
       assert.is((await cairn('ref', 'rm', 'phtos')).exit, 4, 'there is none to remove')
       assert.is((await cairn('ref', 'rm', 'photos')).exit, 0)
       assert.is((await cairn('ref', 'rm', 'photos')).exit, 4, 'it is gone already')
@@ -132,7 +129,7 @@ kept('a file or folder of what was put under a name is removed from it, and the 
       )
     assert.is((await cairn('pin', 'add', 'my photos/a.txt')).exit, 0)
     const pin = await cairn('rm', 'my photos/a.txt')
-    assert.match(pin.stderr, /my photos still keeps it/, 'as ever, the pin goes first')
+    assert.match(pin.stderr, /repeat the command to remove it from my photos/, 'as ever, the pin goes first')
     const one = await cairn('rm', 'my photos/sub/new\nline')
     assert.is(one.exit, 0, one.stderr)
     assert.equal(await names('sub'), ['big'])

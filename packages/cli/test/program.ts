@@ -29,7 +29,7 @@ program('what is not understood exits with 2, names it, and says what was meant'
     [['get', 'x', '--range', '5-1'], /"5-1" is not/, /1000-1999/],
     [['status', '--timeout', '30'], /"30" is not a duration/, /30s/],
     [['help', 'gett'], /unknown command 'gett'/, /did you mean get\?/],
-    [['put', 'a', 'b'], /too many arguments .* but got 2 /, /the folder that they are in.*cairn put --help/]
+    [['put', 'a', 'b'], /too many arguments .* but got 2 /, /their folder.*cairn put --help/]
   ]
   for (const [args, message, hint] of table) {
     const { exit, stdout, stderr } = await cairn(args)

@@ -89,7 +89,7 @@ strangers('an operator refuses a CID, sees what is lent, and has the file by whi
     assert.equal(all, [{ v: 1, blocks: 4, refused: true }])
     assert.is(node.refused.list().length, 4)
 
-    assert.match((await cairn('lent')).stdout, /^disk .* of 537 MB\nline {3}0 B in this hour, 0 B in a day/)
+    assert.match((await cairn('lent')).stdout, /^disk .* of 537 MB\nupload 0 B this hour, 0 B in 24 hours/)
     const file = (await cairn('network', 'peers')).stdout
     assert.match(file, `network = "${node.network.id}"\npublic = true`)
     assert.match(file, node.addresses()[0] ?? '-')

@@ -8,11 +8,11 @@ const scrub = suite('scrub')
 scrub('a damaged copy that nothing need replace is told apart from one that is not back yet', () => {
   const text = (damaged: number, refetched: number, besides: number) =>
     resultText({ ...READ, damaged, refetched, besides })
-  assert.match(text(0, 0, 0), 'all of them good')
-  assert.match(text(2, 2, 0), '2 damaged copies put aside and replaced')
-  assert.match(text(1, 0, 1), '0 replaced, 1 not needed: other members hold enough')
+  assert.match(text(0, 0, 0), 'no damage found')
+  assert.match(text(2, 2, 0), '2 damaged copies quarantined and replaced')
+  assert.match(text(1, 0, 1), '0 replaced, 1 not needed: other nodes hold enough')
   assert.not.match(text(1, 0, 1), 'not yet')
-  assert.match(text(3, 1, 1), '1 replaced, 1 not needed: other members hold enough; 1 not yet')
+  assert.match(text(3, 1, 1), '1 replaced, 1 not needed: other nodes hold enough; 1 not yet')
 })
 
 scrub('what became of each copy is told', () => {
@@ -23,7 +23,7 @@ scrub('what became of each copy is told', () => {
   assert.match(one({ healedMs: 2_000 })[1] as string, 'replaced after')
   assert.match(
     one({ healedMs: 2_000, besides: true })[1] as string,
-    'not needed here, other members hold enough'
+    'not needed here, other nodes hold enough'
   )
 })
 

@@ -100,7 +100,7 @@ start('two nodes meet by one string, one leaves, the other stops', async () => {
     const put = await cairn(['put', '-', '--home', one.home], { stdin: 'hello' })
     assert.is(put.exit, 0, put.stderr)
     assert.match(put.stdout, /2\/2 replicas/)
-    assert.match(put.stderr, /Get it back: cairn cat bafk/)
+    assert.match(put.stderr, /Restore with: cairn cat bafk/)
     const cid = put.stdout.split(' ')[0] as string
     assert.is((await run('two', 'cat', cid)).stdout, 'hello')
 
@@ -127,7 +127,7 @@ start('two nodes meet by one string, one leaves, the other stops', async () => {
     assert.is(stopped.exit, 0, stopped.stderr)
     const ended = await one.ended
     assert.is(ended.exit, 0, ended.stderr)
-    assert.match(ended.stderr, /second is no longer a member/)
+    assert.match(ended.stderr, /second has left/)
     assert.is(await readRunning(one.home), undefined)
   })
 })

@@ -1,4 +1,4 @@
-/** `cairn service install|remove|status`: the node of this home starts with the machine. */
+/** `cairn service install|remove|status`: start the node at boot with systemd, launchd or Task Scheduler. */
 import { execFile } from 'node:child_process'
 import { copyFile, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
@@ -16,7 +16,7 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { ifThere } from '../session/text-file.ts'
 import { stopNode } from './stop.ts'
 
-/** A system that has not answered by then never will, ms. */
+/** Timeout for each call to the init system, ms. */
 const ANSWER_MS = 60_000
 const run = promisify(execFile)
 
@@ -28,23 +28,23 @@ interface Flags {
 export function addAutostart(root: Command, program: Program): void {
   const service = root
     .command('service')
-    .summary('start the node with the machine: install, remove, status')
+    .summary('start the node at boot: install, remove, status')
     .helpCommand(false)
   const add = (name: string, summary: string) =>
     service
       .command(name)
       .summary(summary)
-      .option('--as <NAME>', 'what the system calls it, for several nodes on a machine', 'cairn')
-  add('install', 'run the node of this home now, and whenever the machine starts')
+      .option('--as <NAME>', 'service name, to run several nodes on one machine', 'cairn')
+  add('install', 'start the node now and at every boot')
     .description(
-      'Writes a systemd unit, a launchd plist or a task of Windows that runs `cairn start` in this home, ' +
-        'and starts it. As root it is for the machine, else for you. What the node is told stands in its ' +
-        'cairn.toml: cairn config init.'
+      'Install and start a systemd unit, launchd plist or Windows task that runs `cairn start` for this ' +
+        'data directory: system-wide as root, otherwise for your user. The node reads its settings from ' +
+        'cairn.toml (see cairn config init).'
     )
-    .option('--dry-run', 'only show what would be written and run')
+    .option('--dry-run', 'print the file and the commands without installing')
     .action(act(program, install))
-  add('remove', 'stop it, and start it no more; its data stays').action(act(program, remove))
-  add('status', 'whether it is installed and runs').action(act(program, status))
+  add('remove', 'stop and uninstall the service; keep its data').action(act(program, remove))
+  add('status', 'show whether the service is installed and running').action(act(program, status))
 }
 
 const nodeFor = (home: string) => stableNode(ownCommand().command, { home, cache: cacheFolder() })
@@ -59,8 +59,8 @@ function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
   const user = { name: username, id: uid, home: homedir }
   const found = autostartPlan({ platform: process.platform, name, command: words, user })
   if (found !== undefined) return found
-  throw new CairnError('BAD_REQUEST', `cairn does not know how ${process.platform} starts programs`, {
-    hint: `let it run this when the machine starts: ${words.join(' ')}`
+  throw new CairnError('BAD_REQUEST', `cairn service does not support ${process.platform}`, {
+    hint: `configure your system to run this at boot: ${words.join(' ')}`
   })
 }
 
@@ -76,24 +76,24 @@ async function install(session: Session, command: Command): Promise<void> {
     return
   }
   if (process.argv[1]?.includes('_npx') === true) {
-    throw new CairnError('BAD_REQUEST', 'npx keeps this command for a while only', {
-      hint: 'npm install --global the same, and then cairn service install'
+    throw new CairnError('BAD_REQUEST', 'cannot install a service from the temporary copy that npx made', {
+      hint: 'install Cairn with npm install --global, then run cairn service install'
     })
   }
   if (boot.needs !== undefined && !(await isThere(boot.needs))) {
     throw new CairnError('BAD_REQUEST', 'systemd does not run on this machine', {
-      hint: `let what starts its programs run this: ${boot.command.join(' ')}`
+      hint: `configure your init system to run: ${boot.command.join(' ')}`
     })
   }
   const earlier = await ifThere(readFile(boot.path))
   if (earlier !== undefined && !boot.isSameHome(earlier.toString(boot.encoding))) {
-    throw new CairnError('BAD_REQUEST', `${boot.path} starts the node of another home`, {
-      hint: 'give this one a name of its own: cairn service install --as NAME'
+    throw new CairnError('BAD_REQUEST', `${boot.path} belongs to a node with another data directory`, {
+      hint: 'choose another service name: cairn service install --as NAME'
     })
   }
   if ((await readRunning(home)) !== undefined) {
-    const ofHome = await findTargets(home, []) // whatever CAIRN_NODE names for other commands
-    out.note(`${await stopNode(session, ofHome)} stops, to go on as the system's`)
+    const ofHome = await findTargets(home, []) // ignores CAIRN_NODE
+    out.note(`stopped ${await stopNode(session, ofHome)}; the service will restart it`)
   }
   const node = nodeFor(home)
   if (node.copyFrom !== undefined) {
@@ -107,7 +107,7 @@ async function install(session: Session, command: Command): Promise<void> {
   try {
     for (const words of boot.install) await ask(words)
   } catch (error) {
-    // half installed, it could be neither installed nor removed; what was installed before stays so
+    // Roll back: a half-installed service could be neither installed nor removed.
     if (earlier === undefined) await rm(boot.path)
     else await writeFile(boot.path, earlier)
     throw error
@@ -119,7 +119,7 @@ async function install(session: Session, command: Command): Promise<void> {
 async function remove(session: Session, command: Command): Promise<void> {
   const boot = bootOf(session, command.opts<Flags>())
   if (!(await isThere(boot.path))) throw notInstalled(boot)
-  // A service that the system no longer knows can't be stopped: its file is removed all the same.
+  // Stopping fails if the system no longer knows the service. Remove its file anyway.
   for (const words of boot.remove) await ask(words).catch(({ message }: Error) => session.out.note(message))
   await rm(boot.path)
   session.out.result({ removed: boot.path }, () => `removed: ${boot.path}; the node's data stays`)
@@ -147,7 +147,7 @@ async function ask([program = '', ...args]: readonly string[]): Promise<void> {
     const { stderr, message } = cause as Error & { stderr?: string }
     throw new CairnError('INTERNAL', `${program} ${args.join(' ')}: ${stderr?.trim() || message}`, {
       cause,
-      hint: 'this part is the system’s own: run that command yourself to see more'
+      hint: 'run that command yourself for details'
     })
   }
 }

@@ -1,4 +1,4 @@
-/** `cairn car`: whole DAGs as CAR files, for backups and for any other IPFS tool. */
+/** `cairn car export|import`: DAGs as CAR files, for archives and other IPFS tools. */
 import { open } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -8,12 +8,12 @@ import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addCar(root: Command, program: Program): void {
-  const car = root.command('car').summary('whole DAGs as CAR files: export, import').helpCommand(false)
+  const car = root.command('car').summary('export and import CAR files').helpCommand(false)
   car
     .command('export')
     .argument('<NAME|CID[/PATH]>')
-    .summary('write a DAG as a CAR file')
-    .option('-o, --output <FILE>', 'where (stdout)')
+    .summary('export a DAG as a CAR file')
+    .option('-o, --output <FILE>', 'output file (default: stdout)')
     .action(
       act(program, exportCar, {
         stdoutIsContent: (command) => (command.opts<{ output?: string }>().output ?? '-') === '-'
@@ -22,7 +22,7 @@ export function addCar(root: Command, program: Program): void {
   car
     .command('import')
     .argument('<FILE|->')
-    .summary('keep what a CAR file holds')
+    .summary('store the contents of a CAR file')
     .action(act(program, importCar))
 }
 
@@ -30,7 +30,7 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const { output = '-' } = command.opts<{ output?: string }>()
   if (output === '-' && out.room !== undefined) {
-    throw new CairnError('BAD_REQUEST', 'a CAR file is nothing for a terminal', {
+    throw new CairnError('BAD_REQUEST', 'refusing to write a CAR file to a terminal', {
       hint: 'write it to a file: -o FILE'
     })
   }
@@ -49,7 +49,7 @@ async function exportCar(session: Session, what: string, command: Command): Prom
 
 async function importCar(session: Session, path: string): Promise<number> {
   const { out, signal } = session
-  const file = path === '-' ? undefined : await open(path) // before: a stream would end the process
+  const file = path === '-' ? undefined : await open(path) // a stream's open error would crash the process
   const source = file?.createReadStream({ highWaterMark: 1024 * 1024 }) ?? out.streams.stdin
   const upload = (await session.client()).car.import(source, { signal })
   for await (const { bytes } of upload.progress()) out.live.show(() => `importing: ${size(bytes)}`)

@@ -1,4 +1,4 @@
-/** `cairn cat`: a file to stdout, verified block by block. */
+/** `cairn cat`: print a file to stdout, verifying every block. */
 import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -12,8 +12,8 @@ export function addCat(root: Command, program: Program): void {
   root
     .command('cat')
     .argument('<NAME|CID[/PATH]|LINK>')
-    .summary('a file to stdout')
-    .option('--range <A-B>', 'only these bytes, both included; -N: the last N', (text) => parseRange(text))
+    .summary('print a file to stdout')
+    .option('--range <A-B>', 'byte range, inclusive; -N for the last N bytes', (text) => parseRange(text))
     .action(
       act(
         program,
@@ -25,7 +25,7 @@ export function addCat(root: Command, program: Program): void {
     )
 }
 
-/** Writes a file, or a range of it, to stdout no faster than it is read there. */
+/** Writes a file, or a range of it, to stdout with backpressure. */
 export async function writeContent(session: Session, text: string, range?: ByteRange): Promise<void> {
   const { signal } = session
   const { client, what } = await resolveSource(session, text)

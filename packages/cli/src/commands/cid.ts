@@ -1,4 +1,4 @@
-/** `cairn cid`: the CID that a put would give, without a node. */
+/** `cairn cid`: compute the CID that a put would produce, without a node. */
 import { fileBlocks, treeBlocks } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import type { Command } from 'commander'
@@ -16,7 +16,7 @@ export function addCid(root: Command, program: Program): void {
   const command = root
     .command('cid')
     .argument('<PATH|->')
-    .summary('the CID of a file, a directory or stdin (offline)')
+    .summary('compute the CID of a file, directory or stdin (offline)')
     .option('--hash <NAME>', 'sha2-256 (default), sha2-512 or blake3', (text) => parseHash(text))
   treeFlags(command).action(act(program, cid))
 }

@@ -1,4 +1,4 @@
-/** `cairn cluster`: several real nodes on this machine, to try things with. */
+/** `cairn cluster`: a local test cluster of real nodes. */
 import { given } from '@cairn/core'
 import type { Command } from 'commander'
 import {
@@ -27,38 +27,40 @@ const NODES_DEFAULT = 5
 export function addCluster(root: Command, program: Program): void {
   const cluster = root
     .command('cluster')
-    .summary('several real nodes on this machine: start, stop, kill, add, status')
+    .summary('run a local test cluster: start, stop, kill, add, status')
     .description(
-      'Several real nodes on this machine, one process and one directory each, under HOME/cluster.'
+      'Run several nodes on this machine, each with its own process and a directory under HOME/cluster.'
     )
     .helpCommand(false)
   addClusterStart(cluster, program)
   cluster
     .command('stop')
     .summary('stop all nodes cleanly')
-    .option('--wipe', 'and delete everything they hold')
+    .option('--wipe', 'also delete all their data')
     .action(act(program, stop))
   cluster
     .command('kill')
-    .summary('end node K as a crash would (SIGKILL)')
-    .argument('<K>', 'which: 1, 2, …')
+    .summary('kill node K to simulate a crash (SIGKILL)')
+    .argument('<K>', 'node number: 1, 2, …')
     .action(act(program, kill))
-  cluster.command('add').summary('one more node, which joins by the invite').action(act(program, add))
-  cluster.command('status').summary('which nodes run, and where').action(act(program, status))
+  cluster.command('add').summary('add a node').action(act(program, add))
+  cluster.command('status').summary('list the running nodes').action(act(program, status))
 }
 
 function addClusterStart(cluster: Command, program: Program): void {
   cluster
     .command('start')
-    .summary('start N nodes (5), in the foreground unless -d; or those that were killed')
-    .argument('[N]', 'how many', String(NODES_DEFAULT))
-    .option('-d, --detach', 'return once they run; they go on until `cairn cluster stop`')
-    .option('--s3', 'serve the names as S3 buckets, too')
-    .option('--s3-port <PORT>', 'S3 port of the first (7480)', (text) => parsePort(text))
+    .summary('start N nodes, or restart the killed ones')
+    .argument('[N]', 'number of nodes', String(NODES_DEFAULT))
+    .option('-d, --detach', 'run in the background until `cairn cluster stop`')
+    .option('--s3', 'also serve the S3 API')
+    .option('--s3-port <PORT>', 'S3 port of the first node (default: 7480)', (text) => parsePort(text))
     .addOption(replicasOption())
-    .option('--port <PORT>', 'HTTP port of the first (7401)', (text) => parsePort(text))
-    .option('--repair-delay <TIME>', 'before each node repairs a block that lacks one copy (15s)', (text) =>
-      parseDuration(text)
+    .option('--port <PORT>', 'HTTP port of the first node (default: 7401)', (text) => parsePort(text))
+    .option(
+      '--repair-delay <TIME>',
+      'delay before repairing a block that lacks one copy (default: 15s)',
+      (text) => parseDuration(text)
     )
     .action(act(program, start))
 }
@@ -91,7 +93,7 @@ async function start(session: Session, count: string, command: Command): Promise
       ready++
       out.live.show(() => `starting ${ready}/${n} nodes`)
     },
-    onMet: (alive) => out.live.show(() => `${alive}/${ready} nodes have found each other`),
+    onMet: (alive) => out.live.show(() => `${alive}/${ready} nodes connected`),
     onTrouble: ({ message, hint }) => {
       troubles++
       out.warn(hint === undefined ? message : `${message}\n  ${hint}`)
@@ -103,7 +105,7 @@ async function start(session: Session, count: string, command: Command): Promise
   await untilStopped(home, signal)
   out.note('stopping the cluster')
   await stopCluster(home)
-  out.note('stopped; the data stays: cairn cluster start returns to it, cairn cluster stop --wipe deletes it')
+  out.note('stopped. Restart with cairn cluster start, or delete the data with cairn cluster stop --wipe')
   return exit
 }
 
@@ -140,7 +142,7 @@ async function reportStart(
   const stop = detached ? 'cairn cluster stop' : 'Ctrl-C, or cairn cluster stop'
   out.note(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
   out.note(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
-  if (nodes[0]?.s3 !== undefined) out.note('  The key and secret for S3: cairn s3 keys')
+  if (nodes[0]?.s3 !== undefined) out.note('  S3 credentials: cairn s3 keys')
 }
 
 function withoutToken({ token: _token, ...node }: ClusterNode): Omit<ClusterNode, 'token'> {
@@ -161,11 +163,11 @@ async function stop({ out, home }: Session, command: Command): Promise<void> {
   const stopping = () => stopCluster(home, { wipe: wipe === true })
   const { nodes, killed, wiped } = await during(out.live, 'stopping the cluster', stopping)
   for (const k of killed)
-    out.warn(`node ${k} did not stop in time and was killed; nothing acknowledged is lost`)
+    out.warn(`node ${k} did not stop in time and was killed; no acknowledged data is lost`)
   out.result({ stopped: nodes, killed, wiped }, () =>
     nodes === 0 ? 'no cluster was running' : `stopped ${plural(nodes, 'node')}`
   )
-  if (wiped) out.note(nodes === 0 ? 'deleted what an earlier one held' : 'and deleted what they held')
+  if (wiped) out.note(nodes === 0 ? 'deleted the data of an earlier cluster' : 'deleted their data')
 }
 
 async function kill({ out, home }: Session, text: string): Promise<void> {
@@ -177,7 +179,7 @@ async function kill({ out, home }: Session, text: string): Promise<void> {
 
 async function add(session: Session, command: Command): Promise<void> {
   const adding = () => addNode(clusterOptions(session, command))
-  const node = await during(session.out.live, 'starting one more node', adding)
+  const node = await during(session.out.live, 'starting a node', adding)
   session.out.result(
     { event: 'ready', ...withoutToken(node) },
     () => `added ${[...row(node), node.s3 ?? ''].join('  ').trimEnd()}`

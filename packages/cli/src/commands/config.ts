@@ -1,4 +1,4 @@
-/** `cairn config init|show`: a sample of every setting, and where each value comes from that holds now. */
+/** `cairn config init|show`: write a sample `cairn.toml`; show each effective setting and its source. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError, given } from '@cairn/core'
@@ -13,13 +13,13 @@ import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/se
 import { ifThere, readText } from '../session/text-file.ts'
 
 export function addConfig(root: Command, program: Program): void {
-  const config = root.command('config').summary('settings: init, show').helpCommand(false)
-  config.command('init').summary('write a cairn.toml that names every setting').action(act(program, init))
+  const config = root.command('config').summary('manage settings: init, show').helpCommand(false)
+  config.command('init').summary('write a commented cairn.toml with every setting').action(act(program, init))
   config
     .command('show')
-    .summary('each setting, and where it comes from')
+    .summary('show each setting and its source')
     .description(
-      'Flags of a command win over all that is shown here. The node takes a change when it starts.'
+      'Show each setting and its source. Flags override all of these. Restart the node to apply a change.'
     )
     .action(act(program, show))
 }
@@ -31,7 +31,7 @@ async function init({ home, out }: Session): Promise<void> {
     await writeFile(path, sampleSettings(), { flag: 'wx', mode: 0o600 })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    throw new CairnError('FILE_EXISTS', `${path} is there already`, { hint: 'cairn config show' })
+    throw new CairnError('FILE_EXISTS', `${path} already exists`, { hint: 'cairn config show' })
   }
   out.result({ path }, () => path)
 }
@@ -39,7 +39,7 @@ async function init({ home, out }: Session): Promise<void> {
 type Source = 'environment' | 'cairn.toml' | 'an earlier start' | 'default'
 
 async function show({ home, out }: Session): Promise<void> {
-  // read whole, and found to be right, before the command began
+  // The session has already validated this file.
   const written = parse((await ifThere(readText(join(home, SETTINGS_FILE)))) ?? '')
   const kept = await keptIn(home)
   const rows = Object.entries(SETTINGS).map(([field, { without }]) => {
@@ -50,7 +50,7 @@ async function show({ home, out }: Session): Promise<void> {
       ['cairn.toml', written[key]],
       ['an earlier start', kept[field as keyof Settings]]
     ]
-    // A network keeps the number of replicas that it was begun with.
+    // An existing network keeps its replication factor, whatever the settings say.
     if (field === 'replicas') places.reverse()
     const [from, value] = places.find(([, one]) => one !== undefined) ?? (['default', without] as const)
     return { key, value, from, variable: from === 'environment' ? variable : undefined }
@@ -66,13 +66,13 @@ function textOf(key: string, value: unknown): string {
   return typeof value === 'object' ? lendingText(value as LendingLimits) : String(value)
 }
 
-/** As `--lend` takes it. */
+/** Formats limits in the syntax of `--lend`. */
 function lendingText({ hourBytes, dayBytes }: LendingLimits): string {
   const texts = [hourBytes && `${size(hourBytes)}/hour`, dayBytes && `${size(dayBytes)}/day`]
   return texts.filter(Boolean).join(', ')
 }
 
-/** What a node remembers of how it was started, so that a later start needs no arguments. */
+/** Settings that the node saved at an earlier start, so that a restart needs no arguments. */
 async function keptIn(home: string): Promise<Settings> {
   const [node, network] = await Promise.all(
     ['node.json', 'network.json'].map((name) => recordIn(join(home, name)))

@@ -1,4 +1,4 @@
-/** `cairn find`: what has this digest, in all that is pinned. */
+/** `cairn find`: search stored files by digest. */
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe, size } from '../output/format.ts'
@@ -8,7 +8,7 @@ export function addFind(root: Command, program: Program): void {
   root
     .command('find')
     .argument('<DIGEST>', 'sha256:…, sha512:…, sha1:… or md5:…')
-    .summary('what has this digest, in all that is pinned')
+    .summary('find stored files by digest')
     .action(act(program, find))
 }
 
@@ -24,10 +24,10 @@ async function find({ out, signal, ...session }: Session, digest: string): Promi
     })
   }
   if (contents.size === 0) {
-    throw new CairnError('NOT_FOUND', `nothing pinned has ${digest}`, {
-      hint: 'digests are known of what was put with them: cairn put --digests all'
+    throw new CairnError('NOT_FOUND', `no stored file has the digest ${digest}`, {
+      hint: 'only files stored with digests can be found: cairn put --digests all'
     })
   }
-  // known collisions, or new ones: worth a word, since people take such digests for names
-  if (contents.size > 1) out.warn(`${contents.size} different contents have this digest`)
+  // A hash collision deserves a warning, since people treat digests as unique.
+  if (contents.size > 1) out.warn(`${contents.size} different files have this digest`)
 }

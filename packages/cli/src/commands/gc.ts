@@ -1,4 +1,4 @@
-/** `cairn gc`: what a node holds that nobody claims any more, and collecting it now. */
+/** `cairn gc`: report a node's unreferenced blocks, or run garbage collection now. */
 import type { GcResult } from '@cairn/client'
 import type { Command } from 'commander'
 import { count, plural, size } from '../output/format.ts'
@@ -7,14 +7,14 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addGc(root: Command, program: Program): void {
   root
     .command('gc')
-    .summary('what nobody claims any more: how much there is, or --now')
+    .summary('show or collect unreferenced blocks')
     .description(
-      'What was removed is collected on every node by itself, some minutes later. --dry-run tells how much ' +
-        'one node still holds of it; --now has that node collect it at once, as far as other holders ' +
-        'agree, and let go of its spare copies.'
+      'Every node garbage-collects removed data automatically after a few minutes. This command shows how ' +
+        'much garbage one node still holds. With --now the node collects it at once, if the other holders ' +
+        'agree, and drops its surplus replicas.'
     )
-    .option('--dry-run', 'only tell how much there is (the default)')
-    .option('--now', 'collect it now, without the grace')
+    .option('--dry-run', 'only report the amount (default)')
+    .option('--now', 'collect now, skipping the grace period')
     .action(act(program, gc))
 }
 
@@ -27,11 +27,11 @@ async function gc(session: Session, command: Command): Promise<void> {
 }
 
 function text({ blocks, bytes, collected }: GcResult, now: boolean): string {
-  if (blocks === 0) return 'nothing to collect: everything on this node is claimed'
-  const found = `${plural(blocks, 'block')} (${size(bytes)}) that nobody claims any more`
-  if (!now) return `${found}: collected by itself after its grace, or by cairn gc --now`
+  if (blocks === 0) return 'nothing to collect: every block on this node is in use'
+  const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)})`
+  if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
   if (left === 0) return `${found}: collected`
-  const rest = `${count(left)} when more of their holders are there to agree`
+  const rest = `${count(left)} must wait until more of their holders are online`
   return `${found}: ${count(collected)} collected; ${rest}`
 }

@@ -1,4 +1,4 @@
-/** `cairn get`: a file or a directory back on disk, verified; the same command again resumes. */
+/** `cairn get`: resumable, verified download of a file or directory. */
 import { stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { stat } from '@cairn/blocks'
@@ -27,24 +27,24 @@ export function addGet(root: Command, program: Program): void {
   root
     .command('get')
     .argument('<NAME|CID[/PATH]|LINK>')
-    .summary('a file or a directory back on disk')
+    .summary('download a file or directory')
     .description(
-      'Writes a file or a directory to disk, every block verified, and nothing outside its target. The ' +
-        'same command again resumes from what is there. With --range, or -o -, a file goes to stdout.'
+      'Download a file or directory. Every block is verified, and nothing is written outside the target. ' +
+        'Run the command again to resume. With --range or -o -, the file goes to stdout.'
     )
     .option(
       '-o, --output <PATH>',
-      'where (its name, or the CID, in this directory); a file goes into a directory that is there'
+      'target path (default: ./NAME or ./CID); a file can go into an existing directory'
     )
-    .option('--range <A-B>', 'only these bytes, both included, to stdout; -N: the last N', (text) =>
+    .option('--range <A-B>', 'write this byte range to stdout, inclusive; -N for the last N bytes', (text) =>
       parseRange(text)
     )
-    .option('--check', 'then read what is on disk again, and compare it with the digests that were kept')
-    .option('--force', 'replace files that are there and differ')
+    .option('--check', 'read the written files back and compare them with their stored digests')
+    .option('--force', 'overwrite existing files that differ')
     .action(
       act(program, get, {
         stdoutIsContent: (command) => toStdout(command.opts<GetFlags>()),
-        again: 'the same command goes on from here'
+        again: 'run the same command again to resume'
       })
     )
 }
@@ -53,12 +53,12 @@ async function get(session: Session, what: string, command: Command): Promise<vo
   const flags = command.opts<GetFlags>()
   if (!toStdout(flags)) return toDisk(session, what, flags)
   if (flags.check === true) {
-    throw new CairnError('BAD_REQUEST', '--check reads files on disk again, and this goes to stdout', {
-      hint: `its blocks are verified anyway; for its digests: cairn stat ${operand(what)}`
+    throw new CairnError('BAD_REQUEST', '--check cannot be used with output to stdout', {
+      hint: `blocks are verified anyway; to see the digests: cairn stat ${operand(what)}`
     })
   }
   if (flags.range !== undefined && flags.output !== undefined && flags.output !== '-') {
-    throw new CairnError('BAD_REQUEST', '--range goes to stdout, so -o has no use beside it', {
+    throw new CairnError('BAD_REQUEST', '--range writes to stdout and cannot be combined with -o', {
       hint: `cairn get --range … ${operand(what)} > ${quoted(flags.output)}`
     })
   }
@@ -90,14 +90,15 @@ async function toDisk(session: Session, text: string, { output, force, check }: 
     return `${safe(target)}  ${parts.join(', ')}`
   })
   const fetched = bytes - kept
-  const before = kept === 0 ? [] : [`${size(kept)} were there already, and are right`]
+  const before = kept === 0 ? [] : [`${size(kept)} already present and correct`]
   const speed = `${size(fetched)} verified in ${duration(tookMs)}, ${rate((1_000 * fetched) / tookMs)}`
   out.note(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
 }
 
 /**
- * A file goes into a directory, as with `cp`; a directory becomes what it is to be called.
- * @throws CairnError NOT_FOUND where there is no folder to write to
+ * Resolves the target path. As with `cp`, a file goes into an existing directory; a directory becomes the
+ * target itself.
+ * @throws CairnError NOT_FOUND if the parent folder does not exist
  */
 export async function targetOf(output: string | undefined, name: string, type: string): Promise<string> {
   if (output === undefined) return resolve(name)
@@ -106,7 +107,7 @@ export async function targetOf(output: string | undefined, name: string, type: s
   const folder = dirname(target)
   if (await isDirectoryAt(folder)) return target
   throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {
-    hint: `make it first: mkdir -p ${quoted(folder)}`
+    hint: `create it first: mkdir -p ${quoted(folder)}`
   })
 }
 

@@ -1,4 +1,4 @@
-/** `cairn invite`: the one string that lets another machine join. */
+/** `cairn invite`: print the string with which another machine joins. */
 import type { Command } from 'commander'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { act, type Program } from '../session/session.ts'
@@ -6,10 +6,8 @@ import { act, type Program } from '../session/session.ts'
 export function addInvite(root: Command, program: Program): void {
   root
     .command('invite')
-    .summary('print the string that lets another machine join')
-    .description(
-      'Prints one string that lets another machine join. It holds the secret of the network: keep it so.'
-    )
+    .summary('print an invite for another machine')
+    .description('Print an invite for another machine. It contains the network secret: keep it private.')
     .action(
       act(program, async (session) => {
         const client = await session.client()
@@ -17,8 +15,8 @@ export function addInvite(root: Command, program: Program): void {
         session.out.result({ invite }, () => invite)
         if (isLoopbackOnly((await client.node()).addresses)) {
           session.out.warn(
-            'only nodes on this machine can use it: this one listens to nobody else\n' +
-              `  for others, start it so and invite again: cairn stop; cairn start ${LISTEN_HINT}`
+            'only nodes on this machine can use this invite: the node listens on loopback only\n' +
+              `  For other machines, restart it and invite again: cairn stop; cairn start ${LISTEN_HINT}`
           )
           return
         }

@@ -1,4 +1,4 @@
-/** `cairn join`: start a node that joins a network by one string, or by mDNS with none. */
+/** `cairn join`: start a node that joins a network by invite, address, peers file, DNS or mDNS. */
 import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
@@ -16,14 +16,14 @@ export function addJoin(root: Command, program: Program): void {
     .command('join')
     .argument(
       '[INVITE|ADDRESS|FILE|NAME]',
-      'what `cairn invite` printed; a file of known members, or a name in DNS; - asks for an invite or ' +
-        'reads stdin, so that no shell remembers it'
+      'the output of `cairn invite`, an address, a peers file or a DNS name; - reads the invite from ' +
+        'stdin, which keeps it out of the shell history'
     )
-    .summary('run a node here that joins a network')
+    .summary('start a node that joins a network')
     .description(
-      'Runs a node that joins a network, in the foreground unless -d is given: by an invite, by the ' +
-        'address of a member of an open network, by a file of known members (see cairn network peers), by ' +
-        'a name whose DNS tells them, or with none of these by asking on the local network (mDNS).'
+      'Start a node that joins a network, in the foreground unless -d is given. Identify the network by an ' +
+        "invite, a node's address (open networks), a peers file (see cairn network peers) or a DNS name. " +
+        'With no argument, search the local network (mDNS).'
     )
   nodeFlags(command).action(
     act(program, async (session, given: string | undefined, command: Command) => {
@@ -33,18 +33,18 @@ export function addJoin(root: Command, program: Program): void {
       }
       const plan = await nodePlan(session, command)
       if (given === undefined) {
-        session.out.note('looking for a member on the local network')
+        session.out.note('searching the local network for a node')
         return runNode({ ...plan, mdns: true }, session)
       }
       const text = given === '-' ? parseJoin(await readInvite(session)) : given
-      need(text === '' ? undefined : text, 'stdin holds no invite', 'cairn invite | ssh HOST cairn join -')
+      need(text === '' ? undefined : text, 'no invite on stdin', 'cairn invite | ssh HOST cairn join -')
       const join = await findNetwork(text, placesOf(session))
       return runNode({ ...plan, join }, session)
     })
   )
 }
 
-/** Reads what is piped. At a terminal it reads what is pasted, up to an empty line or until it is whole. */
+/** Reads the invite from a pipe, or from a terminal until it is complete or an empty line follows. */
 async function readInvite({ out, signal }: Session): Promise<string> {
   const { stdin, stderr } = out.streams
   if (stdin.isTTY !== true) return decodeText(await buffer(stdin), { what: 'stdin' })
@@ -53,7 +53,7 @@ async function readInvite({ out, signal }: Session): Promise<string> {
     try {
       return parseInvite(parseJoin(text)).network !== undefined
     } catch {
-      return false // more lines of it may follow
+      return false // more lines may follow
     }
   }
   stderr.write('Paste the invite (an empty line ends it): ')

@@ -1,4 +1,4 @@
-/** `cairn key phrase` and `cairn key recover`: the secret of a home as words on paper, and back. */
+/** `cairn key phrase|recover`: the encryption key as a 24-word recovery phrase, and back. */
 import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
@@ -9,23 +9,23 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { readText } from '../session/text-file.ts'
 
 const WORDS = 24
-/** How many words of a phrase are shown in one line. */
+/** Words per printed line. */
 const WORDS_IN_LINE = 6
 
 export function addPhrase(key: Command, program: Program): void {
   key
     .command('phrase')
-    .summary('the secret of this home as 24 words, to write down')
+    .summary('print the 24-word recovery phrase')
     .description(
-      'Shows the recovery phrase of this home. With it, and with an invite to the network, cairn key ' +
-        'recover gives back on a new machine all that was encrypted here, and every key that cairn key new ' +
-        'made. Who has the phrase can read it all; without it and without this home, nobody can.'
+      'Print the recovery phrase of this data directory. On a new machine, cairn key recover uses it to ' +
+        'restore the encryption key and, through it, the keys of cairn key new. Anyone with the phrase ' +
+        'can read your encrypted data. If you lose both the phrase and this data directory, nobody can.'
     )
     .action(act(program, showPhrase))
   key
     .command('recover')
-    .argument('[FILE]', 'where the 24 words are, or - for stdin', '-')
-    .summary('make the secret that these 24 words say the one of this home')
+    .argument('[FILE]', 'file with the 24 words, or - for stdin', '-')
+    .summary('restore the encryption key from its recovery phrase')
     .action(act(program, recover))
 }
 
@@ -38,16 +38,16 @@ async function showPhrase({ home, out }: Session): Promise<void> {
     words.slice(i * WORDS_IN_LINE, (i + 1) * WORDS_IN_LINE).join(' ')
   )
   out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => lines.join('\n'))
-  out.note('Write them down on paper, in this order. Who has them can read what was encrypted here.')
+  out.note('Write these words down in order. Anyone who has them can read your encrypted data.')
   const others = await keysBeside(home, secret)
   if (others.length > 0) {
     out.warn(
-      `these keys do not follow from the phrase: ${others.join(', ')}\n  keep what cairn key export says`
+      `the phrase does not restore these keys: ${others.join(', ')}\n  Save them with cairn key export.`
     )
   }
 }
 
-/** The keys that came from elsewhere, or were made before there was a secret. */
+/** Signing keys that are not derived from the encryption key: imported, or created before it. */
 async function keysBeside(home: string, secret: Uint8Array): Promise<string[]> {
   const { seedOf } = await import('@cairn/client')
   const names = await keyNames(home)
@@ -60,14 +60,11 @@ async function keysBeside(home: string, secret: Uint8Array): Promise<string[]> {
 async function recover({ home, out }: Session, from: string): Promise<void> {
   const { secretOf } = await import('@cairn/client')
   await writeSecret(home, secretOf(from === '-' ? await typed(out) : await readText(from)))
-  out.result({ recovered: true }, () => 'This home reads what was encrypted with that phrase.')
-  out.note('See what there is: cairn ls. A key that signs names comes back by its name: cairn key new NAME')
+  out.result({ recovered: true }, () => 'Key restored.')
+  out.note('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
 }
 
-/**
- * Reads a phrase. At a terminal it ends when there are enough words, so that nobody has to know how to end a
- * text.
- */
+/** Reads a phrase. At a terminal it stops after 24 words, so the user need not send end-of-file. */
 async function typed({ streams, note }: Session['out']): Promise<string> {
   const { stdin } = streams
   if ((stdin as Partial<NodeJS.ReadStream>).isTTY !== true)

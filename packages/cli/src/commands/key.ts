@@ -1,4 +1,4 @@
-/** `cairn key`: keys that sign names. They stay in the home of whoever runs the command; no node sees one. */
+/** `cairn key`: signing keys for names. They stay in the user's data directory; no node receives one. */
 import { readFile } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
@@ -9,22 +9,19 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { addPhrase } from './key-phrase.ts'
 
 export function addKey(root: Command, program: Program): void {
-  const key = root
-    .command('key')
-    .summary('keys that sign names, and the secret that encrypts: new, ls, phrase, …')
-    .helpCommand(false)
-  key.command('new').argument('<NAME>').summary('make one').action(act(program, newKey))
-  key.command('ls').summary('those in this home').action(act(program, listKeys))
+  const key = root.command('key').summary('manage signing keys and the encryption key').helpCommand(false)
+  key.command('new').argument('<NAME>').summary('create a signing key').action(act(program, newKey))
+  key.command('ls').summary('list the signing keys').action(act(program, listKeys))
   key
     .command('export')
     .argument('<NAME>')
-    .summary('the secret key, as base64 of what libp2p tools read')
+    .summary('print a private key (libp2p format, base64)')
     .action(act(program, exportOne))
   key
     .command('import')
     .argument('<NAME>')
-    .argument('[FILE]', 'what export wrote, or - for stdin', '-')
-    .summary('take one from elsewhere')
+    .argument('[FILE]', 'the output of cairn key export, or - for stdin', '-')
+    .summary('import a signing key')
     .action(act(program, importOne))
   addPhrase(key, program)
 }
@@ -41,9 +38,7 @@ async function newKey({ home, out }: Session, name: string): Promise<void> {
   await writeSeed(home, name, seed)
   const id = await idOf(seed)
   out.result({ name, id }, () => id)
-  out.note(
-    `Use it with --key ${name}. It follows from the phrase of this home, which restores it: cairn key phrase`
-  )
+  out.note(`Use it with --key ${name}. The recovery phrase restores it: cairn key phrase`)
 }
 
 async function listKeys({ home, out }: Session): Promise<void> {
@@ -52,7 +47,7 @@ async function listKeys({ home, out }: Session): Promise<void> {
     names.map(async (name) => ({ name, id: await idOf(await readSeed(home, name)) }))
   )
   await out.list(keys, ['NAME', 'ID'], ({ name, id }) => [name, id])
-  if (keys.length === 0) out.note('no keys here: the node signs with its own, or cairn key new NAME')
+  if (keys.length === 0) out.note('No keys; the node signs with its own. Create one: cairn key new NAME')
 }
 
 async function exportOne({ home, out }: Session, name: string): Promise<void> {

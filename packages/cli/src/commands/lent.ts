@@ -1,4 +1,4 @@
-/** `cairn lent`: what this node's disk and line give to other members, and how much they may. */
+/** `cairn lent`: disk space and upload bandwidth that other nodes use, and their limits. */
 import type { Command } from 'commander'
 import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -6,10 +6,10 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addLent(root: Command, program: Program): void {
   root
     .command('lent')
-    .summary('what the disk and the line give to others')
+    .summary('show disk and upload usage and their limits')
     .description(
-      'What is on the disk of this node, and what went from it to other members in this hour and in the ' +
-        'last 24. Limits: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
+      "Show this node's disk usage and its uploads to other nodes in this hour and the last 24 hours. " +
+        'Set limits with: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
     )
     .action(act(program, lent))
 }
@@ -21,7 +21,7 @@ async function lent({ out, signal, ...session }: Session): Promise<void> {
   out.result(told, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,
-      `line   ${size(sentInHour)}${of(hourBytes)} in this hour, ${size(sentInDay)}${of(dayBytes)} in a day`
+      `upload ${size(sentInHour)}${of(hourBytes)} this hour, ${size(sentInDay)}${of(dayBytes)} in 24 hours`
     ].join('\n')
   )
 }

@@ -1,12 +1,10 @@
-/**
- * One list of what is kept: names, and what was put without one. Each is called as every command takes it.
- */
+/** `cairn ls` without an argument: all names and pins, each labelled as other commands accept it. */
 import { type Pin, putFacts, type Ref } from '@cairn/client'
 import { KEYS_BUCKET } from '@cairn/core'
 import { duration, fitted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
-/** What a line of the list says; with `--json` beside all that is known of the name or pin. */
+/** One row. With `--json` it is merged with the other fields of the name or pin. */
 interface Kept {
   kind: 'name' | 'pin'
   name: string | undefined
@@ -21,7 +19,7 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   const client = await session.client()
   const kept: Kept[] = []
   const tell = (one: Kept, all: object): void => {
-    // with --json each line goes out as it comes; a table needs all its rows for the widths
+    // JSON lines are streamed; a table needs all rows to compute its widths.
     if (out.json) out.result({ ...all, ...one }, () => '')
     else kept.push(one)
   }
@@ -39,13 +37,13 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   for await (const pin of client.pins.list({ signal })) tell({ kind: 'pin', ...pin, name: pin.name }, pin)
   if (out.json) return
   out.result({}, () => keptText(kept, out.room))
-  if (kept.length === 0) out.note('nothing is kept yet: cairn put PATH')
+  if (kept.length === 0) out.note('Nothing is stored yet. Add data: cairn put PATH')
   else if ((await client.status()).verdict !== 'healthy') {
-    out.note('COPIES is how many are wanted. Some are missing now: cairn status')
+    out.note('COPIES is the target; some copies are missing now. See cairn status.')
   }
 }
 
-/** Tells whether a name alone means this one. */
+/** Returns a test for whether the bare name, without an owner, resolves to a given ref. */
 function meaning(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) => boolean {
   const having = Map.groupBy(refs, ({ name }) => name)
   return ({ owner, name }) => {
@@ -73,6 +71,6 @@ export function keptText(kept: readonly Kept[], room: number | undefined): strin
     `${root}`
   ])
   const columns = ['NAME', '>SIZE', '>COPIES', '>SINCE', '>KEPT FOR', 'CID']
-  // Where a name does not say which is meant the CID does, however long the line is.
+  // If a name is missing or ambiguous, the CID stays however narrow the terminal is.
   return fitted(columns, rows, { room, spare: isNamed ? ['CID', '>COPIES'] : ['>COPIES', '>SINCE'] })
 }

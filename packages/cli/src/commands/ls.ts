@@ -1,4 +1,4 @@
-/** `cairn ls`: the names in a directory; without one, all that is kept. */
+/** `cairn ls`: list a directory, or all names and pins. */
 import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -11,12 +11,12 @@ import { listKept } from './ls-roots.ts'
 export function addLs(root: Command, program: Program): void {
   root
     .command('ls')
-    .argument('[NAME|CID[/PATH]|LINK]', 'a directory; without it, all that is kept')
-    .summary('what is kept, or the names in a directory')
+    .argument('[NAME|CID[/PATH]|LINK]', 'directory to list (default: all names and pins)')
+    .summary('list stored data, or a directory')
     .action(act(program, ls))
 }
 
-/** How many blocks are asked for at once, to learn what the entries are. A guess: one batch of the client. */
+/** Entries whose blocks are fetched concurrently. An estimate: one client batch. */
 const STATS_AT_ONCE = 16
 
 const LEFT_OUT_TOLD_MAX = 10
@@ -72,7 +72,7 @@ async function* linesOf(
   yield* await Promise.all(entries.map((each) => lineOf(each, getBlock)))
 }
 
-/** A file of one block is told whole by its directory; what anything else is, only its own block says. */
+/** The directory entry fully describes a single-block file. Other entries need their own block. */
 async function lineOf(entry: Entry, getBlock: GetBlock): Promise<Line> {
   const { name, cid, dagSize, type } = entry
   if (type !== undefined) return { name, type, size: dagSize, cid: cidText(cid) }

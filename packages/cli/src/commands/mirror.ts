@@ -1,4 +1,4 @@
-/** `cairn mirror`: read replicas of names on the node that is asked. */
+/** `cairn mirror`: read replicas of names on one node. */
 import { resolve } from 'node:path'
 import type { Mirror, Promoted } from '@cairn/client'
 import { CairnError, given } from '@cairn/core'
@@ -12,44 +12,46 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addMirror(root: Command, program: Program): void {
   const mirror = root
     .command('mirror')
-    .summary('read replicas of names: add, ls, rm, promote')
+    .summary('manage read replicas of names: add, ls, rm, promote')
     .helpCommand(false)
   mirror
     .command('add')
     .argument('<NAME|OWNER/NAME>')
-    .summary('keep all of a name on this node too, and follow it')
+    .summary('keep a full, up-to-date copy of a name on this node')
     .description(
-      'The node fetches every block of what the name points to, beyond the copies kept anyway, and ' +
-        'follows each update. What it had whole stays until the next is whole. It serves reads. ' +
-        'With --auto the node is willing to do so once the name is read much by others, as many as the ' +
-        'reading is worth, and lets go of it all when that is over.'
+      'Copy every block of a name to this node, in addition to its normal replicas, and follow updates. ' +
+        'The mirror serves reads, and keeps each version until the next is complete. ' +
+        'With --auto, nodes mirror the name only while it is read heavily, as many as the load needs, ' +
+        'and drop their copies afterwards.'
     )
-    .option('--lag <TIME>', 'how far behind it wants to be at most (5s)', (text) => parseDuration(text))
-    .option('--auto', 'only while it is read much, and for a while after')
-    .option('--lease <TIME>', 'with --auto, how long after (10m)', (text) => parseDuration(text))
-    .option('--wait', 'until it has all of it')
+    .option('--lag <TIME>', 'target for the maximum lag (default: 5s)', (text) => parseDuration(text))
+    .option('--auto', 'mirror only while the name is read heavily')
+    .option('--lease <TIME>', 'with --auto: how long to keep the copy afterwards (default: 10m)', (text) =>
+      parseDuration(text)
+    )
+    .option('--wait', 'wait until the copy is complete')
     .action(act(program, add))
-  mirror.command('ls').summary('what this node mirrors, and how far behind').action(act(program, list))
+  mirror.command('ls').summary("list this node's mirrors and their lag").action(act(program, list))
   mirror
     .command('rm')
     .argument('<NAME|OWNER/NAME>')
-    .summary('stop mirroring a name, and free what only the mirror kept')
+    .summary('stop mirroring a name and free its space')
     .action(act(program, remove))
   mirror
     .command('promote')
     .argument('<NAME|OWNER/NAME>')
-    .summary('make a name of its own of what the mirror has')
+    .summary('turn a mirror into an independent name')
     .description(
-      "Makes of the mirror's last whole root a name that stands alone, owned by this node (or by --key), " +
-        'also while the old owner and every other member are away. Nobody but this node votes on it, until ' +
-        'cairn ref share. What the old name had beyond it is told, as far as this node knows it. ' +
-        'The mirror ends. With --network new what it has is copied into a new home instead, with a network ' +
-        'id, a secret and a key of its own; nothing in the old network changes, and the mirror goes on.'
+      "Turn the mirror's last complete version into an independent name owned by this node (or by --key). " +
+        'This works while every other node is offline. This node is the only voter until you run ' +
+        'cairn ref share. Known updates that the mirror lacks are listed, and the mirror ends. ' +
+        'With --network new, the data is copied to a new data directory with its own network id, secret ' +
+        'and key instead; the old network and the mirror are unchanged.'
     )
-    .option('--name <NEW>', 'what the new name is called (as the old one)')
-    .addOption(new Option('--network <new>', 'as a network of its own').choices(['new']))
-    .option('--to <HOME>', 'with --network new: the home of its first node, empty or not there yet')
-    .option('--capacity <SIZE>', 'with --network new: what that node may hold', (text) => parseSize(text))
+    .option('--name <NEW>', 'the new name (default: the old one)')
+    .addOption(new Option('--network <new>', 'create a separate network').choices(['new']))
+    .option('--to <HOME>', 'with --network new: an empty or new data directory for its first node')
+    .option('--capacity <SIZE>', 'with --network new: the capacity of that node', (text) => parseSize(text))
     .action(act(program, promote))
 }
 
@@ -64,8 +66,8 @@ async function promote(whole: Session, ref: string, command: Command): Promise<v
   const { out, signal, ...session } = whole
   const { name, network, to, capacity } = command.opts<PromoteFlags>()
   if ((network === undefined) !== (to === undefined)) {
-    throw new CairnError('BAD_REQUEST', '--network new and --to HOME go together', {
-      hint: 'a network of its own needs an empty home: --network new --to HOME'
+    throw new CairnError('BAD_REQUEST', '--network new and --to HOME must be used together', {
+      hint: 'a new network needs an empty data directory: --network new --to HOME'
     })
   }
   if (to !== undefined) return promoteApart(whole, { ref, name, home: resolve(to), capacity })
@@ -73,9 +75,9 @@ async function promote(whole: Session, ref: string, command: Command): Promise<v
   const made = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
   out.result({ ref: made.ref, from: made.from }, () => refLine(made.ref))
   const { owner, name: old, sequence, behind } = made.from
-  out.note(`stands alone, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
+  out.note(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
   for (const line of beyond(behind)) out.note(line)
-  out.note(`others vote on it again after: cairn ref share ${operand(made.ref.name)}`)
+  out.note(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
 }
 
 async function promoteApart(
@@ -105,17 +107,16 @@ async function promoteApart(
   out.note(`others join it with: cairn --home THEIRS join "$(${cairn} invite)"`)
 }
 
-/** What the old primary had beyond, as far as was known, and how far that goes. */
+/** Describes the primary's known updates that the mirror lacks, and how recent that knowledge is. */
 function beyond({ updates, ms, heardMs, beyond: roots, begun }: Promoted['behind']): string[] {
   const heard =
     heardMs === undefined
-      ? 'its voters were not heard since this node started: there may be more'
-      : `its voters were last heard ${duration(heardMs)} before: what came after that is not known`
-  if (updates === 0 && begun === 0) return ['nothing beyond it is known', heard]
-  const lines = [`not in it: ${plural(updates, 'update')}, the first seen ${duration(ms)} before`]
+      ? 'no contact with its voters since this node started: there may be more updates'
+      : `last contact with its voters was ${duration(heardMs)} ago: later updates are unknown`
+  if (updates === 0 && begun === 0) return ['no known update is missing', heard]
+  const lines = [`missing: ${plural(updates, 'update')}, the first seen ${duration(ms)} ago`]
   for (const { sequence, root } of roots) lines.push(`  ${sequence}  ${root?.toString() ?? '(removed)'}`)
-  if (begun > 0)
-    lines.push(`  and ${plural(begun, 'update')} begun that no majority is known to have acknowledged`)
+  if (begun > 0) lines.push(`  and ${plural(begun, 'proposal')} not known to have reached a quorum`)
   return [...lines, heard]
 }
 
@@ -129,7 +130,7 @@ interface AddOptions {
 async function add({ out, signal, ...session }: Session, ref: string, command: Command): Promise<void> {
   const { lag, lease, ...opts } = command.opts<AddOptions>()
   const { auto = false, wait } = opts
-  if (lease !== undefined && !auto) throw new CairnError('BAD_REQUEST', '--lease goes with --auto')
+  if (lease !== undefined && !auto) throw new CairnError('BAD_REQUEST', '--lease requires --auto')
   const { mirrors } = await session.client()
   let mirror = await mirrors.add(ref, { signal, auto, ...given({ lagMs: lag, leaseMs: lease }) })
   if (wait === true) {
@@ -138,12 +139,12 @@ async function add({ out, signal, ...session }: Session, ref: string, command: C
   }
   out.result(mirror, () => `${safe(mirror.name)}  ${held(mirror)}`)
   if (wait !== true && mirror.whole === undefined && !auto)
-    out.note('cairn mirror ls shows how far it has come')
+    out.note('check its progress with cairn mirror ls')
 }
 
 async function list({ out, signal, ...session }: Session): Promise<void> {
   const mirrors = await (await session.client()).mirrors.list({ signal })
-  if (mirrors.length === 0) return out.note('this node mirrors nothing: cairn mirror add NAME')
+  if (mirrors.length === 0) return out.note('No mirrors on this node. Add one: cairn mirror add NAME')
   const columns = ['NAME', '>SEQ', '>PRIMARY', '>LAG', '>UPDATES', '>BLOCKS', '>SIZE', 'STATE']
   await out.list(mirrors, columns, (one) => [
     safe(one.name),
@@ -159,16 +160,13 @@ async function list({ out, signal, ...session }: Session): Promise<void> {
 
 async function remove({ out, signal, ...session }: Session, ref: string): Promise<void> {
   const removed = await (await session.client()).mirrors.rm(ref, { signal })
-  out.result(removed, () => `${safe(removed.name)} is not mirrored here any more`)
+  out.result(removed, () => `${safe(removed.name)} is no longer mirrored here`)
 }
 
-/**
- * If the voters have not answered for this long, ms, a lag is told as of then. Three looks at the longest
- * wish.
- */
+/** Voter silence after which the lag is flagged as stale, ms: three polls at the longest interval. */
 const QUIET_MS = 45_000
 
-/** Whether nobody reads it so much. Then what an earlier life left of it is let go of, or is gone. */
+/** True for an automatic mirror without demand. Blocks from an earlier run are being dropped, or are gone. */
 function isIdle({ lease, whole, phase }: Mirror): boolean {
   return lease?.leftMs === 0 && whole === undefined && phase !== 'fetching'
 }
@@ -177,10 +175,10 @@ function doing(mirror: Mirror): string {
   const { phase, reason, fetching, lag, lease } = mirror
   const heard =
     lag.heardMs === undefined
-      ? ', its voters not heard yet'
-      : `, its voters not heard for ${duration(lag.heardMs)}`
+      ? ', no contact with its voters yet'
+      : `, no contact with its voters for ${duration(lag.heardMs)}`
   const quiet = lag.heardMs === undefined || lag.heardMs > QUIET_MS ? heard : ''
-  if (isIdle(mirror)) return 'waiting until it is read much'
+  if (isIdle(mirror)) return 'waiting for read demand'
   if (phase === 'resting') return `waiting to try again: ${safe(reason ?? '')}`
   if (phase === 'fetching' && fetching !== undefined) {
     return `fetching ${fetching.sequence}: ${plural(fetching.blocks, 'block')} (${size(fetching.bytes)})`
@@ -190,7 +188,7 @@ function doing(mirror: Mirror): string {
 
 function held(mirror: Mirror): string {
   const { whole, fetching } = mirror
-  if (isIdle(mirror)) return 'mirrored here once it is read much'
-  if (whole === undefined) return fetching === undefined ? 'nothing of it yet' : 'fetching'
-  return `${whole.sequence} whole: ${plural(whole.blocks, 'block')} (${size(whole.bytes)})`
+  if (isIdle(mirror)) return 'will be mirrored when it is read heavily'
+  if (whole === undefined) return fetching === undefined ? 'no data yet' : 'fetching'
+  return `${whole.sequence} complete: ${plural(whole.blocks, 'block')} (${size(whole.bytes)})`
 }

@@ -1,4 +1,4 @@
-/** Others that are called like a new name: whoever meant one of them hears of it at once. */
+/** Notice for a new name that another owner also has, in case the user meant that one. */
 import type { Client, Ref } from '@cairn/client'
 import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -12,6 +12,6 @@ export async function noteNamesakes(
   const all = await client.refs.list({ all: true, name })
   for (const other of all) {
     if (other.owner === owner) continue
-    out.note(`this is a new ${safe(name)}; there is another, of one node: ${other.owner}/${safe(name)}`)
+    out.note(`created a new ${safe(name)}; another owner has one too: ${other.owner}/${safe(name)}`)
   }
 }

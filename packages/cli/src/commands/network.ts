@@ -1,4 +1,4 @@
-/** `cairn network`: how many copies it keeps, and another number for one that runs. */
+/** `cairn network`: show the network, change its replication factor, or export its peers. */
 import { createInterface } from 'node:readline/promises'
 import { changeCopies } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -11,24 +11,30 @@ import { showRules } from '../session/seat-rules.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addNetwork(root: Command, program: Program): void {
-  const network = root.command('network').summary('how many copies it keeps: show, set').helpCommand(false)
-  network.command('show', { isDefault: true }).summary('what it is').action(act(program, show))
+  const network = root
+    .command('network')
+    .summary('show or configure the network: show, set, peers')
+    .helpCommand(false)
+  network
+    .command('show', { isDefault: true })
+    .summary("show the network's id, kind and replication factor")
+    .action(act(program, show))
   network
     .command('set')
     .argument('<KEY>', 'replicas')
-    .argument('<VALUE>', 'copies of every block')
-    .summary('keep another number of copies, of what is there and of what comes')
+    .argument('<VALUE>', 'number of copies of every block')
+    .summary('change the replication factor of existing and new data')
     .description(
-      'Tells what it costs, and asks. Then every name and pin wants so many copies, which are made or let ' +
-        'go of from then on: cairn status tells how far that is. Members of older versions go on with ' +
-        'the old number for what is put through them.'
+      'Show the cost and ask for confirmation, then change the replication factor of every name and pin. ' +
+        'Copies are added or dropped in the background; follow this with cairn status. Nodes of older ' +
+        'versions keep using the old factor for data written through them.'
     )
-    .option('--yes', 'do not ask')
-    .action(act(program, set, { again: 'the same command goes on from here' }))
+    .option('--yes', 'do not ask for confirmation')
+    .action(act(program, set, { again: 'run the same command again to resume' }))
   network
     .command('peers')
-    .summary('known members, as a file by which others join: cairn network peers > NAME.toml')
-    .option('--dns', 'as TXT records instead, for _dnsaddr.NAME in your zone')
+    .summary('print a peers file for joining: cairn network peers > NAME.toml')
+    .option('--dns', 'print TXT records for _dnsaddr.NAME instead')
     .action(act(program, peers))
 }
 
@@ -39,7 +45,7 @@ async function show(session: Session): Promise<void> {
   session.out.result({ ...network, members }, () => {
     const kind = network.rules === undefined ? (network.open ? 'open' : 'private') : 'public'
     const copies = plural(network.replicas, 'copy', 'copies')
-    const first = `${network.id}  ${kind}, ${copies} of every block, ${plural(members, 'member')} alive`
+    const first = `${network.id}  ${kind}, ${copies} of every block, ${plural(members, 'node')} online`
     return network.rules === undefined ? first : [first, ...showRules(network.rules)].join('\n  ')
   })
 }
@@ -49,8 +55,8 @@ async function peers({ client, out }: Session, command: Command): Promise<void> 
   const { parseInvite } = await import('@cairn/node')
   const { secret, addresses, ...known } = parseInvite(await (await client()).invite())
   if (secret !== undefined) {
-    throw new CairnError('FORBIDDEN', 'this network is private: addresses of its members let nobody in', {
-      hint: 'cairn invite prints what does, for one whom you trust'
+    throw new CairnError('FORBIDDEN', 'this network is private: addresses alone are not enough to join', {
+      hint: 'give people you trust the output of cairn invite'
     })
   }
   const file = { members: addresses, ...known }
@@ -67,8 +73,8 @@ async function peers({ client, out }: Session, command: Command): Promise<void> 
 async function set(session: Session, key: string, text: string, command: Command): Promise<void> {
   const { out, signal } = session
   if (key !== 'replicas') {
-    throw new CairnError('BAD_REQUEST', `a network has no setting "${safe(key)}"`, {
-      hint: 'cairn network set replicas 2 · settings of a node: cairn config show'
+    throw new CairnError('BAD_REQUEST', `unknown network setting "${safe(key)}"`, {
+      hint: 'cairn network set replicas 2 · for node settings: cairn config show'
     })
   }
   const replicas = parseReplicas(text)
@@ -81,43 +87,43 @@ async function set(session: Session, key: string, text: string, command: Command
   out.result({ replicas, changed, others }, () => {
     return `${plural(replicas, 'copy', 'copies')} of every block; ${plural(changed, 'name')} changed`
   })
-  for (const name of others) out.warn(`${safe(name)} has a key of its own: only its owner can change it`)
-  out.note('the copies follow by themselves: cairn status')
+  for (const name of others) out.warn(`${safe(name)} was not changed: it is signed with its owner's key`)
+  out.note('Copies are adjusted in the background; see cairn status.')
 }
 
-/** The cost in words: what the members' disks hold more or less, and what would be missing. */
+/** Describes the change in disk usage and fault tolerance. */
 async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: number): Promise<string> {
   const [{ network }, { bytes }, peers] = await Promise.all([client.node(), client.status(), client.peers()])
   const alive = peers.filter(({ state }) => state === 'alive')
   const more = replicas - network.replicas
   const room = alive.reduce((sum, { capacity }) => sum + capacity, 0)
   const lines = [
-    `${plural(replicas, 'copy', 'copies')} of every block, in the place of ${network.replicas}.`,
+    `${plural(replicas, 'copy', 'copies')} of every block instead of ${network.replicas}.`,
     more >= 0
-      ? `The members' disks take some ${size(more * bytes)} more, of ${size(room)} that they offer in all.`
-      : `The members' disks hold some ${size(-more * bytes)} less, and ${lossText(replicas)}.`
+      ? `This uses about ${size(more * bytes)} more, of a total capacity of ${size(room)}.`
+      : `This frees about ${size(-more * bytes)}, and ${lossText(replicas)}.`
   ]
   if (alive.length < replicas) {
-    lines.push(`Only ${plural(alive.length, 'member')} can hold one now: the rest waits for others to join.`)
+    lines.push(`Only ${plural(alive.length, 'node')} online: the other copies wait for more nodes.`)
   }
   return lines.join('\n')
 }
 
 function lossText(replicas: number): string {
-  return replicas === 1 ? 'the loss of any one loses data' : `${replicas} lost at once can lose data`
+  return replicas === 1 ? 'losing any one node loses data' : `losing ${replicas} nodes at once can lose data`
 }
 
-/** @throws CairnError BAD_REQUEST where nobody can answer, or the answer is no */
+/** @throws CairnError BAD_REQUEST if there is no terminal, or the answer is no */
 async function ask({ out, signal }: Session, cost: string): Promise<void> {
   const { stdin, stderr } = out.streams
   if (stdin.isTTY !== true || out.json) {
     throw new CairnError('BAD_REQUEST', `this must be confirmed: ${cost.replaceAll('\n', ' ')}`, {
-      hint: 'the same with --yes'
+      hint: 'run it again with --yes'
     })
   }
   const lines = createInterface({ input: stdin, output: stderr })
   try {
-    const answer = await lines.question(`${cost}\nGo on? [y/N] `, { signal })
+    const answer = await lines.question(`${cost}\nContinue? [y/N] `, { signal })
     if (!/^y(es)?$/i.test(answer.trim())) throw new CairnError('BAD_REQUEST', 'nothing was changed')
   } finally {
     lines.close()

@@ -1,4 +1,4 @@
-/** `cairn open`: the page of the node in a browser, signed in. */
+/** `cairn open`: open the node's web UI with a single-use sign-in link. */
 import { spawn } from 'node:child_process'
 import type { Command } from 'commander'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -6,12 +6,12 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addOpen(root: Command, program: Program): void {
   root
     .command('open')
-    .summary('see the network in a browser: how safe all is, files, machines')
+    .summary('open the web UI in a browser')
     .description(
-      'Opens the page of the node and prints its address, which signs one browser in, once, within an ' +
-        'hour. Without that the page asks for a token where one is needed.'
+      "Open the node's web UI and print a sign-in link, valid for one browser for one hour. " +
+        'Without the link, the web UI asks for a token when it needs one.'
     )
-    .option('--no-browser', 'only print the address')
+    .option('--no-browser', 'only print the link')
     .action(act(program, open))
 }
 
@@ -20,10 +20,10 @@ async function open(session: Session, command: Command): Promise<void> {
   const url = await (await session.firstClient()).page()
   out.result({ url }, () => url)
   if (command.opts<{ browser: boolean }>().browser && !(await startBrowser(url)))
-    out.note('No browser could be started here: open the address in one.')
+    out.note('Could not start a browser. Open the link above in one.')
 }
 
-/** The program by which each system opens an address in the browser that its user chose. */
+/** Each platform's command for opening a URL in the default browser. */
 const OPENERS: Partial<Record<NodeJS.Platform, readonly string[]>> = {
   darwin: ['open'],
   win32: ['rundll32', 'url.dll,FileProtocolHandler']
@@ -33,7 +33,7 @@ const OPENERS: Partial<Record<NodeJS.Platform, readonly string[]>> = {
 function startBrowser(url: string): Promise<boolean> {
   const [command = '', ...args] = OPENERS[process.platform] ?? ['xdg-open']
   const hasScreen = process.platform in OPENERS || process.env.DISPLAY || process.env.WAYLAND_DISPLAY
-  if (!hasScreen) return Promise.resolve(false) // a text browser would take the terminal
+  if (!hasScreen) return Promise.resolve(false) // a text browser would take over the terminal
   return new Promise((resolve) => {
     const child = spawn(command, [...args, url], { detached: true, stdio: 'ignore' })
     child.once('error', () => resolve(false))

@@ -1,4 +1,4 @@
-/** Options that several commands share, and how they become the plan of a node. */
+/** Options shared by several commands, and their conversion to a `NodePlan`. */
 
 import { given, LIFETIME_MAX_MS } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -32,85 +32,83 @@ export interface StartOptions extends RuleFlags {
   new?: boolean
 }
 
-/** Which entries of a directory are taken, and what of them: the same for all that make a tree. */
+/** File selection options of every command that builds a tree. */
 export function treeFlags(command: Command): Command {
   return command
-    .option('--hidden', 'take hidden files too')
+    .option('--hidden', 'include hidden files')
     .option(
       '--exclude <PATTERN>',
-      'leave out what matches, as a line of .gitignore; again for more (also: .cairnignore files)',
+      'exclude paths that match a .gitignore pattern (repeatable; see also .cairnignore files)',
       collect
     )
-    .option('--preserve', 'keep modes and times, too: the CID is another than without')
+    .option('--preserve', 'store modes and modification times (changes the CID)')
 }
 
-/** An option that a variable stands for, too. */
+/** An option that can also be set by its `CAIRN_…` environment variable. */
 export function settable(flags: string, about: string, parse: (text: string) => unknown = String): Option {
   const name = /^--([\w-]+)/.exec(flags)?.[1] ?? ''
   return new Option(flags, about).env(variableOf(name)).argParser((text) => parse(text))
 }
 
 export function replicasOption(): Option {
-  return settable('--replicas <N>', 'copies of every block', parseReplicas)
+  return settable('--replicas <N>', 'number of copies of every block', parseReplicas)
 }
 
 /** The options that `start` and `join` have in common. */
 export function nodeFlags(command: Command): Command {
   return command
-    .option('-d, --detach', 'return once it is up; it outlives the terminal, and cairn stop ends it')
+    .option('-d, --detach', 'run in the background until cairn stop')
     .option(
       '--listen <ADDRESS>',
-      'where members reach it, e.g. 0.0.0.0:4001; again for more (loopback)',
+      'address for other nodes, e.g. 0.0.0.0:4001 (repeatable; default: loopback)',
       (text, all) => collect(parseListen(text), all as unknown as string[] | undefined)
     )
+    .addOption(settable('--bulk-port <PORT>', 'port for block transfers (default: any free port)', parsePort))
+    .addOption(settable('--port <PORT>', 'HTTP port (default: 7401, or any free port)', parsePort))
     .addOption(
-      settable('--bulk-port <PORT>', 'where members send each other blocks (any free one)', parsePort)
+      settable('--host <ADDRESS>', 'address of the HTTP API and web UI (default: 127.0.0.1)', parseHost)
     )
-    .addOption(settable('--port <PORT>', 'of the HTTP interface (7401, or any free one)', parsePort))
-    .addOption(
-      settable('--host <ADDRESS>', 'of the HTTP interface; others reach it there (127.0.0.1)', parseHost)
-    )
-    .option('--free-reads', 'whoever reaches the HTTP interface may read without the token')
+    .option('--free-reads', 'allow reads over HTTP without a token')
     .option(
       '--origin <ORIGIN>',
-      'pages there may call this node, e.g. https://app.example; again for more (also: cairn origin add)',
+      'allow requests from this web origin, e.g. https://app.example (repeatable)',
       collect
     )
-    .option('--s3', 'serve the names as S3 buckets, too')
-    .addOption(settable('--s3-port <PORT>', 'of S3 (7480, or any free one)', parsePort))
+    .option('--s3', 'also serve the S3 API')
+    .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
     .addOption(
       settable(
         '--files [ADDRESS]',
-        'serve files by URL, here or at e.g. 0.0.0.0:7490 (127.0.0.1:7490)',
+        'serve unencrypted files by URL, without a token (default: 127.0.0.1:7490)',
         parseFilesAddress
       ).preset('true')
     )
     .addOption(
       settable(
         '--capacity <SIZE>',
-        'at most so much of the disk, e.g. 200GB (half of what is free)',
+        'disk space limit, e.g. 200GB (default: half of the free space)',
         parseSize
       )
     )
     .option(
       '--lend <SIZE/TIME>',
-      'at most so much of the line to others, e.g. 50GB/day, 5GB/hour; again for both (what they ask for)',
+      'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable; default: no limit)',
       (text, before) => ({ ...(before as unknown as LendingLimits | undefined), ...parseLending([text]) })
     )
-    .addOption(settable('--zone <ZONE>', 'what fails together: a house, a rack'))
-    .addOption(settable('--name <NAME>', 'what people call it (two words of its own)'))
-    .option('--new', 'make a new node here even where the disk of the one before is not mounted')
-    .option('--mdns', 'find members on the local network, and be found')
-    .option('--local', 'a public network on this machine or in this house: use private addresses')
+    .addOption(settable('--zone <ZONE>', 'failure domain, e.g. a building or rack'))
+    .addOption(settable('--name <NAME>', 'node name (default: two generated words)'))
+    .option('--new', "create a new node even if the previous node's disk is not mounted")
+    .option('--mdns', 'discover nodes on the local network')
+    .option('--local', 'allow private addresses in a public network')
     .addOption(
       settable(
         '--repair-delay <TIME>',
-        'before this node repairs a block that lacks one copy (15s)',
+        'delay before repairing a block that lacks one copy (default: 15s)',
         parseDuration
       )
     )
     .addOption(
-      new Option('--while-pid <PID>', 'stop when that process ends')
+      new Option('--while-pid <PID>', 'stop when this process exits')
         .argParser((text) => parseCount(text, 'a process id', { least: 1, most: PID_MAX }))
         .hideHelp()
     )
@@ -121,7 +119,7 @@ export const PLANNED = [
   ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3', 's3Port', 'encrypt'] as const)
 ]
 
-/** The parts of the plan that a later start needs too. */
+/** The options that apply to every start, not only the first. */
 export async function nodePlan(session: Session, command: Command): Promise<NodePlan> {
   const { whilePid, new: anew, local } = command.opts<StartOptions>()
   const plan: Record<string, unknown> = { home: session.home, whilePid, anew, local }
@@ -142,7 +140,7 @@ export async function creation(session: Session, command: Command): Promise<Pick
 
 export const KEEP_MAX = 16
 
-const OF_NAMES = 'how long the name keeps it, from each update on, e.g. 30d; 0: without end'
+const OF_NAMES = 'expire this long after the last update, e.g. 30d; 0 for never'
 
 export function lifetimeOption(about = OF_NAMES): Option {
   return new Option('--lifetime <TIME>', about).argParser((text) =>
@@ -151,7 +149,7 @@ export function lifetimeOption(about = OF_NAMES): Option {
 }
 
 export function keepOption(): Option {
-  return new Option('--keep <K>', 'how many earlier states the name keeps (1)').argParser((text) =>
-    parseCount(text, 'a number of roots', { least: 0, most: KEEP_MAX })
+  return new Option('--keep <K>', 'number of earlier states to keep (default: 1)').argParser((text) =>
+    parseCount(text, 'a number of states', { least: 0, most: KEEP_MAX })
   )
 }

@@ -1,4 +1,4 @@
-/** `cairn origin`: pages of other servers that may use the HTTP interface of this node. */
+/** `cairn origin`: the CORS allow list of a node's HTTP API. */
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -6,20 +6,20 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addOrigin(root: Command, program: Program): void {
   const origin = root
     .command('origin')
-    .summary('pages of other servers that may call this node: add, ls, rm')
+    .summary('manage allowed web origins (CORS): add, ls, rm')
     .description(
-      'A browser lets a page call this node only if the origin of the page is let in: by this command, by ' +
-        '`cairn start --origin`, or by `origin` in cairn.toml. It may then read without a token what every ' +
-        'program on this machine may; for more it needs a token.'
+      'A web page can call this node only if its origin is allowed: by this command, by ' +
+        '`cairn start --origin`, or by `origin` in cairn.toml. It can read what local programs can ' +
+        'read without a token; everything else needs a token.'
     )
     .helpCommand(false)
   origin
     .command('add')
-    .argument('<ORIGIN>', 'as https://app.example or http://localhost:5173')
-    .summary('let the pages of an origin in, from now on')
+    .argument('<ORIGIN>', 'e.g. https://app.example or http://localhost:5173')
+    .summary('allow an origin')
     .action(act(program, addOne))
-  origin.command('ls').summary('those that this command let in').action(act(program, list))
-  origin.command('rm').argument('<ORIGIN>').summary('let them in no more').action(act(program, remove))
+  origin.command('ls').summary('list the origins added by this command').action(act(program, list))
+  origin.command('rm').argument('<ORIGIN>').summary('remove an origin').action(act(program, remove))
 }
 
 async function addOne(session: Session, text: string): Promise<void> {
@@ -28,14 +28,14 @@ async function addOne(session: Session, text: string): Promise<void> {
   const origin = await client.origins.add(text, { signal })
   out.result({ origin }, () => origin)
   const { name } = await client.node()
-  out.note(`Its pages may call ${safe(name)}, and no other node.`)
+  out.note(`Its pages may now call ${safe(name)}. Other nodes are unchanged.`)
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const origins = await (await session.firstClient()).origins.list({ signal })
   for (const origin of origins) out.result({ origin }, () => origin)
-  if (origins.length === 0) out.note('none: cairn origin add https://app.example')
+  if (origins.length === 0) out.note('No origins. Add one: cairn origin add https://app.example')
 }
 
 async function remove(session: Session, origin: string): Promise<void> {

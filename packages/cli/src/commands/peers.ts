@@ -1,4 +1,4 @@
-/** `cairn peers`: the members as this node sees them. */
+/** `cairn peers`: the membership list of one node. */
 import type { AuditState, PeerInfo } from '@cairn/client'
 import type { Command } from 'commander'
 import { faultText } from '../output/event-log.ts'
@@ -6,7 +6,7 @@ import { safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addPeers(root: Command, program: Program): void {
-  root.command('peers').summary('the members, as this node sees them').action(act(program, peers))
+  root.command('peers').summary('list the nodes of the network').action(act(program, peers))
 }
 
 async function peers(session: Session): Promise<void> {
@@ -27,7 +27,7 @@ async function peers(session: Session): Promise<void> {
   if (!out.json) for (const fault of seen.flatMap(faultOf)) out.result({}, () => fault)
 }
 
-/** How many ranges it proved, of those that it was asked for, in the audits of this node. */
+/** Audit challenges from this node that the peer passed, out of those it answered. */
 function provedText(audit: AuditState | undefined): string {
   if (audit === undefined) return '-'
   const { proven, absent, wrong } = audit
@@ -37,5 +37,7 @@ function provedText(audit: AuditState | undefined): string {
 function faultOf({ name, id, audit }: PeerInfo): string[] {
   if (audit?.fault === undefined) return []
   const { kind, cid } = audit.fault
-  return [`! ${safe(name ?? id)} ${faultText(kind)} ${cid}: its copies are not counted, others hold them too`]
+  return [
+    `! ${safe(name ?? id)} ${faultText(kind)} ${cid}: its copies are not counted; other nodes hold them`
+  ]
 }

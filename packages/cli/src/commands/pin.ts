@@ -1,4 +1,4 @@
-/** `cairn pin`: content that is kept by its CID, and for how long. */
+/** `cairn pin`: retain content by CID, optionally for a limited time. */
 import { CairnError, given, isRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
@@ -8,17 +8,17 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { lifetimeOption } from './options.ts'
 
 export function addPin(root: Command, program: Program): void {
-  const pin = root.command('pin').summary('what is kept: add, ls, rm').helpCommand(false)
+  const pin = root.command('pin').summary('retain content by CID: add, ls, rm').helpCommand(false)
   pin
     .command('add')
     .argument('<CID|NAME[/PATH]>')
-    .summary('keep what is stored already, or change how')
-    .option('--replicas <N>', 'copies of it', parseReplicas)
-    .addOption(lifetimeOption('how long it is kept, e.g. 30d; 0: without end'))
-    .option('--title <TEXT>', 'what it is called in lists')
+    .summary('pin stored content, or change a pin')
+    .option('--replicas <N>', 'number of copies', parseReplicas)
+    .addOption(lifetimeOption('expire after this time, e.g. 30d; 0 for never'))
+    .option('--title <TEXT>', 'label to show in lists')
     .action(act(program, addOne))
-  pin.command('ls').summary('what is kept').action(act(program, listPins))
-  removalFlags(pin.command('rm').argument('<CID|NAME[/PATH]>').summary('keep it no longer')).action(
+  pin.command('ls').summary('list pins').action(act(program, listPins))
+  removalFlags(pin.command('rm').argument('<CID|NAME[/PATH]>').summary('remove a pin')).action(
     act(program, removePin)
   )
 }
@@ -30,8 +30,8 @@ export interface RemovalFlags {
 
 export function removalFlags(command: Command): Command {
   return command
-    .option('--title <TEXT>', 'the pin with this title; each title keeps the content by itself')
-    .option('--all', 'all its pins, whoever made them')
+    .option('--title <TEXT>', 'remove the pin with this title (each title is a separate pin)')
+    .option('--all', 'remove every pin of the content, whoever made it')
 }
 
 async function addOne(session: Session, what: string, command: Command): Promise<void> {
@@ -63,7 +63,7 @@ export async function listPins(session: Session): Promise<void> {
     `${duration(Math.max(0, Date.now() - pin.createdMs))} ago`,
     pin.root.toString()
   ])
-  if (listed === 0) out.note('nothing is pinned yet: cairn put PATH')
+  if (listed === 0) out.note('Nothing is pinned yet. Add data: cairn put PATH')
 }
 
 async function removePin(session: Session, what: string, command: Command): Promise<void> {
@@ -73,10 +73,10 @@ async function removePin(session: Session, what: string, command: Command): Prom
   try {
     await client.pins.rm(cid, { ...given({ name: title }), all: all === true })
   } catch (error) {
-    // What a name keeps is no pin: whoever means the name is told how that goes.
+    // A name is not a pin: point the user to the command that removes names.
     if (!CairnError.is(error, 'NOT_FOUND') || !isRefName(what) || what === `${cid}`) throw error
     throw new CairnError('NOT_FOUND', error.message, {
-      hint: `the name itself goes with: cairn rm ${operand(what)}`
+      hint: `to remove the name: cairn rm ${operand(what)}`
     })
   }
   session.out.result({ removed: cid.toString() }, () => `no longer pinned: ${cid}`)

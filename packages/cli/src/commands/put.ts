@@ -1,4 +1,4 @@
-/** `cairn put`: a file, a directory or stdin is kept on N members, and the command says when it is. */
+/** `cairn put`: store a file, a directory or stdin, and wait for the holders' receipts. */
 
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
@@ -40,45 +40,53 @@ export interface PutFlags extends SelectionFlags {
   replicas?: number
 }
 
-/** How many different reasons are told for blocks that are short. */
+/** The most distinct reasons printed for under-replicated blocks. */
 const REASONS_MAX = 3
+/** The node's generic reason, which adds nothing to the warning. */
 const WAITING = 'waiting for a member'
+const CATCH_UP = 'The missing copies are made automatically once more nodes are available; see cairn status.'
 
 export function addPut(root: Command, program: Program): void {
   const command = root
     .command('put')
     .argument('<PATH|->', 'a file, a directory, or - for stdin')
-    .summary('keep a file, a directory or stdin on N members')
+    .summary('store a file, a directory or stdin')
     .description(
-      'Keeps a file, a directory or stdin on N members and waits for their receipts. Prints the CID that ' +
-        'gets it back. The same command again resumes: what is held already is not sent again.'
+      'Store a file, a directory or stdin on N nodes, wait for their receipts, and print the CID. ' +
+        'Run the command again to resume: blocks that are already stored are not sent again.'
     )
     .addOption(replicasOption())
     .addOption(
-      new Option('--ack <WHOM>', 'wait for the receipts of: all, quorum, one')
+      new Option('--ack <WHOM>', 'copies to wait for: all, quorum or one')
         .default('all', 'all')
         .argParser((text) => parseAck(text))
     )
     .option('--hash <NAME>', 'sha2-256 (default), sha2-512 or blake3', (text) => parseHash(text))
     .option(
       '--digests <LIST>',
-      'kept of every file: all (default), none, or some of md5,sha1,sha256,sha512',
+      'digests to store per file: all (default), none, or some of md5,sha1,sha256,sha512',
       (text) => parseDigestNames(text)
     )
     .option(
       '--expect <DIGEST|@SUMS>',
-      'pin nothing unless it is that: sha256:…, md5:…, or a file of checksums'
+      'fail unless the data matches this digest (sha256:…, md5:…) or checksum file'
     )
-    .option('--encrypt', 'no node can read it: only who has the secret of this home (see cairn key phrase)')
-    .option('--no-encrypt', 'every member can read it, whatever cairn.toml says; strangers, too')
-    .option('--receipts <FILE>', 'add what the holders signed to FILE (see cairn receipts check)')
-    .option('--name <NAME>', 'this name points to it and keeps it, in the place of a pin', parseName)
-    .option('--no-cache', 'with --name: read and offer every file, also those that look unchanged')
+    .option(
+      '--encrypt',
+      'encrypt on this machine; later puts under the name stay encrypted (see cairn key phrase)'
+    )
+    .option('--no-encrypt', 'store unencrypted, readable by every node, even if the name was encrypted')
+    .option('--receipts <FILE>', 'append the signed receipts to FILE (see cairn receipts check)')
+    .option('--name <NAME>', 'store under this name, which all nodes share, instead of a pin', parseName)
+    .option('--no-cache', 'with --name: also read files that look unchanged')
     .addOption(keepOption())
     .addOption(lifetimeOption())
-    .option('-Q, --only-cid', 'print the CID and nothing else')
-    .option('--strict', 'keep nothing if a file vanishes, changes or can not be read (else: exit code 10)')
-  treeFlags(command).action(act(program, put, { again: 'the same command goes on from here' }))
+    .option('-Q, --only-cid', 'print only the CID')
+    .option(
+      '--strict',
+      'fail if a file vanishes, changes or is unreadable (default: skip it and exit with 10)'
+    )
+  treeFlags(command).action(act(program, put, { again: 'run the same command again to resume' }))
 }
 
 async function put(session: Session, path: string, command: Command): Promise<number> {
@@ -135,7 +143,7 @@ interface Begin {
 }
 
 interface Begun {
-  /** The name of the pin. That of a directory ends with a slash. */
+  /** The pin's label. A directory's ends with a slash. */
   name: string | undefined
   upload: Put
   total: Promise<number | undefined>
@@ -182,7 +190,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   })
   const update = given({ onFile: cache?.onFile, kept })
   const { hidden = false, exclude = [] } = flags
-  // measured beside the upload: on a large tree that takes a while, and nothing waits for it
+  // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.
   const total = session.out.live.isSeen
     ? measure(path, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
     : Promise.resolve(undefined)
@@ -190,8 +198,8 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
 }
 
 /**
- * The cache of a name's files: the name keeps what is not sent again. There is none if digests are expected,
- * because these are computed.
+ * The stat cache, used only with a name, which retains the blocks that are not sent again. `--expect`
+ * disables it, because digests must then be computed.
  */
 async function cacheFor(session: Session, flags: PutFlags, path: string): Promise<StatCache | undefined> {
   const { name, expect, digests = ['all'], hash = 'sha2-256', preserve } = flags
@@ -231,7 +239,7 @@ interface Report {
   name: string | undefined
   result: PutResult
   tookMs: number
-  /** The ref that points to it now. */
+  /** The updated ref. */
   named: RefWithReceipts | undefined
   cache: StatCache | undefined
   taken: FileSelection
@@ -269,27 +277,27 @@ function report(out: Output, { ack, onlyCid, lifetime, keep }: PutFlags, about: 
     if (blocks > 0) out.note(out.prose('dim', pace))
     if (same.files > 0) out.note(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
     if (named !== undefined) out.note(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
-    // a name that begins with a dash would be taken for an option, and not all shells can write a line break
+    // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
     const what = named === undefined || name === undefined || /^-|\p{Cc}/u.test(name) ? cid : quoted(name)
     const how = path === '-' ? `cat ${what}` : `get ${what} -o ${quoted(basename(resolve(path)))}`
-    out.note(`Get it back: cairn ${how}`)
+    out.note(`Restore with: cairn ${how}`)
   }
   if (taken.unread.length > 0) return EXIT.incomplete
-  // With --ack, fewer receipts were asked for: so a short put is no failure.
+  // With --ack quorum or one, missing replicas are expected and are not a failure.
   return isShort && ack === 'all' ? EXIT.underReplicated : EXIT.ok
 }
 
-/** Says that what only names have was asked for in vain. */
+/** Warns of options that have no effect without `--name`. */
 function warnOfNames(
   out: Output,
   cid: string,
   { lifetime, keep }: Pick<PutFlags, 'lifetime' | 'keep'>
 ): void {
   if (lifetime !== undefined && lifetime > 0) {
-    const how = `for a time only: cairn pin add ${cid} --lifetime TIME`
-    out.warn(`--lifetime is of names: without --name this is kept without end\n  ${how}`)
+    const how = `To make it expire: cairn pin add ${cid} --lifetime TIME`
+    out.warn(`--lifetime has no effect without --name; this pin never expires\n  ${how}`)
   }
-  if (keep !== undefined) out.warn('--keep is of names: without --name there are no earlier states')
+  if (keep !== undefined) out.warn('--keep has no effect without --name')
 }
 
 /** `bafy…  photos/  1.2 GB  3/3 replicas (amber-fox, iron-owl, salt-elk)`. */
@@ -308,10 +316,10 @@ function resultLine(out: Output, result: PutResult, name: string | undefined): s
 
 function shortText({ replicas, wanted, short }: PutResult, ack: string): string {
   if (ack !== 'all')
-    return `${replicas} of ${wanted} copies confirmed, as --ack ${ack} asked; the rest follows by itself`
+    return `${replicas} of ${wanted} copies confirmed (--ack ${ack}); the rest follow in the background`
   const reasons = [...new Set(short.map(({ reason }) => reason))]
     .filter((reason) => reason !== WAITING)
     .slice(0, REASONS_MAX)
   const why = reasons.length === 0 ? '' : ` (${safe(reasons.join('; '))})`
-  return `${replicas} of ${wanted}, ${WAITING}${why}\n  it heals by itself when one comes: cairn invite`
+  return `stored with only ${replicas} of ${wanted} copies${why}\n  ${CATCH_UP}`
 }

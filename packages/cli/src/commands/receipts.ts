@@ -1,4 +1,4 @@
-/** `cairn receipts check`: what holders signed when it was put, checked without a node. */
+/** `cairn receipts check`: offline verification of the holders' signed receipts. */
 import { keyOf, parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -7,19 +7,22 @@ import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-/** How many bad lines are named. */
+/** The most invalid lines reported individually. */
 const BAD_NAMED_MAX = 5
 
 export function addReceipts(root: Command, program: Program): void {
-  const receipts = root.command('receipts').summary('what holders signed: check').helpCommand(false)
+  const receipts = root
+    .command('receipts')
+    .summary('verify signed storage receipts: check')
+    .helpCommand(false)
   receipts
     .command('check')
-    .argument('<FILE>', 'as cairn put --receipts wrote it')
-    .argument('[CID]', 'only those for this block')
-    .summary('who signed to hold what, and when (offline)')
+    .argument('<FILE>', 'a file written by cairn put --receipts')
+    .argument('[CID]', 'check only the receipts for this block')
+    .summary('show who signed for which blocks, and when (offline)')
     .description(
-      'Checks signatures and says who signed to hold how many blocks, and when. It asks nobody: a receipt ' +
-        'says that the block was held then. What is held now: cairn status CID.'
+      'Verify the signatures and show how many blocks each node signed for, and when. A receipt proves ' +
+        'only that the block was stored at that time. For the current state, use cairn status CID.'
     )
     .action(act(program, check))
 }
@@ -30,9 +33,9 @@ async function check({ out }: Session, file: string, cid: string | undefined): P
   if (holders.length === 0 && bad.length === 0) {
     throw new CairnError(
       'NOT_FOUND',
-      cid === undefined ? 'no receipt in it' : `no receipt for ${cid} in it`,
+      cid === undefined ? 'the file contains no receipt' : `the file contains no receipt for ${cid}`,
       {
-        hint: 'receipts are for the blocks that a put sent; of a directory its own block, not all below it'
+        hint: "receipts cover the blocks that a put sent; a directory's CID matches only its own block"
       }
     )
   }
@@ -41,9 +44,9 @@ async function check({ out }: Session, file: string, cid: string | undefined): P
   })
   out.result({ holders: dated, bad }, () => (holders.length === 0 ? 'no receipt is valid' : tableOf(holders)))
   for (const { line, reason } of bad.slice(0, BAD_NAMED_MAX))
-    out.warn(`line ${line} proves nothing: ${safe(reason)}`)
+    out.warn(`line ${line} is invalid: ${safe(reason)}`)
   if (bad.length > BAD_NAMED_MAX) out.warn(`and ${plural(bad.length - BAD_NAMED_MAX, 'line')} more`)
-  if (holders.length > 0) out.note('Held then, by their own clocks and signatures.')
+  if (holders.length > 0) out.note("Times are from each holder's own clock.")
   return bad.length > 0 ? EXIT.integrity : EXIT.ok
 }
 

@@ -1,4 +1,4 @@
-/** `cairn ref log|diff|rollback`: what a name pointed to before, what changed, and back again. */
+/** `cairn ref log|diff|rollback`: the history of a name. */
 import { type Client, type RefState, rootsKept } from '@cairn/client'
 import { CairnError, isSpared } from '@cairn/core'
 import type { Command } from 'commander'
@@ -8,20 +8,20 @@ import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
-  ref.command('log').argument('<NAME>').summary('what it pointed to before').action(act(program, log))
+  ref.command('log').argument('<NAME>').summary('show the history of a name').action(act(program, log))
   ref
     .command('diff')
     .argument('<NAME[@SEQ]>')
-    .argument('[NAME[@SEQ]|CID]', 'what to compare with (what it points to now)')
-    .summary('files that changed, since the one before or any other')
+    .argument('[NAME[@SEQ]|CID]', 'state to compare with (default: the current one)')
+    .summary('list the files that differ between two states')
     .action(act(program, diff))
   ref
     .command('rollback')
     .argument('<NAME>')
-    .argument('[SEQ]', 'the sequence to go back to (the one before)', (text) =>
-      parseCount(text, 'a sequence', { least: 1, most: Number.MAX_SAFE_INTEGER })
+    .argument('[SEQ]', 'sequence number to restore (default: the previous state)', (text) =>
+      parseCount(text, 'a sequence number', { least: 1, most: Number.MAX_SAFE_INTEGER })
     )
-    .summary('go back to what it had before, as a new update')
+    .summary('restore an earlier state as a new update')
     .action(act(program, rollback))
 }
 
@@ -39,9 +39,9 @@ async function log({ out, signal, ...session }: Session, name: string): Promise<
     what
   })
   const entries = [
-    ...found.rivals.map((one) => told(one, 'begun, acknowledged by no majority')),
+    ...found.rivals.map((one) => told(one, 'proposed, no quorum')),
     told(found, 'now'),
-    ...found.forks.map((one) => told(one, 'a fork, acknowledged too')),
+    ...found.forks.map((one) => told(one, 'fork, also acknowledged')),
     ...found.history.map((past) =>
       told(past, spared.get(`${past.root}`) ?? (kept.has(`${past.root}`) ? 'kept' : 'not kept'))
     )
@@ -74,7 +74,7 @@ async function diff(
   out.note(plural(changes, 'change'))
 }
 
-/** What it pointed to before this: another N or lifetime is an update, too, and to the same root. */
+/** The previous distinct root. Changing the replication factor or lifetime is also an update. */
 function before({ root, history }: RefState): RefState['history'][0] | undefined {
   return history.find((past) => past.root?.toString() !== root?.toString())
 }
@@ -88,7 +88,7 @@ function rootBefore(found: RefState): string {
   return last.root.toString()
 }
 
-/** Files and links by path; a directory differs where something in it does. */
+/** CIDs of files and symlinks by path. Directories differ only through their contents. */
 async function tree(client: Client, where: string, signal: AbortSignal): Promise<Map<string, string>> {
   const found = new Map<string, string>()
   for await (const entry of client.walk(where, { signal })) {
@@ -108,7 +108,7 @@ async function rollback(
   if (to?.root === undefined) {
     throw new CairnError(
       'NOT_FOUND',
-      `${name} has nothing earlier to go back to${sequence ? ` at ${sequence}` : ''}`,
+      `${name} has no earlier state${sequence ? ` at sequence ${sequence}` : ''}`,
       {
         hint: `cairn ref log ${operand(name)}`
       }
@@ -116,5 +116,5 @@ async function rollback(
   }
   const set = await refs.set(name, to.root, { ifSequence: now.sequence, signal })
   out.result(set, () => refLine(set))
-  out.note(`as ${to.sequence} was; ${acknowledgedBy(set.receipts)}`)
+  out.note(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
 }

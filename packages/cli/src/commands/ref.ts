@@ -1,4 +1,4 @@
-/** `cairn ref`: names that live. What a name points to, who acknowledged that, and how it came to be. */
+/** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
 import { CairnError, given } from '@cairn/core'
@@ -14,7 +14,7 @@ import { addRefHistory } from './ref-history.ts'
 export function addRef(root: Command, program: Program): void {
   const ref = root
     .command('ref')
-    .summary('names that live: set, get, ls, rm, log, watch, diff, rollback, share, recover')
+    .summary('manage names: set, get, ls, rm, log, diff, rollback, …')
     .helpCommand(false)
   ref
     .command('set')
@@ -22,41 +22,49 @@ export function addRef(root: Command, program: Program): void {
     .argument('<CID|NAME[/PATH]>')
     .summary('point a name to content')
     .description(
-      'Points a name to content, once a majority of the members that vote on it have acknowledged that. ' +
-        'It is signed with the key of the node, or with one of your own (--key).'
+      "Point a name to content. The update succeeds once a quorum of the name's voters acknowledges it. " +
+        "It is signed with the node's key, or with your own (--key)."
     )
-    .option('--replicas <N>', 'copies of what it points to', parseReplicas)
+    .option('--replicas <N>', 'number of copies of the content', parseReplicas)
     .addOption(lifetimeOption())
     .addOption(keepOption())
-    .option('--if-seq <N>', 'only if it is at this sequence; 0: if it is new', (text) =>
-      parseCount(text, 'a sequence', { least: 0, most: Number.MAX_SAFE_INTEGER })
+    .option('--if-seq <N>', 'update only if the name has this sequence number; 0 if it must be new', (text) =>
+      parseCount(text, 'a sequence number', { least: 0, most: Number.MAX_SAFE_INTEGER })
     )
-    .option('--if-match <CID>', 'only if it points to this now')
-    .option('--settle', 'take the place of rivals that no majority acknowledged')
+    .option('--if-match <CID>', 'update only if the name points to this CID')
+    .option('--settle', 'override conflicting proposals that reached no quorum')
     .action(act(program, setRef))
   ref
     .command('get')
     .argument('<NAME>')
-    .summary('what it points to')
-    .option('--latest', 'ask a majority of its voters')
+    .summary('show the CID of a name')
+    .option('--latest', 'read from a quorum of its voters')
     .action(act(program, getRef))
-  ref.command('ls').summary('your names').option('--all', "everybody's").action(act(program, listRefs))
-  ref.command('rm').argument('<NAME>').summary('let a name go').action(act(program, removeRef))
-  ref.command('watch').argument('<NAME>').summary('each change, as it comes').action(act(program, watchRef))
+  ref
+    .command('ls')
+    .summary('list your names')
+    .option('--all', 'include the names of other owners')
+    .action(act(program, listRefs))
+  ref.command('rm').argument('<NAME>').summary('remove a name').action(act(program, removeRef))
+  ref
+    .command('watch')
+    .argument('<NAME>')
+    .summary('print each update as it happens')
+    .action(act(program, watchRef))
   ref
     .command('share')
     .argument('<NAME>')
-    .summary('of a promoted name: let the members vote on it, not one of them alone')
+    .summary('let other nodes vote on a promoted name')
     .action(act(program, shareRef))
   ref
     .command('recover')
     .argument('<NAME>')
-    .summary('when a majority of those who vote on it are gone for good')
+    .summary('recover a name whose quorum is lost for good')
     .description(
-      'Names new voters without asking the old ones. What those acknowledged and nobody here knows ' +
-        'is not in it: if they come back, the name has forked, and both are shown.'
+      'Appoint new voters without the old ones. Updates that only the old voters know are left out. ' +
+        'If those nodes return, the name has forked, and both sides are shown.'
     )
-    .option('--yes', 'that is understood')
+    .option('--yes', 'accept the risk of a fork')
     .action(act(program, recoverRef))
   addRefHistory(ref, program)
 }
@@ -100,11 +108,10 @@ function tell(out: Session['out'], found: RefState): void {
   out.result(found, () => refLine(found))
   if (!out.json) {
     out.note(acknowledgedBy(found.receipts))
-    if (found.replicas > 0)
-      out.note(`votes on the next: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
+    if (found.replicas > 0) out.note(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
   }
-  for (const rival of rivals) out.warn(`begun, and acknowledged by no majority: ${refLine(rival)}`)
-  for (const fork of forks) out.warn(`a fork, acknowledged too: ${refLine(fork)}`)
+  for (const rival of rivals) out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
+  for (const fork of forks) out.warn(`the name has forked; this was also acknowledged: ${refLine(fork)}`)
 }
 
 async function listRefs({ out, signal, ...session }: Session, command: Command): Promise<void> {
@@ -119,16 +126,16 @@ async function listRefs({ out, signal, ...session }: Session, command: Command):
     ...(all ? [ref.owner] : []),
     ref.root?.toString() ?? ''
   ])
-  if (refs.length === 0) out.note('no names yet: cairn ref set NAME CID')
+  if (refs.length === 0) out.note('No names yet. Create one: cairn ref set NAME CID')
 }
 
 async function removeRef({ out, signal, ...session }: Session, name: string): Promise<void> {
   const client = await session.client()
-  // A name that never was would get a record that says it is gone.
+  // Read first: removing a name that never existed would create a tombstone.
   const { root, sequence } = await client.refs.get(name, { signal })
   if (root === undefined) {
-    throw new CairnError('NOT_FOUND', `${name} was removed before, at sequence ${sequence}`, {
-      hint: 'cairn ref ls shows those there are'
+    throw new CairnError('NOT_FOUND', `${name} was already removed, at sequence ${sequence}`, {
+      hint: 'list the names with cairn ref ls'
     })
   }
   const removed = await client.refs.rm(name, { signal })
@@ -144,7 +151,7 @@ async function watchRef({ out, signal, ...session }: Session, name: string): Pro
 async function shareRef({ out, signal, ...session }: Session, name: string): Promise<void> {
   const found = await (await session.client()).refs.set(name, 'same', { share: true, signal })
   out.result(found, () => refLine(found))
-  out.note(`votes on the next: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
+  out.note(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
 }
 
 async function recoverRef(
@@ -153,14 +160,16 @@ async function recoverRef(
   command: Command
 ): Promise<void> {
   if (command.opts<{ yes?: boolean }>().yes !== true) {
-    throw new CairnError('BAD_REQUEST', `recovering ${name} may fork it: old voters are not asked`, {
-      hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
-    })
+    throw new CairnError(
+      'BAD_REQUEST',
+      `recovering ${name} may fork it, because its old voters are bypassed`,
+      {
+        hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
+      }
+    )
   }
   const found = await (await session.client()).refs.set(name, 'same', { recover: true, signal })
   out.result(found, () => refLine(found))
   out.note(acknowledgedBy(found.receipts))
-  out.warn(
-    `the old voters are asked no more; ${plural(found.electorate.length, 'member')} vote on the next change`
-  )
+  out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
 }

@@ -1,24 +1,24 @@
-/** `cairn refuse`: what this node serves to nobody. */
+/** `cairn refuse`: a node's deny list of blocks that it does not serve to readers. */
 import { dagBlocks } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import type { Command } from 'commander'
 import { plural } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-/** How many CIDs one request has. */
+/** CIDs per request. */
 const BATCH = 1_000
 
 export function addRefuse(root: Command, program: Program): void {
   root
     .command('refuse')
-    .argument('[CID...]', 'what to refuse; without any, what is refused is shown')
-    .summary('serve a CID to nobody')
+    .argument('[CID...]', 'content to block (default: list the blocked CIDs)')
+    .summary('stop serving a CID from this node')
     .description(
-      'This node gives that block to no reader any more, here or elsewhere. It keeps its copy for the ' +
-        'members that must have one, too. Of a file or folder the first block is refused, without which ' +
-        'nobody finds the rest; with --all each of its blocks, which other files may share.'
+      'Stop serving a block to local and remote readers. The node still stores and replicates it. ' +
+        'For a file or folder only the root block is refused, which hides the rest; --all refuses ' +
+        'every block, including those that other files share.'
     )
-    .option('--all', 'each block of the file or folder')
+    .option('--all', 'refuse every block of the file or folder')
     .option('--undo', 'serve it again')
     .action(act(program, refuse))
 }
@@ -30,7 +30,7 @@ async function refuse(session: Session, asked: string[], command: Command): Prom
   if (asked.length === 0) {
     const refused = await client.refused.list({ signal })
     for (const cid of refused) out.result({ cid: `${cid}` }, () => `${cid}`)
-    if (refused.length === 0) out.note('this node refuses nothing: cairn refuse CID')
+    if (refused.length === 0) out.note('No CIDs are refused. Add one: cairn refuse CID')
     return
   }
   const cids: string[] = []
@@ -39,11 +39,11 @@ async function refuse(session: Session, asked: string[], command: Command): Prom
     await client.refused[undo === true ? 'rm' : 'add'](cids.slice(at, at + BATCH), { signal })
   const what = plural(cids.length, 'block')
   out.result({ blocks: cids.length, refused: undo !== true }, () =>
-    undo === true ? `${what} served again` : `${what} served to nobody any more`
+    undo === true ? `${what} served again` : `${what} no longer served`
   )
 }
 
-/** The block that was named, and with `all` each that hangs on it, as they lie on members' disks. */
+/** The CID of the root block, or with `all` of every block in its DAG, in stored (encrypted) form. */
 async function blocksOf(
   client: Client,
   where: string,

@@ -1,18 +1,18 @@
 /**
- * `cairn rm NAME/PATH`: one object of what a name keeps, or a folder with all that is in it. The name moves
- * on, as with every other change, so that what it kept before is there as long as it keeps earlier states.
+ * `cairn rm NAME/PATH`: remove one object or a whole folder from a name. This is an ordinary update, so the
+ * data stays for as long as the name retains earlier states.
  */
 import type { Bucket, Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand, plural, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
-/** Objects removed at a time: they share votes. */
+/** Objects removed concurrently, so that they share commits. */
 const TOGETHER = 64
 
 export type MeantByName = Meant & { ref: NonNullable<Meant['ref']> }
 
-/** @param what as it was typed */
+/** @param what the argument as typed */
 export async function removeObjects(
   { out, signal }: Session,
   client: Client,
@@ -24,13 +24,17 @@ export async function removeObjects(
     .slice(0, -path.length)
     .join('/')
   if (/@\d+$/.test(called)) {
-    throw new CairnError('BAD_REQUEST', `${safe(called)} is what ${safe(ref.name)} was, and stays so`, {
-      hint: `of what it is now: cairn rm ${operand(`${ref.name}/${path.join('/')}`)}`
-    })
+    throw new CairnError(
+      'BAD_REQUEST',
+      `${safe(called)} is an earlier state of ${safe(ref.name)} and is read-only`,
+      {
+        hint: `to remove it from the current state: cairn rm ${operand(`${ref.name}/${path.join('/')}`)}`
+      }
+    )
   }
   const bucket = client.bucket(ref.hiddenAs ?? ref.name)
   for (const key of new Set([typed ?? path.join('/'), path.join('/')])) {
-    // some S3 clients keep an empty object that is called like the folder: that goes with the rest
+    // Some S3 clients store an empty folder marker. It is removed with the folder's contents.
     if (!key.endsWith('/') && (await bucket.info(key, { signal })) !== undefined) {
       await remove(bucket, [key], signal)
       return { removed: key, name: ref.name, objects: 1 }
@@ -50,8 +54,8 @@ export async function removeObjects(
     objects += next.length
     if (objects > 0) return { removed: folder, name: ref.name, objects }
   }
-  throw new CairnError('NOT_FOUND', `${safe(ref.name)} holds no ${safe(path.join('/'))}`, {
-    hint: `list what there is: cairn ls ${operand(ref.name)}`
+  throw new CairnError('NOT_FOUND', `${safe(ref.name)} does not contain ${safe(path.join('/'))}`, {
+    hint: `list its contents: cairn ls ${operand(ref.name)}`
   })
 }
 
@@ -61,9 +65,9 @@ async function remove(bucket: Bucket, keys: readonly string[], signal: AbortSign
   if (first === undefined || (await bucket.info(first, { signal })) === undefined) return
   throw new CairnError(
     'UNAUTHORIZED',
-    `the name belongs to a key, not to the network: ${first} is still there`,
+    `${first} was not removed: the name belongs to a key, not to the network`,
     {
-      hint: 'put what is to stay under the name: cairn put DIR --name NAME'
+      hint: 'replace the whole name instead: cairn put DIR --name NAME'
     }
   )
 }

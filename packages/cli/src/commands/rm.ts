@@ -1,6 +1,4 @@
-/**
- * `cairn rm`: what `cairn ls` calls so is kept no longer: a name, a part of it, or what was put without one.
- */
+/** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 import type { Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -12,7 +10,10 @@ import { type RemovalFlags, removalFlags } from './pin.ts'
 import { type MeantByName, removeObjects } from './rm-objects.ts'
 
 export function addRm(root: Command, program: Program): void {
-  const command = root.command('rm').argument('<NAME[/PATH]|CID>').summary('keep it no longer')
+  const command = root
+    .command('rm')
+    .argument('<NAME[/PATH]|CID>')
+    .summary('remove a name, a file within it, or a pin')
   removalFlags(command).action(act(program, remove))
 }
 
@@ -33,23 +34,23 @@ async function remove(session: Session, what: string, command: Command): Promise
   const states = meant.ref === undefined ? [] : await statesOf(client, meant.ref.name, signal)
   if (told.name === meant.ref?.name && states.length > 0) {
     const still = `still kept of its backups: ${plural(states.length, 'state')}`
-    out.note(`${still}; without them: cairn backup rm ${quoted(what)}`)
+    out.note(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
   }
   if (isPart(meant, flags)) {
-    out.note(`that was its pin; ${safe(meant.ref.name)} still keeps it, until the same command comes again`)
+    out.note(`removed its pin only; repeat the command to remove it from ${safe(meant.ref.name)}`)
   }
   out.note(GC_DELAY_NOTE)
 }
 
-/** Whether a part of what a name points to now is meant, and no pin. */
+/** True if the argument is a path within a name and no option selects a pin. */
 function isPart(meant: Meant, { title, all = false }: RemovalFlags): meant is MeantByName {
   return meant.ref !== undefined && meant.path.length > 0 && title === undefined && !all
 }
 
-/** Whether somebody pinned just this part, by `cairn pin add NAME/PATH`: then it is the pin that goes. */
+/** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */
 async function isPinned(client: Client, { root, path }: Meant, signal: AbortSignal): Promise<boolean> {
   const cid = await client.locate([root, ...path].join('/'), { signal }).catch((error) => {
-    if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is no path, such as a//b
+    if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is not a path, such as a//b
     throw error
   })
   for await (const pin of client.pins.list({ signal })) {
@@ -86,20 +87,20 @@ async function removeMeant(
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
     const keeps = ref?.name ?? (await nameOf(client, `${cid}`, signal))
     if (keeps === undefined) throw error
-    throw new CairnError('NOT_FOUND', `${what} is not kept by itself: ${keeps} keeps it`, {
-      hint: `cairn rm ${quoted(keeps)} removes all that it keeps`
+    throw new CairnError('NOT_FOUND', `${what} has no pin of its own: it is part of ${keeps}`, {
+      hint: `to remove the whole name: cairn rm ${quoted(keeps)}`
     })
   }
   return { removed: `${cid}`, ...(label === undefined ? {} : { name: label }) }
 }
 
-/** Which name points to it, if one does. */
+/** The name that points to this CID, if any. */
 async function nameOf(client: Client, cid: string, signal: AbortSignal): Promise<string | undefined> {
   return (await client.refs.list({ signal })).find(({ root }) => `${root}` === cid)?.name
 }
 
 function notOurs({ owner, name }: { owner: string; name: string }): CairnError {
-  return new CairnError('UNAUTHORIZED', `${name} belongs to ${owner}: nobody else can remove it`, {
-    hint: 'if that is a node, on its machine; if it is a key of yours: --key NAME'
+  return new CairnError('UNAUTHORIZED', `${name} belongs to ${owner}; only its owner can remove it`, {
+    hint: 'run the command on that node, or add --key NAME if the key is yours'
   })
 }

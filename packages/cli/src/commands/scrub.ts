@@ -1,4 +1,4 @@
-/** `cairn scrub`: how much of a node's disk was read again lately; with `--now`, all of it, at once. */
+/** `cairn scrub`: scrub status of a node, or an immediate full scrub of a node or the network. */
 import type { DamageStatus, NetworkScrub, ScrubProgress, ScrubResult, ScrubStatus } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -9,14 +9,14 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addScrub(root: Command, program: Program): void {
   root
     .command('scrub')
-    .summary("read a node's disk again and compare: how far that is, or --now")
+    .summary('check stored blocks for corruption')
     .description(
-      'A node reads all of its disk again within seven days, by itself. Damaged copies are put aside and ' +
-        "replaced by the other members'. With --now all is read at once; exits with 7 when a damaged copy " +
-        'could not be replaced.'
+      'Each node verifies its whole disk every seven days, quarantines damaged copies and replaces them ' +
+        'from other nodes. This command shows the progress. With --now it scrubs at once, and exits with 7 ' +
+        'if a damaged copy could not be replaced.'
     )
-    .option('--now', 'read all of it now, as fast as the disk goes')
-    .option('--network', 'have all members do so, and add up; 6 when one does not')
+    .option('--now', 'scrub this node now, at full speed')
+    .option('--network', 'scrub every node now; exit with 6 if one does not finish')
     .action(act(program, scrub))
 }
 
@@ -47,26 +47,26 @@ function line({ bytes, total, damaged, refetched }: ScrubProgress): string {
   const read = `reading ${bar(bytes, total)} ${size(bytes)}/${size(total)}`
   return damaged === 0
     ? read
-    : `${read} · ${plural(damaged, 'damaged copy', 'damaged copies')}, ${refetched} back`
+    : `${read} · ${plural(damaged, 'damaged copy', 'damaged copies')}, ${refetched} replaced`
 }
 
-/** A spare copy need not come back: N other members hold the block. */
+/** A damaged surplus replica needs no replacement: N other nodes hold the block. */
 function isHealed({ damaged, refetched, besides }: ScrubResult): boolean {
   return refetched + besides >= damaged
 }
 
 export function resultText({ blocks, bytes, damaged, refetched, besides }: ScrubResult): string {
   const read = `${plural(blocks, 'block')} (${size(bytes)}) read`
-  if (damaged === 0) return `${read}, all of them good`
-  const found = `${plural(damaged, 'damaged copy', 'damaged copies')} put aside`
+  if (damaged === 0) return `${read}, no damage found`
+  const found = `${plural(damaged, 'damaged copy', 'damaged copies')} quarantined`
   const missing = damaged - refetched - besides
-  if (missing === 0 && besides === 0) return `${read}, ${found} and replaced by those of other members`
-  const spare = besides === 0 ? '' : `, ${count(besides)} not needed: other members hold enough`
-  const late = missing === 0 ? '' : `; ${count(missing)} not yet: see cairn status`
+  if (missing === 0 && besides === 0) return `${read}, ${found} and replaced from other nodes`
+  const spare = besides === 0 ? '' : `, ${count(besides)} not needed: other nodes hold enough`
+  const late = missing === 0 ? '' : `; ${count(missing)} not yet replaced: see cairn status`
   return `${read}, ${found}, ${count(refetched)} replaced${spare}${late}`
 }
 
-/** What each member read and found, and the sum. */
+/** A table of each node's results, then the total. */
 function networkText({ members, ...sum }: NetworkScrub): string {
   const columns = ['MEMBER', 'STATE', '>BLOCKS', '>READ', '>DAMAGED', '>REPLACED']
   const rows = members.map(({ name, state, blocks, bytes, damaged, refetched }) => {
@@ -75,26 +75,26 @@ function networkText({ members, ...sum }: NetworkScrub): string {
   return `${table(columns, rows)}\n${resultText(sum)}`
 }
 
-/** What was ever found damaged on this disk, and what became of the latest. */
+/** The all-time damage count of this disk, and the outcome of the latest cases. */
 export function damageText({ found, healed, latest }: DamageStatus, nowMs: number): string[] {
-  if (found === 0) return ['never found a damaged copy']
+  if (found === 0) return ['no damaged copy found so far']
   const ago = (ms: number): string => `${duration(Math.max(0, nowMs - ms))} ago`
   const lines = latest.map(({ cid, foundMs, healedMs, besides }) => {
-    const good = besides === true ? 'not needed here, other members hold enough' : 'replaced'
+    const good = besides === true ? 'not needed here, other nodes hold enough' : 'replaced'
     const end = healedMs === undefined ? 'not yet replaced' : `${good} after ${duration(healedMs - foundMs)}`
     return `  ${cid}  damaged, found ${ago(foundMs)}, ${end}`
   })
   return [
-    `${plural(found, 'damaged copy', 'damaged copies')} found in all, ${count(healed)} made good`,
+    `${plural(found, 'damaged copy', 'damaged copies')} found in total, ${count(healed)} repaired`,
     ...lines
   ]
 }
 
-/** One line of how much was read again lately. */
+/** Scrub progress in one line. */
 export function scrubText({ oldestMs, verified, total, lost }: ScrubStatus, nowMs: number): string {
-  if (total === 0) return 'nothing to read yet'
-  const share = `${Math.floor((100 * verified) / total)} % read again in 7 days`
-  const oldest = oldestMs === 0 ? '' : `, all since ${duration(Math.max(0, nowMs - oldestMs))} ago`
+  if (total === 0) return 'nothing to scrub yet'
+  const share = `${Math.floor((100 * verified) / total)} % verified in the last 7 days`
+  const oldest = oldestMs === 0 ? '' : `, oldest check ${duration(Math.max(0, nowMs - oldestMs))} ago`
   const found = lost === 0 ? '' : `; ${plural(lost, 'damaged copy', 'damaged copies')} found since the start`
   return `${share}${oldest}${found}`
 }

@@ -1,8 +1,8 @@
-/** `cairn share`: a link by which whoever has it reads one encrypted file or folder. */
+/** `cairn share`: an expiring link that carries the key to one encrypted file or folder. */
 import { networkInterfaces } from 'node:os'
 import { LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
-import { momentText, quoted } from '../output/format.ts'
+import { momentText } from '../output/format.ts'
 import { readRunning } from '../session/home.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -18,16 +18,16 @@ export function addShare(root: Command, program: Program): void {
   root
     .command('share')
     .argument('<NAME[/PATH]>')
-    .summary('a link to an encrypted file or folder, for whoever is given it')
+    .summary('create a link to an encrypted file or folder')
     .description(
-      'Prints a link that a browser opens, and cairn get. It has the key in it, which no node is told: ' +
-        'whoever has the link can read that file or folder as it is now, and nothing else. ' +
-        "cairn rm 'link to NAME' takes it back."
+      'Print a link for a browser or cairn get. The link contains a key that no node receives. ' +
+        'Anyone with the link can read that file or folder as it is now, and nothing else. ' +
+        'Revoke it with the cairn rm command that is printed with it.'
     )
-    .option('--expires <TIME>', 'when it ends (7d)', (text) =>
-      parseDuration(text, 'the life of a link', LIFETIME_MAX_MS)
+    .option('--expires <TIME>', 'lifetime of the link (default: 7d)', (text) =>
+      parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
     )
-    .option('--at <URL>', 'of the node that the link names, where it serves files (the one here)')
+    .option('--at <URL>', "file server to name in the link (default: this node's)")
     .action(act(program, share))
 }
 
@@ -44,15 +44,15 @@ async function share(session: Session, what: string, command: Command): Promise<
   const { linkText } = await import('@cairn/client')
   const link = linkText({ server, cid: `${cid}`, secret, path: path.slice(-1) })
   out.result({ link, cid, endsMs, name: label }, () => link)
-  out.note(`It ends on ${momentText(endsMs)}. To take it back before: cairn rm ${quoted(label)}`)
-  out.note('What somebody has read by then, no one can take back.')
+  out.note(`Expires on ${momentText(endsMs)}. To revoke it: cairn rm ${cid}`)
+  out.note('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
-    out.warn('no node here serves files, so that no browser can open it: cairn start --files')
+    out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')
   else if (/^http:\/\/(127\.|localhost|\[::1\])/.test(server))
-    out.note('Only this machine can open it: for others, cairn start --files 0.0.0.0:7490')
+    out.note('Only this machine can open it. For others: cairn start --files 0.0.0.0:7490')
 }
 
-/** For a server at all addresses, one by which others reach this machine. */
+/** Replaces a wildcard host with an external address of this machine. */
 function reachable(server: string): string {
   const all = /^http:\/\/(0\.0\.0\.0|\[::\])/
   if (!all.test(server)) return server

@@ -1,4 +1,4 @@
-/** `cairn start`: a node in the foreground. The first start makes a network, later ones return to it. */
+/** `cairn start`: run a node. The first start creates a network; later starts rejoin it. */
 
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -13,25 +13,29 @@ import { creation, nodeFlags, nodePlan, replicasOption, type StartOptions, setta
 export function addStart(root: Command, program: Program): void {
   const command = root
     .command('start')
-    .summary('run a node here: alone in a new private network, or where it was before')
+    .summary('start a node; the first start creates a private network')
     .description(
-      'Runs a node in the foreground, until Ctrl-C or `cairn stop`; with -d it goes on by itself. In an ' +
-        'empty home it makes a private network of its own, joined with an invite; with --join it joins ' +
-        'one; later starts return to it.'
+      'Run a node until Ctrl-C or `cairn stop`, or in the background with -d. With an empty data ' +
+        'directory it creates a private network that others join by invite, or joins one with --join. ' +
+        'Later starts rejoin the same network.'
     )
-    .option('--open', 'make a network that asks for nothing: any address of a member is enough to join')
-    .option('--public', 'make a public network: its members need not trust each other')
-    .option('--testnet', 'one to try things in: newcomers count after minutes, not weeks')
-    .option('--rule <NAME=VALUE>', 'another rule for it, e.g. ageing=20m; again for more', collect)
-    .addOption(settable('--join <WHAT>', 'join by invite, address, or what else cairn join takes'))
+    .option('--open', "create an open network: anyone who knows a node's address can join")
+    .option('--public', 'create a public network, whose nodes need not trust each other')
+    .option('--testnet', 'create a public test network: new nodes count after minutes, not weeks')
+    .option(
+      '--rule <NAME=VALUE>',
+      'override a rule of a public network, e.g. ageing=20m (repeatable)',
+      collect
+    )
+    .addOption(settable('--join <WHAT>', 'join a network; takes the same values as cairn join'))
     .addOption(replicasOption())
   nodeFlags(command).action(
     act(program, async (session, command: Command) => {
       const { open, join, ...flags } = command.opts<StartOptions>()
       const makes = open === true ? '--open' : rulesOf(flags) && '--public'
       if (makes !== undefined && join !== undefined) {
-        throw new CairnError('BAD_REQUEST', `${makes} makes a network and --join joins one`, {
-          hint: 'leave one of them out'
+        throw new CairnError('BAD_REQUEST', `${makes} creates a network and cannot be combined with --join`, {
+          hint: 'use only one of them'
         })
       }
       if (shouldDetach(command)) return detach(session)

@@ -1,4 +1,4 @@
-/** `cairn stat`: what a CID is, the digests that were kept of it, and how many copies there are. */
+/** `cairn stat`: type, size, stored digests and replica count of a CID. */
 import { DIGEST_NAMES } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { count, safe, size } from '../output/format.ts'
@@ -9,7 +9,7 @@ export function addStat(root: Command, program: Program): void {
   root
     .command('stat')
     .argument('<NAME|CID[/PATH]>')
-    .summary('what it is, its digests, its copies')
+    .summary('show type, size, digests and copies')
     .action(act(program, stat))
 }
 
@@ -23,7 +23,7 @@ async function stat({ out, signal, ...session }: Session, what: string): Promise
   out.result(value, () => {
     const kept = `${replicas}/${wanted}`
     const rows: [string, string][] = [
-      ['cid', cidText(cid) ?? `- (${safe(what)} is a part of a bucket)`],
+      ['cid', cidText(cid) ?? `- (${safe(what)} is part of a bucket)`],
       ['type', type],
       ['size', sizeText(type, bytes)],
       ['blocks', `${count(blocks)}, ${size(stored)}`],
@@ -35,11 +35,11 @@ async function stat({ out, signal, ...session }: Session, what: string): Promise
     ]
     return rows.map(([key, text]) => `${key.padEnd(8)}${text}`).join('\n')
   })
-  if (type === 'file' && Object.keys(digests).length === 0) out.note('No digests were kept of it.')
+  if (type === 'file' && Object.keys(digests).length === 0) out.note('No digests are stored for this file.')
 }
 
 function sizeText(type: string, bytes: number | undefined): string {
-  if (bytes === undefined) return 'not known without reading it'
+  if (bytes === undefined) return 'unknown'
   if (type === 'directory') return `${count(bytes)} entries`
   return `${size(bytes)} (${count(bytes)} bytes)`
 }

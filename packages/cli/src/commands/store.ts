@@ -1,4 +1,4 @@
-/** `cairn store rebuild`: the index of a stopped node, made again from what lies on its disk. */
+/** `cairn store rebuild`: rebuild a stopped node's index from its segment files. */
 import type { Command } from 'commander'
 import { plural, size } from '../output/format.ts'
 import { bar } from '../output/progress.ts'
@@ -7,15 +7,15 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addStore(root: Command, program: Program): void {
   const store = root
     .command('store')
-    .summary("a stopped node's disk: rebuild")
-    .description('What can be done to the disk of a node that does not run.')
+    .summary("repair a stopped node's store: rebuild")
+    .description("Offline maintenance of a stopped node's store.")
     .helpCommand(false)
   store
     .command('rebuild')
-    .summary('make the index again from the segments')
+    .summary('rebuild the index from the segments')
     .description(
-      'Makes the index of the store in this home again from its segments alone. Nothing that was deleted ' +
-        'comes back. The node must be stopped. A node that finds its index damaged does this by itself.'
+      "Rebuild the store's index from its segments. Deleted data does not come back. The node must be " +
+        'stopped. A node that finds its index damaged rebuilds it automatically.'
     )
     .action(act(program, rebuild))
 }
@@ -32,6 +32,6 @@ async function rebuild({ out, home }: Session): Promise<void> {
   const tookMs = Math.round(performance.now() - startedMs)
   out.result(
     { blocks, bytes, diskBytes, tookMs },
-    () => `the index was made again: ${plural(blocks, 'block')} (${size(bytes)})`
+    () => `index rebuilt: ${plural(blocks, 'block')} (${size(bytes)})`
   )
 }

@@ -1,4 +1,4 @@
-/** `cairn sums`: the digests of all files below a CID, as `sha256sum -c` and its like accept them. */
+/** `cairn sums`: the stored digests of a tree, in the format of `sha256sum -c` and similar tools. */
 import {
   CODECS,
   type DigestName,
@@ -25,9 +25,9 @@ export function addSums(root: Command, program: Program): void {
   root
     .command('sums')
     .argument('<NAME|CID[/PATH]>')
-    .summary('the digests of its files, for sha256sum -c')
+    .summary('print file digests for sha256sum -c')
     .description(
-      'Prints the digests that were kept of all files below a CID: in the directory that cairn get wrote, ' +
+      'Print the stored digests of all files under a CID. To check a download, run this in its directory: ' +
         'cairn sums CID | sha256sum -c'
     )
     .addOption(
@@ -38,8 +38,8 @@ export function addSums(root: Command, program: Program): void {
         .default(['sha256'], 'sha256')
         .argParser((text) => parseDigestNames(text))
     )
-    .option('--compute', 'read the files that no digest was kept of, and compute it')
-    .option('--tag', 'as SHA256 (NAME) = …, for cksum -c too')
+    .option('--compute', 'download files that have no stored digest, and compute it')
+    .option('--tag', 'use the format SHA256 (NAME) = …, which cksum -c also reads')
     .action(act(program, sums))
 }
 
@@ -61,14 +61,14 @@ async function sums({ out, signal, ...session }: Session, what: string, command:
   if (missing === 0) return
   throw new CairnError(
     'NOT_FOUND',
-    `${plural(missing, 'digest')} ${missing === 1 ? 'was' : 'were'} not kept`,
+    `${plural(missing, 'digest')} ${missing === 1 ? 'is' : 'are'} not stored`,
     {
-      hint: `cairn sums --compute ${operand(what)} reads those files`
+      hint: `compute the missing ones: cairn sums --compute ${operand(what)}`
     }
   )
 }
 
-/** What was kept, what the CID says itself, and, if that may be, what reading it gives. */
+/** Combines stored digests, the digest in the CID and, with `compute`, those from reading the file. */
 async function complete(
   client: Client,
   { cid, digests }: WithDigests,
@@ -81,5 +81,5 @@ async function complete(
   return { ...known, ...(await digestsOf(await client.get(cid, { signal }), wanted)) }
 }
 
-/** Of a file of one block, its CID's hash is one of its digests. */
+/** The hash in a single-block file's CID is also a digest of the file. */
 const OWN = { 'sha2-256': 'sha256', 'sha2-512': 'sha512', blake3: undefined } as const

@@ -1,4 +1,4 @@
-/** `cairn testnet`: hundreds of real nodes on this machine, which are strangers to each other. */
+/** `cairn testnet`: a local public network of up to hundreds of real nodes, with churn. */
 import { CairnError, TESTNET_RULES } from '@cairn/core'
 import type { Command } from 'commander'
 import { noCluster, runningNodes, targetsOf } from '../local/cluster.ts'
@@ -20,12 +20,12 @@ import { makeHome } from '../session/home.ts'
 import { parseCount, parseDuration, parseSize } from '../session/parse.ts'
 import { act, clientOf, type Program, type Session } from '../session/session.ts'
 
-/** How long the first node may take to answer, ms. The others have not begun then. */
+/** Startup timeout of the first node, ms. The others start after it. */
 const FIRST_MS = 60_000
 
 /**
- * Each member is dialled by its witnesses in each round, and what they say goes to all. A few must do where
- * one machine bears all that.
+ * Every round, each node's witnesses dial it and gossip the result. One machine can bear only a few witnesses
+ * per node.
  */
 const RULES = { ...TESTNET_RULES, witnesses: 7 }
 
@@ -39,24 +39,27 @@ interface Flags {
 export function addTestnet(root: Command, program: Program): void {
   const testnet = root
     .command('testnet')
-    .argument('[N]', 'how many', '30')
-    .summary('a network for strangers on this machine: hundreds of real nodes, several a process')
+    .argument('[N]', 'number of nodes', '30')
+    .summary('run a local public network of many nodes')
     .description(
-      'Runs N nodes until Ctrl-C or for a time, each at an address of its own (Linux: 127.0.0.0/8), and ' +
-        'takes a tenth of them away and back again and again. Commands of this home talk to the first. ' +
-        'What they hold lies in HOME/cluster; cairn cluster stop --wipe deletes it.'
+      'Run N nodes until Ctrl-C or --for ends, each with its own address in 127.0.0.0/8 (Linux only). ' +
+        'A tenth of them repeatedly stop and restart. Other commands connect to the first node. ' +
+        'Data is stored in HOME/cluster; delete it with cairn cluster stop --wipe.'
     )
     .helpCommand(false)
     .option(
       '--churn <TIME>',
-      'how often a tenth goes and comes back (1h)',
+      'interval at which a tenth of the nodes stop and restart (1h)',
       (text) => parseDuration(text),
       3_600_000
     )
-    .option('--for <TIME>', 'end by itself after so long, counted from when all are up', (text) =>
-      parseDuration(text)
+    .option('--for <TIME>', 'stop this long after all nodes are up', (text) => parseDuration(text))
+    .option(
+      '--capacity <SIZE>',
+      'capacity of each node (256MiB)',
+      (text) => parseSize(text),
+      TESTNET_CAPACITY_BYTES
     )
-    .option('--capacity <SIZE>', 'of each node (256MiB)', (text) => parseSize(text), TESTNET_CAPACITY_BYTES)
     .action(act(program, run))
   testnet
     .command('part', { hidden: true })
@@ -68,13 +71,17 @@ async function run(session: Session, text: string, command: Command): Promise<nu
   const count = parseCount(text, 'a number of nodes', { least: 1, most: TESTNET_NODES_MAX })
   const { churn: everyMs, capacity, for: forMs } = command.opts<Flags>()
   if (process.platform !== 'linux') {
-    throw new CairnError('BAD_REQUEST', 'only Linux has an address on this machine for each of many nodes', {
-      hint: 'cairn cluster start 5'
-    })
+    throw new CairnError(
+      'BAD_REQUEST',
+      'cairn testnet needs Linux, which has a loopback address for every node',
+      {
+        hint: 'cairn cluster start 5'
+      }
+    )
   }
   const running = await runningNodes(home)
   if (running.length > 0)
-    throw new CairnError('LOCKED', `nodes run in ${home} already`, { hint: 'cairn cluster stop' })
+    throw new CairnError('LOCKED', `nodes are already running in ${home}`, { hint: 'cairn cluster stop' })
   await makeHome(home)
   const plan: NodePlan = {
     ...{ home: homeOf(home, 1), create: { open: true, rules: RULES }, local: true, name: 'n1' },
@@ -89,7 +96,7 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     const early = first.then(() => {
       throw noCluster(home)
     })
-    early.catch(() => {}) // once the invite is there it may end as it likes
+    early.catch(() => {}) // only matters until the invite is available
     const invite = await Promise.race([inviteOf(session), early])
     testnet = openTestnet({ home, count, invite, capacity, ...told(session, count) })
     const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
@@ -127,7 +134,7 @@ async function startAll({ out, home, signal }: Session, testnet: Testnet, nodes:
   const all = testnet.up.size + 1
   const look = async () => {
     const alive = (await client.peers()).filter(({ state }) => state === 'alive').length
-    out.live.show(() => `${alive}/${all} nodes have found each other`)
+    out.live.show(() => `${alive}/${all} nodes connected`)
     return alive >= all ? true : undefined
   }
   const met = await until(look, { limitMs: FIRST_MS * Math.max(1, all / 50), everyMs: 500, signal })
@@ -141,17 +148,16 @@ async function startAll({ out, home, signal }: Session, testnet: Testnet, nodes:
     met: met === true
   }
   out.result(value, () => {
-    const known =
-      met === true ? `the first knows all after ${duration(metMs)}` : 'not all are known to the first yet'
+    const known = met === true ? `all connected after ${duration(metMs)}` : 'not all connected yet'
     return `${plural(all, 'node')} up in ${duration(upMs)}; ${known}`
   })
 }
 
-/** Begins to count. The returned function says what each node took from then on. */
+/** Starts measuring CPU and memory. The returned function prints the cost per node since then. */
 function tellingCost({ out }: Session, testnet: Testnet, nodes: number): () => Promise<void> {
   const beganMs = performance.now()
   const before = testnet.cost()
-  before.catch(() => {}) // it is told to the callers that wait for the nodes
+  before.catch(() => {}) // awaited below
   return async () => {
     const { cpuS } = await before
     const now = await testnet.cost()
@@ -160,14 +166,14 @@ function tellingCost({ out }: Session, testnet: Testnet, nodes: number): () => P
     const value = { event: 'cost', seconds: Math.round(seconds), startCpuS: cpuS, each }
     out.result(value, () => {
       const share = ((100 * each.cpuS) / seconds).toFixed(2)
-      const starts = `all starts took ${cpuS.toFixed(0)} s of a core`
-      return `each node took ${share} % of a core and ${size(each.bytes)}; ${starts}`
+      const starts = `startup took ${cpuS.toFixed(0)} s of CPU`
+      return `each node used ${share} % of a core and ${size(each.bytes)}; ${starts}`
     })
   }
 }
 
 function tellAway({ out }: Session, away: number): void {
   out.result({ event: 'churn', away }, () =>
-    away === 0 ? 'they are back' : `${plural(away, 'node')} went away`
+    away === 0 ? 'the stopped nodes are back' : `${plural(away, 'node')} stopped`
   )
 }

@@ -1,4 +1,4 @@
-/** `cairn token`: tokens that may a part of what the node's own may, for programs and pages. */
+/** `cairn token`: restricted API tokens for programs and web pages. */
 import type { Token } from '@cairn/client'
 import { LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
@@ -10,29 +10,29 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addToken(root: Command, program: Program): void {
   const token = root
     .command('token')
-    .summary('tokens that may less than the one in the home: add, ls, rm')
+    .summary('manage restricted API tokens: add, ls, rm')
     .description(
-      'Tokens for programs and pages that use the HTTP interface of this node. They are good on this node ' +
-        'alone. None of them reads the invite, makes tokens or stops the node: the token in the home does.'
+      'Restricted tokens for programs and web pages that use the HTTP API. They are valid on this node ' +
+        'only. Reading the invite, creating tokens and stopping the node need the admin token in HOME/token.'
     )
     .helpCommand(false)
   token
     .command('add')
-    .summary('make one, and print it')
+    .summary('create a token and print it')
     .addOption(
-      new Option('--may <RIGHT>', 'read, put, or name:photos to change that name; again for more')
+      new Option('--may <RIGHT>', 'read, put, or name:NAME to update that name (repeatable)')
         .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...rightsIn(text)])
         .makeOptionMandatory()
     )
-    .option('--expires <TIME>', 'how long it is good, e.g. 7d (until it is removed)', (text) =>
+    .option('--expires <TIME>', 'lifetime, e.g. 7d (default: until removed)', (text) =>
       parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
     )
     .action(act(program, addOne))
-  token.command('ls').summary('what each may; their text is told only once').action(act(program, list))
-  token.command('rm').argument('<ID>').summary('end one, at once').action(act(program, remove))
+  token.command('ls').summary('list tokens and their permissions').action(act(program, list))
+  token.command('rm').argument('<ID>').summary('revoke a token').action(act(program, remove))
 }
 
-/** `read,name:a,b,put` is three rights: a name may have a comma in it. */
+/** Splits `read,name:a,b,put` into three rights: a name may contain a comma. */
 function rightsIn(text: string): string[] {
   return text.split(/,(?=\s*(?:read|put|name:))/)
 }
@@ -44,14 +44,14 @@ async function addOne(session: Session, command: Command): Promise<void> {
   const made = await client.tokens.add({ may, ...(expires && { lifetimeMs: expires }), signal })
   out.result(made, () => made.token)
   const { name } = await client.node()
-  out.note(`It may ${mayOf(made)} ${untilOf(made)}, on ${safe(name)} alone. It is not shown again.`)
+  out.note(`Allows ${mayOf(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const tokens = await (await session.firstClient()).tokens.list({ signal })
   await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, mayOf(token), untilOf(token)])
-  if (tokens.length === 0) out.note('none yet: cairn token add --may read')
+  if (tokens.length === 0) out.note('No tokens yet. Create one: cairn token add --may read')
 }
 
 function mayOf({ may }: Token): string {
@@ -59,9 +59,9 @@ function mayOf({ may }: Token): string {
 }
 
 function untilOf({ expiresMs }: Token): string {
-  if (expiresMs === undefined) return 'until it is removed'
+  if (expiresMs === undefined) return 'until removed'
   const time = momentText(expiresMs)
-  return expiresMs > Date.now() ? `until ${time}` : `no more, since ${time}`
+  return expiresMs > Date.now() ? `until ${time}` : `expired ${time}`
 }
 
 async function remove(session: Session, id: string): Promise<void> {

@@ -1,19 +1,19 @@
-/** `cairn usage`: what each name and pin keeps, by owner, and what would be freed without it. */
+/** `cairn usage`: storage used by each name and pin, grouped by owner, and the space that removal frees. */
 import type { NameUsage, UsageReport } from '@cairn/client'
 import type { Command } from 'commander'
 import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-/** How many characters of an owner's id a table shows. Enough to tell owners apart. */
+/** Characters of an owner's id shown in the table: enough to tell owners apart. */
 const OWNER_CHARS = 8
 
 export function addUsage(root: Command, program: Program): void {
   root
     .command('usage')
-    .summary('what each name and pin keeps, by owner')
+    .summary('show the storage used by each name and pin')
     .description(
-      'Bytes of blocks, each counted once whatever its copies: what a name or pin keeps (SIZE), and what ' +
-        'of it no other keeps (OWN), which is what removing it would free.'
+      'Show storage use, counting each block once regardless of copies. SIZE is everything a name or pin ' +
+        'references. OWN is the part that nothing else references, which removing it would free.'
     )
     .action(act(program, usage))
 }
@@ -31,7 +31,7 @@ async function usage({ out, signal, ...session }: Session): Promise<void> {
   out.result({}, () => text(names, report))
   const unread = names.filter((one) => one.unread > 0)
   if (unread.length > 0)
-    out.warn(`not all could be read of ${unread.map(({ name }) => safe(name)).join(', ')}`)
+    out.warn(`some blocks could not be read in: ${unread.map(({ name }) => safe(name)).join(', ')}`)
 }
 
 function order(a: NameUsage, b: NameUsage): number {
@@ -61,8 +61,8 @@ function text(names: readonly NameUsage[], { blocks, bytes }: UsageReport): stri
   ])
   const owners = byOwner(names).map((one) => {
     const what = `${plural(one.names, 'name')}, ${size(one.bytes)}`
-    return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} under one name alone`
+    return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} not shared`
   })
-  const total = `all together ${plural(blocks, 'block')}, ${size(bytes)}`
+  const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}`
   return [table(columns, rows), ...owners, total].join('\n')
 }

@@ -1,6 +1,6 @@
 /**
- * `cairn verify`: whether a path on disk is what a CID stands for, and nothing of it is fetched but nodes;
- * or, with `--remote`, whether all who must hold a CID can prove it.
+ * `cairn verify`: compare a local path with a CID, fetching only tree nodes; or, with `--remote`, challenge
+ * every holder to prove that it stores the blocks.
  */
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -14,16 +14,16 @@ import { blocksOf, find } from '../trees/dag.ts'
 export function addVerify(root: Command, program: Program): void {
   root
     .command('verify')
-    .argument('<WHAT...>', 'PATH and NAME|CID[/PATH], or with --remote the latter alone')
+    .argument('<WHAT...>', 'PATH and NAME|CID[/PATH]; with --remote, only the latter')
     .usage('[options] <PATH> <NAME|CID[/PATH]>\n       cairn verify --remote <NAME|CID[/PATH]>')
-    .summary('compare what is on disk with a CID, or have its holders prove it')
+    .summary('compare local files with a CID, or audit its holders')
     .description(
-      'Cuts and hashes what is on disk as put does, and names what differs. Exit code 7 if anything does. ' +
-        'With --remote, each holder of each block must prove a random range of it now: exit code 6 when a ' +
-        'block has fewer proofs than copies wanted, 7 when one has none or a holder answered wrongly.'
+      'Hash local files as put does and list the differences; exit with 7 if there are any. ' +
+        'With --remote, every holder must prove a random range of each block. It exits with 6 if a block ' +
+        'has fewer proofs than required copies, and 7 if one has none or a proof is wrong.'
     )
-    .option('--remote', 'ask all holders for proof, now')
-    .option('--hidden', 'hidden files that are only on disk count too')
+    .option('--remote', 'ask every holder for proof of storage')
+    .option('--hidden', 'also report hidden files that exist only locally')
     .action(act(program, verify))
 }
 
@@ -64,11 +64,11 @@ async function verifyPath(
   if (differ === 0) {
     out.result(
       { cid, path, files: same, same: true },
-      () => `${safe(path)}: the same, ${plural(same, 'file')}`
+      () => `${safe(path)}: identical, ${plural(same, 'file')}`
     )
     return EXIT.ok
   }
-  out.note(`${plural(differ, 'difference')}; ${plural(same, 'file')} the same`)
+  out.note(`${plural(differ, 'difference')}; ${plural(same, 'file')} identical`)
   return EXIT.integrity
 }
 
@@ -84,7 +84,7 @@ async function verifyRemote(session: Session, what: string): Promise<number> {
   return byProofs.slice(0, wanted).some((blocks) => blocks > 0) ? EXIT.underReplicated : EXIT.ok
 }
 
-/** Each holder and what it proved, then what that comes to. */
+/** A table of each holder's proofs, then the verdict. */
 function proofText({ blocks, bytes, unread, wanted, byProofs, holders }: ProofResult): string {
   const columns = ['HOLDER', '>ASKED', '>PROVED', '>MISSING', '>WRONG', '>SILENT']
   const rows = holders.map(({ name, asked, proven, absent, wrong, silent }) => [
@@ -97,6 +97,6 @@ function proofText({ blocks, bytes, unread, wanted, byProofs, holders }: ProofRe
     short === 0
       ? `${whole}: ${plural(wanted, 'holder')} proved each of them`
       : `${whole}: ${count(short)} with fewer than ${plural(wanted, 'proof')}`
-  const lost = unread === 0 ? [] : [`${plural(unread, 'block')} could be read from nobody`]
+  const lost = unread === 0 ? [] : [`${plural(unread, 'block')} could not be read from any node`]
   return [table(columns, rows), verdict, ...lost].join('\n')
 }

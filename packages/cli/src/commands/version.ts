@@ -1,4 +1,4 @@
-/** `cairn version` and `cairn --version`: of the command, and of the Node that runs it. */
+/** `cairn version` and `cairn --version`: the versions of Cairn and Node. */
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { act, type Program } from '../session/session.ts'
@@ -20,6 +20,6 @@ export function addVersion(root: Command, program: Program): void {
 }
 
 function readVersion(): string {
-  // beside src and dist alike
+  // The relative path is the same from src and dist.
   return JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version
 }

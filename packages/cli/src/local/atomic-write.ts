@@ -1,14 +1,13 @@
-/** Writes what comes in pieces to a file of a name, which never holds half of it. */
+/** Atomic file write by rename: the target never holds partial content. */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
 import { ifThere } from '../session/text-file.ts'
 
 /**
- * A link stays one, and its file is replaced. A pipe or a device is written to as it is: what took its place
- * would be lost to everybody who uses it.
- *
- * @returns how many bytes were written
- * @throws CairnError FILE_EXISTS where a directory is
+ * A symlink is kept and its target replaced. A pipe or device is written directly, because replacing it would
+ * break its other users.
+ * @returns the number of bytes written
+ * @throws CairnError FILE_EXISTS if the path is a directory
  */
 export async function writeAtomically(
   path: string,
@@ -17,7 +16,7 @@ export async function writeAtomically(
 ): Promise<number> {
   const there = await ifThere(stat(path))
   if (there?.isDirectory() === true) {
-    throw new CairnError('FILE_EXISTS', `${path} is a directory`, { hint: 'name a file in it' })
+    throw new CairnError('FILE_EXISTS', `${path} is a directory`, { hint: 'give a file name' })
   }
   const isFile = there === undefined || there.isFile()
   const target = isFile ? ((await ifThere(realpath(path))) ?? path) : path

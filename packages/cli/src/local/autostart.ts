@@ -1,48 +1,51 @@
 /**
- * How each system starts a node when the machine starts: what is written where, and which of the system's own
- * commands do the rest. Only texts are made here.
+ * Service definitions for systemd, launchd and Task Scheduler: the file to write and the commands to run.
+ * Pure: this module performs no I/O.
  */
 import { posix, win32 } from 'node:path'
 
 export interface AutostartPlan {
-  /** The file that tells the system to start the node, and what is in it. */
+  /** The path and text of the service file. */
   path: string
   text: string
-  /** Whether this text of such a file starts the node of the same home. */
+  /** True if an existing service file uses the same data directory. */
   isSameHome(text: string): boolean
-  /** Windows reads task files in UTF-16 alone. */
+  /** Windows reads task files only in UTF-16. */
   encoding: 'utf8' | 'utf16le'
-  /** Ends what was installed before, where the system takes nothing in its place. It fails if nothing was. */
+  /** Unloads an earlier installation, on systems that cannot replace one. Fails if there is none. */
   before?: string[]
   install: string[][]
   remove: string[][]
-  /** Exits with 0 while it runs. */
+  /** Exits with 0 while the service is active; launchd and Windows also do while it is only registered. */
   status: string[]
-  /** The program that runs then, and its arguments. */
+  /** The service's program and arguments. */
   command: readonly string[]
-  /** A path that exists on machines where all this works. */
+  /** A path that exists only if this init system is running. */
   needs?: string
-  /** What the person must do as well. */
+  /** A manual step that remains for the user. */
   note?: string
 }
 
 export interface AutostartRequest {
   platform: NodeJS.Platform
-  /** What the system calls it. Each node of a machine has another name. */
+  /** The service name, unique per node on a machine. */
   name: string
   /** The program and its arguments, of which the last two are `--home` and its value. */
   command: readonly string[]
   user: { name: string; id: number; home: string }
 }
 
-/** Undefined for a system that has none of the three. */
+/** Undefined on unsupported platforms. */
 export function autostartPlan(asked: AutostartRequest): AutostartPlan | undefined {
   if (asked.platform === 'linux') return systemd(asked)
   if (asked.platform === 'darwin') return launchd(asked)
   return asked.platform === 'win32' ? taskScheduler(asked) : undefined
 }
 
-/** systemd.service(5): root's for all, else the user's own, which needs leave to run without a login. */
+/**
+ * systemd.service(5): a system unit for root, otherwise a user unit, which needs lingering to run without a
+ * login.
+ */
 function systemd({ name, command, user }: AutostartRequest): AutostartPlan {
   const isRoot = user.id === 0
   const folder = isRoot ? '/etc/systemd/system' : posix.join(user.home, '.config/systemd/user')
@@ -77,13 +80,11 @@ WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}
     ],
     remove: [[...systemctl, 'disable', '--now', unit]],
     status: [...systemctl, 'is-active', '--quiet', unit],
-    ...(isRoot
-      ? {}
-      : { note: `so that it runs while nobody is logged in: loginctl enable-linger ${user.name}` })
+    ...(isRoot ? {} : { note: `To keep it running after logout: loginctl enable-linger ${user.name}` })
   }
 }
 
-/** systemd.service(5), "Command lines", and specifiers and variables taken as text. */
+/** Quotes a word per systemd.service(5), "Command lines", and escapes specifiers and variables. */
 function unitWord(word: string): string {
   const text = word
     .replaceAll('\\', '\\\\')
@@ -93,7 +94,7 @@ function unitWord(word: string): string {
   return /^[\w./:=@+,%-]+$/.test(text) ? text : `"${text}"`
 }
 
-/** launchd.plist(5): root's starts with the machine, a user's with their login. */
+/** launchd.plist(5): root's daemon starts at boot, a user's agent at login. */
 function launchd({ name, command, user }: AutostartRequest): AutostartPlan {
   const isRoot = user.id === 0
   const label = `store.cairn.${name}`
@@ -131,11 +132,11 @@ ${words.join('\n')}
     install: [['launchctl', 'bootstrap', domain, path]],
     remove: [['launchctl', 'bootout', `${domain}/${label}`]],
     status: ['launchctl', 'print', `${domain}/${label}`],
-    ...(isRoot ? {} : { note: 'it starts when you log in; with sudo, when the machine starts' })
+    ...(isRoot ? {} : { note: 'The node starts when you log in. Install with sudo to start it at boot.' })
   }
 }
 
-/** A task that runs as this user without their password, from the machine's start on. */
+/** A boot-time task that runs as this user without storing their password. */
 function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan {
   const [program = '', ...rest] = command
   const path = win32.join(user.home, 'AppData', 'Local', 'cairn', `${name}.xml`)
@@ -173,7 +174,7 @@ function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan
       ['schtasks', '/Delete', '/F', '/TN', name]
     ],
     status: ['schtasks', '/Query', '/TN', name],
-    note: 'a task that starts with the machine is made from a prompt that runs as administrator'
+    note: 'Creating a boot-time task requires an administrator prompt.'
   }
 }
 

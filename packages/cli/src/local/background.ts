@@ -1,7 +1,4 @@
-/**
- * `-d` of `cairn start` and `cairn join`: the same command again in a process of its own, which outlives
- * the terminal.
- */
+/** Background start for `-d`: reruns the command in a detached process that outlives the terminal. */
 import { open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
@@ -10,17 +7,16 @@ import { makeHome, type Running, readRunning } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
 import { until } from './processes.ts'
 
-/** The file with what the node says, beside its home's other files. */
+/** The node's log file, in the data directory. */
 const LOG = 'node.log'
 /**
- * How long to wait for the node, ms. One that reads its whole disk anew takes minutes. It goes on when nobody
- * waits any more.
+ * Startup timeout, ms. A node that rebuilds its index takes minutes, and keeps starting after the timeout.
  */
 const READY_MS = 120_000
-/** How many lines of the log are told when the node did not come up. */
+/** Log lines shown when the node fails to start. */
 const TAIL_LINES = 6
 
-/** Set for the process that outlives: it has the same arguments, `-d` among them. */
+/** Marks the detached process, whose arguments also include `-d`. */
 const MARK = 'CAIRN_DETACHED'
 
 export const isDetached = (): boolean => process.env[MARK] === '1'
@@ -30,8 +26,8 @@ export interface Started extends Running {
 }
 
 /**
- * @param args as they were typed
- * @throws CairnError with what the node said when it ended and for its exit code, TIMEOUT
+ * @param args the original command line
+ * @throws CairnError with the node's last output and exit code; TIMEOUT
  */
 export async function startDetached(
   home: string,
@@ -40,30 +36,30 @@ export async function startDetached(
 ): Promise<Started> {
   const before = await readRunning(home)
   if (before !== undefined) {
-    throw new CairnError('LOCKED', `a node runs in ${home} already: process ${before.pid}`, {
-      hint: 'cairn stop ends it'
+    throw new CairnError('LOCKED', `a node is already running in ${home}: process ${before.pid}`, {
+      hint: 'stop it with cairn stop'
     })
   }
   await makeHome(home)
   const path = join(home, LOG)
   const log = await open(path, 'w', 0o600)
   const own = ownCommand()
-  const { spawn } = await import('node:child_process') // a node itself needs none of it
+  const { spawn } = await import('node:child_process') // the node itself never needs it
   const child = spawn(own.command, [...own.args, ...args], {
     detached: true,
     stdio: [stdin === undefined ? 'ignore' : 'pipe', log.fd, log.fd],
     env: { ...process.env, [MARK]: '1' }
   })
-  child.stdin?.on('error', () => {}) // one that ended before it read: its end is told below
+  child.stdin?.on('error', () => {}) // an early exit is reported below
   child.stdin?.end(stdin)
   let end: string | undefined
   child.once('error', (error) => {
     end = error.message
   })
   child.once('exit', (code, by) => {
-    // on a full disk not even the log takes a word
-    const why = code === EXIT.quota ? ': there is no room on the disk of its home' : ''
-    end = `it ended ${by === null ? `with code ${code}${why}` : `by ${by}`}`
+    // On a full disk the log is empty too.
+    const why = code === EXIT.quota ? ': the disk of its data directory is full' : ''
+    end = `it exited ${by === null ? `with code ${code}${why}` : `on ${by}`}`
   })
   await log.close()
   const limits = { limitMs: READY_MS, signal }
@@ -78,12 +74,12 @@ export async function startDetached(
   child.unref()
   if (seen === 'ended') {
     const said = (await readFile(path, 'utf8')).trim().split('\n').slice(-TAIL_LINES).join('\n')
-    throw new CairnError(codeOfNode(child.exitCode), `the node did not start. It said:\n${said || end}`, {
-      hint: `mend that, and run the same command again; all of it is in ${path}`
+    throw new CairnError(codeOfNode(child.exitCode), `the node did not start:\n${said || end}`, {
+      hint: `fix the cause and run the command again; the full log is in ${path}`
     })
   }
   if (seen !== undefined) return { ...seen, log: path }
-  throw new CairnError('TIMEOUT', 'the node is not ready yet; it goes on starting', {
+  throw new CairnError('TIMEOUT', 'the node is not ready yet; it is still starting in the background', {
     hint: `tail -f ${path}`
   })
 }

@@ -1,15 +1,15 @@
 /**
- * Where the command keeps what it can make again: compiled code, and the parts of the one-file build. Code is
- * run from there, so the folder is taken only if its owner alone can write to it.
+ * Cache folder for compiled code and the unpacked single-file build. Code runs from it, so it is used only if
+ * nobody but its owner can write to it.
  */
 import { accessSync, constants, mkdirSync, statSync } from 'node:fs'
 import { homedir, tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 
-/** The mode bits of a folder that its group or anybody can write to. */
+/** The group-write and world-write mode bits. */
 const OPEN_TO_OTHERS = 0o022
 
-/** The first that can be used of `CAIRN_CACHE` or the system's place for caches, and a temporary one. */
+/** `CAIRN_CACHE` or the platform's cache folder if usable, otherwise a temporary folder. */
 export function cacheFolder(): string | undefined {
   return [usual, temporary].map(attempt).find((path) => path !== undefined && isOwn(path))
 }
@@ -26,7 +26,7 @@ function usual(): string {
 
 const temporary = (): string => join(tmpdir(), `cairn-${process.getuid?.() ?? userInfo().username}`)
 
-/** Undefined if this fails. A user whom the system does not know has no home, as in containers. */
+/** Undefined on failure. In containers, a user unknown to the system has no home folder. */
 function attempt(find: () => string): string | undefined {
   try {
     return find()

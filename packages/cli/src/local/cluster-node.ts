@@ -1,4 +1,4 @@
-/** One node of a cluster on this machine: its process is started, waited for, and found again. */
+/** One node of a local cluster: spawn its process, wait until it is ready, and find it again later. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdir, open, readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -12,25 +12,19 @@ import { ownCommand } from './own-command.ts'
 import { type Limits, until } from './processes.ts'
 import { HTTP_PORT } from './run-node.ts'
 
-/**
- * How long a node may take to answer after its start, ms. It takes 1 s on an idle machine, so this is for a
- * very busy one.
- */
+/** Startup timeout, ms. Startup takes 1 s on an idle machine; this allows for a very busy one. */
 const READY_LIMIT_MS = 60_000
-/**
- * How much longer for each node of the cluster that a core has to bear, ms. A guess: ten times what one
- * takes.
- */
+/** Extra startup time per node per core, ms. An estimate: ten times a normal start. */
 const READY_NODE_MS = 10_000
 
 export interface ClusterNode {
-  /** 1, 2, …: what `cluster kill K` names. */
+  /** The node's number, from 1, as in `cluster kill K`. */
   k: number
   name: string
   home: string
   pid: number
   url: string
-  /** Where it serves S3, if it does. */
+  /** The S3 endpoint, if enabled. */
   s3?: string
   token: string | undefined
 }
@@ -40,21 +34,21 @@ export interface ClusterOptions {
   home: string
   replicas?: number
   repairDelayMs?: number
-  /** Whether they serve S3, too. */
+  /** Also serve S3. */
   s3?: boolean
   /** The S3 port of n1. The others get the ports after it if those are free. */
   s3Port?: number
   /** The HTTP port of n1. The others get the ports after it if those are free. */
   port?: number
-  /** The nodes stop when this process ends. */
+  /** The nodes stop when this process exits. */
   whilePid?: number
   /** Called with each node once it answers. */
   onReady?: (node: ClusterNode) => void
-  /** Called with how many have found each other, once all have started. */
+  /** Called with the number of connected nodes, once all have started. */
   onMet?: (alive: number) => void
   /**
-   * Called for each node that did not start, and when not all have found each other. The nodes that are up
-   * then stay up. Without this, one that fails ends all.
+   * Called for each node that fails to start, and if not all connect. Running nodes then stay up. Without
+   * this callback, one failure stops the whole cluster.
    */
   onTrouble?: (trouble: CairnError) => void
   signal?: AbortSignal
@@ -76,20 +70,20 @@ export async function readNode(k: number, home: string): Promise<ClusterNode | u
   }
 }
 
-/** The name that the node goes by, from its settings; they are there before it runs. */
+/** The node's name from `node.json`, which exists before the node is ready. */
 async function readName(home: string): Promise<string | undefined> {
   const { name } = JSON.parse(await readFile(join(home, 'node.json'), 'utf8')) as { name?: unknown }
   return typeof name === 'string' ? name : undefined
 }
 
-/** How long one node of so many on this machine may take to answer, or all to meet, ms. */
+/** Timeout for one node to start, or for all to connect, in a cluster of this size, ms. */
 export function readyLimitMs(nodes: number, cores = availableParallelism()): number {
   return READY_LIMIT_MS + (READY_NODE_MS * nodes) / cores
 }
 
 export const logPath = (home: string): string => `${home}.log`
 
-/** As the gateway has it, which this process does not load. */
+/** Duplicates the gateway's default, because this process does not load the gateway. */
 const S3_PORT = 7_480
 
 /** 0 lets the system choose. */
@@ -118,9 +112,9 @@ export async function startNode(
     try {
       return await startAt(ports, { k, home, invite }, options)
     } catch (error) {
-      // Another process, as of a second cluster, may take the port after we have looked.
+      // Another process, such as a second cluster, may take the port after it was probed.
       const isTaken = ports === usual && CairnError.is(error, 'PORT_IN_USE')
-      // Where many start at once, those that are there may be too busy to let one in.
+      // When many start at once, the running nodes may be too busy to admit another.
       const isLate = CairnError.is(error, 'UNREACHABLE') && performance.now() < untilMs
       if (options.signal?.aborted === true || !(isTaken || isLate)) throw error
       if (isTaken) ports = { http: 0, s3: 0 }
@@ -167,10 +161,10 @@ function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess
   if (whilePid !== undefined) flags.push('--while-pid', String(whilePid))
   const { command, args } = ownCommand()
   return spawn(command, [...args, 'start', ...flags], {
-    // a group of its own: Ctrl-C reaches the command that started it, which then stops all in order
+    // Own process group: Ctrl-C reaches only the parent, which then stops the nodes cleanly.
     detached: true,
     stdio: ['ignore', logFd, logFd],
-    // the invite holds a secret: every user of the machine can read arguments, nobody else the environment
+    // The invite contains a secret. Every local user can read arguments, but not the environment.
     env: invite === undefined ? env : { ...env, CAIRN_JOIN: invite }
   })
 }
@@ -184,7 +178,7 @@ async function untilReady(
   const ended = new Promise<string>((resolve) => {
     child.once('error', (error) => resolve(error.message))
     child.once('exit', (code, by) =>
-      resolve(by === null ? `it ended with code ${code}` : `it ended by ${by}`)
+      resolve(by === null ? `it exited with code ${code}` : `it exited on ${by}`)
     )
   })
   let end: string | undefined
@@ -202,9 +196,9 @@ async function untilReady(
   if (node !== undefined && node !== 'ended') return node
   child.kill('SIGKILL')
   const said = end === undefined ? undefined : await lastFailure(home)
-  const why = said?.message ?? end ?? `it did not answer within ${Math.round(limits.limitMs / 1_000)} s`
+  const why = said?.message ?? end ?? `it did not respond within ${Math.round(limits.limitMs / 1_000)} s`
   const code = said === undefined ? 'INTERNAL' : CairnError.from(said).code
-  // a failure of the system's has no code of ours, but the exit code tells of it
+  // A system error has no Cairn error code, but the exit code classifies it.
   throw new CairnError(
     code === 'INTERNAL' ? codeOfNode(child.exitCode) : code,
     `node ${k} did not start: ${why}`,
@@ -212,7 +206,7 @@ async function untilReady(
   )
 }
 
-/** What a node that ended by itself gave as the reason: the last line of that kind since its start. */
+/** The last error that a node logged since its latest start. */
 async function lastFailure(home: string): Promise<Failure | undefined> {
   const log = await readFile(logPath(home), 'utf8').catch(() => '')
   const lines = log.split('\n')
@@ -221,7 +215,7 @@ async function lastFailure(home: string): Promise<Failure | undefined> {
   return line === undefined ? undefined : (JSON.parse(line) as { error: Failure }).error
 }
 
-/** The port if nobody listens on it, else 0: let the system choose. */
+/** Returns the port if it is free, otherwise 0 to let the system choose. */
 function freePort(port: number): Promise<number> {
   return new Promise((resolve) => {
     const probe = createServer()

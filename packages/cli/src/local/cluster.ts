@@ -1,9 +1,9 @@
 /**
- * Several real nodes on this machine: one process and one directory each under HOME/cluster, loopback,
- * one private network. n1 makes the network, the others join by its invite.
+ * Local cluster: one private network on loopback, with a process and a directory under HOME/cluster per node.
+ * n1 creates the network and the others join by invite.
  *
- * In the foreground, every node watches the process that started the cluster and stops when it is gone,
- * however it went; so nothing is left behind even by SIGKILL. Detached nodes watch nobody.
+ * In the foreground each node watches the parent process and stops when it exits, so even SIGKILL leaves
+ * nothing behind. Detached nodes watch no process.
  */
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
@@ -23,19 +23,16 @@ import { signalProcess, until, untilGone } from './processes.ts'
 
 export type { ClusterNode, ClusterOptions } from './cluster-node.ts'
 
-/** The most nodes in one cluster. Each is a process of some 100 MB. A guess at what a workstation bears. */
+/** The most nodes in one cluster, at about 100 MB each. An estimate of what a workstation can run. */
 export const CLUSTER_NODES_MAX = 50
-/**
- * How many nodes start at once. A start is a second of one core, and waits a little for the disk and for
- * others.
- */
+/** Concurrent starts. Each takes one CPU second and waits briefly for the disk and other nodes. */
 const STARTING_MAX = availableParallelism() + 2
-/** How often to look how many have found each other, ms. Nodes that meet have enough to do. */
+/** Poll interval while nodes connect, ms. They are busy enough without faster polling. */
 const MEET_LOOK_MS = 200
-/** How long a node may take to stop by itself before it is killed, ms. */
+/** Time for a clean shutdown before a node is killed, ms. */
 const STOP_LIMIT_MS = 20_000
 
-/** The nodes that run now, in order. */
+/** The running nodes, in order. */
 export async function runningNodes(home: string): Promise<ClusterNode[]> {
   const found = await Promise.all((await clusterHomes(home)).map(({ k, home }) => readNode(k, home)))
   return found.filter((node) => node !== undefined)
@@ -46,9 +43,9 @@ export function targetsOf(nodes: readonly ClusterNode[]): Target[] {
 }
 
 /**
- * Starts nodes n1 … nN; those that were there before return with what they held.
- * @throws CairnError when the first does not come up; when another does not and nobody is told of trouble,
- *   after stopping all
+ * Starts nodes n1 … nN. Existing nodes keep their data.
+ * @throws CairnError after stopping all nodes, if the first fails to start, or if another does and there is
+ * no `onTrouble`
  */
 export async function startCluster(n: number, options: ClusterOptions): Promise<ClusterNode[]> {
   await refuseRunning(options.home)
@@ -65,7 +62,7 @@ export async function startCluster(n: number, options: ClusterOptions): Promise<
   }
 }
 
-/** Nodes 2 to n, some at a time. It waits for all: what still starts must not escape a clean-up. */
+/** Starts nodes 2 to n with bounded concurrency. Waits for every start, so that none escapes cleanup. */
 async function startOthers(n: number, invite: string, options: ClusterOptions): Promise<ClusterNode[]> {
   const { signal, onTrouble } = options
   const nodes: ClusterNode[] = []
@@ -91,34 +88,34 @@ async function startOthers(n: number, invite: string, options: ClusterOptions): 
 async function refuseRunning(home: string): Promise<void> {
   const running = await runningNodes(home)
   if (running.length === 0) return
-  throw new CairnError('LOCKED', `a cluster of ${running.length} already runs in ${home}`, {
-    hint: 'cairn cluster stop · cairn cluster add · another home: --home DIR'
+  throw new CairnError('LOCKED', `a cluster of ${running.length} is already running in ${home}`, {
+    hint: 'cairn cluster stop · cairn cluster add · or use another --home DIR'
   })
 }
 
-/** Waits until all have heard of all that are here. From then on a put finds its N holders. */
+/** Waits until the nodes are connected, so that a put finds its N holders. */
 async function untilMet(nodes: ClusterNode[], options: ClusterOptions): Promise<void> {
   const { signal, onMet, onTrouble } = options
   const client = await clientOf(targetsOf(nodes.slice(0, 1)))
   const limitMs = readyLimitMs(nodes.length)
   let alive = 0
   const look = async (): Promise<true | undefined> => {
-    // asked of the one node that all know of: by a list that it has, not by what all would have to add up
+    // Ask only the first node, which all others know: its list is local, whereas status asks everybody.
     alive = (await client.peers()).filter(({ state }) => state === 'alive').length
     onMet?.(alive)
     return alive >= nodes.length ? true : undefined
   }
   if ((await until(look, { limitMs, everyMs: MEET_LOOK_MS, signal })) === true) return
   const seconds = Math.round(limitMs / 1_000)
-  const message = `${alive} of ${nodes.length} nodes have found each other in ${seconds} s`
+  const message = `only ${alive} of ${nodes.length} nodes connected within ${seconds} s`
   const trouble = new CairnError('TIMEOUT', message, {
-    hint: 'cairn peers shows how far they are; their logs lie in HOME/cluster/*.log'
+    hint: 'check cairn peers and the logs in HOME/cluster/*.log'
   })
   if (onTrouble === undefined) throw trouble
   onTrouble(trouble)
 }
 
-/** Starts those that were there and do not run, beside those that do. Undefined if all run. */
+/** Restarts the stopped nodes of a partly running cluster. Undefined if all or none are running. */
 export async function returnNodes(options: ClusterOptions): Promise<ClusterNode[] | undefined> {
   const running = await runningNodes(options.home)
   const away = (await clusterHomes(options.home)).filter(({ k }) => !running.some((node) => node.k === k))
@@ -130,7 +127,7 @@ export async function returnNodes(options: ClusterOptions): Promise<ClusterNode[
   return back
 }
 
-/** One more node, which joins by the invite of one that runs. */
+/** Adds a node, which joins with a running node's invite. */
 export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
   const running = await runningNodes(options.home)
   if (running.length === 0) throw noCluster(options.home)
@@ -139,7 +136,7 @@ export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
   return startNode(Math.max(...taken.map(({ k }) => k)) + 1, invite, await likeOthers(running, options))
 }
 
-/** A node that comes to those that run serves what they do, at ports beside theirs, and stops with them. */
+/** Options for a node that joins running ones: the same services, adjacent ports and parent process. */
 async function likeOthers(running: readonly ClusterNode[], options: ClusterOptions): Promise<ClusterOptions> {
   const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
   const { whilePid, port, s3Port } = await startedWith(running)
@@ -159,17 +156,17 @@ async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
 }
 
 export function noCluster(home: string): CairnError {
-  return new CairnError('UNREACHABLE', `no cluster runs in ${home}`, { hint: 'cairn cluster start 5' })
+  return new CairnError('UNREACHABLE', `no cluster is running in ${home}`, { hint: 'cairn cluster start 5' })
 }
 
-/** Kills node K as a crash or a power cut would: SIGKILL, no word to anybody. */
+/** Kills node K with SIGKILL, as a crash would. */
 export async function killNode(home: string, k: number): Promise<ClusterNode> {
   const running = await runningNodes(home)
   const node = running.find((candidate) => candidate.k === k)
   if (node === undefined) {
     const known = running.map((candidate) => candidate.k).join(', ')
-    throw new CairnError('NOT_FOUND', `no node ${k} runs in the cluster of ${home}`, {
-      hint: running.length === 0 ? 'cairn cluster start 5' : `those that run: ${known}`
+    throw new CairnError('NOT_FOUND', `node ${k} is not running in the cluster in ${home}`, {
+      hint: running.length === 0 ? 'cairn cluster start 5' : `running nodes: ${known}`
     })
   }
   signalProcess(node.pid, 'SIGKILL')
@@ -181,11 +178,11 @@ export interface Stopped {
   nodes: number
   /** The nodes that had to be killed. */
   killed: number[]
-  /** Whether data were deleted. */
+  /** True if data was deleted. */
   wiped: boolean
 }
 
-/** Stops every node cleanly, all at once; kills what does not end in time. */
+/** Stops all nodes concurrently, and kills those that do not exit in time. */
 export async function stopCluster(home: string, options: { wipe?: boolean } = {}): Promise<Stopped> {
   const running = await runningNodes(home)
   for (const { pid } of running) signalProcess(pid, 'SIGTERM')

@@ -1,6 +1,6 @@
 /**
- * What `cairn join` is given, as invites: an invite or an address, a file of known members, the name of a
- * network that ships with Cairn, or a name in DNS. All that is found is tried, and it must be of one network.
+ * Resolves the argument of `cairn join` to invites: an invite, an address, a peers file, a built-in network
+ * or a DNS name. All sources are used, and they must agree on the network.
  */
 import { Resolver } from 'node:dns/promises'
 import { join } from 'node:path'
@@ -9,27 +9,27 @@ import { parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
 import { ifThere, readText } from '../session/text-file.ts'
 
-/** Files of known members that ship with Cairn, by the name of their network. None lasts yet. */
+/** Built-in peers files by network name. There is no permanent public network yet. */
 const SHIPPED: Readonly<Record<string, string>> = {}
 
-/** How long the name server may take, ms. */
+/** DNS timeout, ms. */
 const DNS_MS = 3_000
-/** How many addresses an invite holds. */
+/** The most addresses in one invite. */
 const ADDRESSES_MAX = 8
-/** What stands before the end of an invite, and how long that is at most: of a private network. */
+/** The marker before an invite's last component, and that component's maximum length (private networks). */
 const END_MARK = '/cairn/'
 const END_CHARS_MAX = 71
 const ADDRESS = 'dnsaddr='
 const NETWORK = 'cairn='
 
-/** TXT records that tell of a network in DNS, as `askDns` reads them. */
+/** The TXT records that publish a network, in the format that `askDns` reads. */
 export function dnsRecords({ network, isPublic, members }: KnownPeers): string[] {
   const named = network !== undefined && isPublic === true ? [`${NETWORK}${network}`] : []
   return [...named, ...members.map((member) => `${ADDRESS}${member}`)]
 }
 
 export interface Named {
-  /** What named the network, for people. */
+  /** The source, for messages. */
   by: string
   peers: KnownPeers
 }
@@ -37,17 +37,15 @@ export interface Named {
 type Txt = Pick<Resolver, 'resolveTxt'>
 
 export interface Places {
-  /** Folders in which NAME.toml is looked for. */
+  /** Folders searched for NAME.toml. */
   folders: readonly string[]
   dns?: Txt
 }
 
-/** Files of networks are found by name here, and in the home. */
+/** Peers files are searched in the current directory and the data directory. */
 export const placesOf = ({ home }: { home: string }): Places => ({ folders: ['.', home] })
 
-/**
- * @throws CairnError BAD_INVITE for what names nothing, WRONG_NETWORK when it names two networks, BAD_CONFIG
- */
+/** @throws CairnError BAD_INVITE if nothing matches, WRONG_NETWORK if sources disagree, BAD_CONFIG */
 export async function findNetwork(given: string, places: Places): Promise<string | string[]> {
   if (/\/(p2p|ip4|ip6|dns[46]?)\//.test(given)) return inviteIn(given)
   const { inviteText } = await import('@cairn/node')
@@ -58,7 +56,7 @@ export async function findNetwork(given: string, places: Places): Promise<string
   if (first !== undefined && other !== undefined) {
     const each = [first, other].map(({ by, peers }) => `${by} names ${peers.network}`)
     throw new CairnError('WRONG_NETWORK', `these are different networks: ${each.join(', ')}`, {
-      hint: 'ask whoever runs it which one is meant, and join by an invite'
+      hint: "ask the network's operator which one is right, and join by invite"
     })
   }
   const members = [...new Set(sources.flatMap(({ peers }) => peers.members))].slice(0, MEMBERS_MAX)
@@ -69,7 +67,7 @@ export async function findNetwork(given: string, places: Places): Promise<string
   )
 }
 
-/** The invite in what was copied. The line after it may have come along, which `cairn invite` prints, too. */
+/** Extracts the invite from pasted text, which may include the next line that `cairn invite` printed. */
 export async function inviteIn(text: string): Promise<string> {
   const joined = parseJoin(text)
   const end = joined.indexOf(END_MARK) + END_MARK.length
@@ -80,7 +78,7 @@ export async function inviteIn(text: string): Promise<string> {
       parseInvite(joined.slice(0, length))
       return joined.slice(0, length)
     } catch {
-      // its checksum tells where it ends
+      // Try a shorter one: the checksum identifies the end.
     }
   }
   return joined
@@ -120,15 +118,15 @@ const isDomain = (name: string): boolean =>
 const resolver = (): Txt => new Resolver({ timeout: DNS_MS, tries: 1 })
 
 /**
- * TXT records at `_dnsaddr.NAME`: `dnsaddr=/ip4/…/p2p/…` for each member, and `cairn=ID` for a public
+ * Reads the TXT records at `_dnsaddr.NAME`: `dnsaddr=/ip4/…/p2p/…` per node, and `cairn=ID` for a public
  * network.
  */
 async function askDns(name: string, dns: Txt): Promise<Named> {
   const by = `DNS at _dnsaddr.${name}`
   const records = await dns.resolveTxt(`_dnsaddr.${name}`).catch((cause: NodeJS.ErrnoException) => {
-    throw new CairnError('BAD_INVITE', `${by} tells of no network: ${cause.code ?? cause.message}`, {
+    throw new CairnError('BAD_INVITE', `${by} has no network records: ${cause.code ?? cause.message}`, {
       cause,
-      hint: 'check the name; an invite or a file of members does, too'
+      hint: 'check the name, or join with an invite or a peers file'
     })
   })
   const texts = records.map((parts) => parts.join('').trim())
@@ -136,7 +134,7 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
     texts.flatMap((text) => (text.startsWith(mark) ? [text.slice(mark.length)] : []))
   const members = after(ADDRESS).slice(0, MEMBERS_MAX)
   const networks = new Set(after(NETWORK).filter((id) => ID.test(id)))
-  if (members.length === 0) throw new CairnError('BAD_INVITE', `${by} names no members of a network`)
+  if (members.length === 0) throw new CairnError('BAD_INVITE', `${by} lists no nodes`)
   if (networks.size > 1) throw new CairnError('WRONG_NETWORK', `${by} names ${networks.size} networks`)
   const [network] = networks
   return { by, peers: { members, ...(network === undefined ? {} : { network, isPublic: true }) } }
@@ -144,16 +142,12 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
 
 function nowhere(name: string): CairnError {
   if (name === 'testnet') {
-    return new CairnError(
-      'BAD_INVITE',
-      'there is no lasting public testnet yet, so none ships with this version',
-      {
-        hint: 'found one: cairn start --public --testnet · or join one by its file, by DNS, or an invite'
-      }
-    )
+    return new CairnError('BAD_INVITE', 'there is no permanent public testnet yet', {
+      hint: 'create one: cairn start --public --testnet · or join one by peers file, DNS or invite'
+    })
   }
-  return new CairnError('BAD_INVITE', `no network is known as "${name}"`, {
-    hint: `an invite, the address of a member, a file of members (${name}.toml), or a name in DNS`
+  return new CairnError('BAD_INVITE', `unknown network "${name}"`, {
+    hint: `give an invite, a node's address, a peers file (${name}.toml) or a DNS name`
   })
 }
 

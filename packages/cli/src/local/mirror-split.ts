@@ -1,7 +1,7 @@
 /**
- * A mirror's last whole root as a network of its own: a new home with an id, a secret and a key that nobody
- * else has, all blocks in it under claims of its own, and the name pointing to them. The old network is only
- * read from: it need not answer, and nothing in it changes.
+ * Copies a mirror's last complete root into a new network: a new data directory with its own id, secret, key
+ * and claims, and a name that points to the root. The old network is only read from, and its other nodes may
+ * be offline.
  */
 import { readdir, rm } from 'node:fs/promises'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
@@ -16,10 +16,10 @@ export interface Split {
 }
 
 export interface SplitPlan {
-  /** A client of the node that mirrors. */
+  /** A client of the mirroring node. */
   from: Client
   mirror: Mirror
-  /** The folder of the new home. It must be empty, or not there yet. */
+  /** The new data directory. It must be empty or not exist. */
   home: string
   name: string
   capacity?: number
@@ -27,13 +27,13 @@ export interface SplitPlan {
   onProgress(bytes: number): void
 }
 
-/** @throws CairnError NOT_FOUND, BAD_REQUEST, FULL; nothing is left of the new home then */
+/** @throws CairnError NOT_FOUND, BAD_REQUEST, FULL; the new data directory is then removed */
 export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<Split> {
   await refuseUsed(home)
   const { whole, name } = plan.mirror
   if (whole === undefined) {
-    throw new CairnError('NOT_FOUND', `nothing of ${name} is whole here yet`, {
-      hint: 'cairn mirror ls shows how far it has come'
+    throw new CairnError('NOT_FOUND', `the mirror of ${name} has no complete version yet`, {
+      hint: 'check its progress with cairn mirror ls'
     })
   }
   const [{ createNode }, { serveNode }] = await Promise.all([import('@cairn/node'), import('@cairn/gateway')])
@@ -52,7 +52,7 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
       await node.stop()
     }
   } catch (error) {
-    await rm(home, { recursive: true, force: true }) // ours alone: it was empty
+    await rm(home, { recursive: true, force: true }) // safe: it was empty before
     throw error
   }
 }
@@ -61,7 +61,7 @@ async function refuseUsed(home: string): Promise<void> {
   const entries = await ifThere(readdir(home))
   if (entries === undefined || entries.length === 0) return
   throw new CairnError('BAD_REQUEST', `${home} is not empty`, {
-    hint: 'a new network needs a home of its own'
+    hint: 'a new network needs an empty data directory'
   })
 }
 
@@ -70,7 +70,7 @@ async function copy(
   { from, mirror, name, signal, onProgress }: Omit<SplitPlan, 'home'>,
   whole: NonNullable<Mirror['whole']>
 ): Promise<Omit<Split, 'network'>> {
-  // Pins of their own, until the name keeps them.
+  // The digest records are pinned until the name references them.
   const digests: string[] = []
   for (const record of whole.digests) {
     try {
@@ -85,12 +85,12 @@ async function copy(
   const put = to.car.import(await from.car.export(whole.root, { signal }), { ack: 'one', ref, signal })
   for await (const { bytes } of put.progress()) onProgress(bytes)
   const { ref: made } = await put
-  if (made === undefined) throw new TypeError('a put for a name made none')
+  if (made === undefined) throw new TypeError('a put with a ref returned no ref')
   for (const record of digests) await to.pins.rm(record)
   return { ref: made, blocks: whole.blocks, bytes: whole.bytes }
 }
 
-/** As a promotion within the network keeps it; that one's words say who votes, and are its own. */
+/** Lineage metadata, as a promotion within the network records it, but without the keys about voters. */
 function lineage({ owner, name, lag }: Mirror, whole: NonNullable<Mirror['whole']>): Record<string, string> {
   const { updates = 0, ms, heardMs } = lag
   return {

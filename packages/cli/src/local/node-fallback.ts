@@ -1,6 +1,6 @@
 /**
- * Where the Node at hand is too old, npm fetches the one that Cairn is tested with, once, for this command
- * alone. Imports nothing that an old Node lacks.
+ * Fallback for an old Node: npm fetches the tested version once, for Cairn's use only. Imports nothing that
+ * an old Node lacks.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -11,9 +11,9 @@ import { cacheFolder } from './caches.ts'
 /** As in scripts/package.json. */
 const VERSION = '22.23.3'
 
-/** Undefined where there is none for this system, or npm can't fetch it. */
+/** Undefined if there is no build for this platform or npm cannot fetch it. */
 export function newerNode(): string | undefined {
-  // older than 20.16, a Node has none of its own modules for the published code
+  // Before 20.16, Node lacks `getBuiltinModule`, which the published code needs.
   if (process.platform !== 'linux' || process.getBuiltinModule === undefined) return undefined
   const cache = cacheFolder()
   if (cache === undefined) return undefined
@@ -27,10 +27,10 @@ export function newerNode(): string | undefined {
   return existsSync(node) ? node : undefined
 }
 
-/** Starts this same command on another Node, and ends as that does. */
+/** Reruns this command on another Node and exits with its exit code. */
 export function runOn(node: string): void {
   const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' })
-  process.on('SIGINT', () => {}) // the terminal gives it to the child too; the child decides when to end
+  process.on('SIGINT', () => {}) // the terminal signals the child too, which decides when to exit
   for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
   child.once('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal ?? 'SIGKILL']))
 }

@@ -1,3 +1,3 @@
-/** What a node in this process is made of, and nothing else of its packages: loaded when one starts. */
+/** The imports needed to run a node, in one module so that they load lazily and can be tree-shaken. */
 export { serveNode } from '@cairn/gateway'
 export { createNode } from '@cairn/node'

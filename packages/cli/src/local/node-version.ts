@@ -1,9 +1,9 @@
-/** The oldest Node that runs the published code. Imports nothing, since an older one reads it first. */
+/** Minimum Node version check. Imports nothing, because an older Node loads it first. */
 
-/** The version that the libraries in the published code ask for. */
+/** The version that the bundled libraries require. */
 const NODE_LEAST = [22, 12] as const
 
-/** `cairn needs Node 22.12 or newer, and this is 20.1.0`; undefined for a Node that will do. */
+/** `cairn needs Node 22.12 or newer, and this is 20.1.0`, or undefined if this Node is new enough. */
 export function tooOldText(what: string): string | undefined {
   const { node } = process.versions
   const [major = 0, minor = 0] = node.split('.').map(Number)

@@ -1,4 +1,4 @@
-/** How to run this same command again: from source in a clone, as it was built, or as one file with Node. */
+/** The command line that reruns this CLI: from source, from a build, or as the single-file executable. */
 import { isSea } from 'node:sea'
 import { fileURLToPath } from 'node:url'
 

@@ -1,18 +1,18 @@
-/** Waiting for what happens elsewhere, and ending processes. */
+/** Polling with a deadline, and process signalling. */
 import { setTimeout as wait } from 'node:timers/promises'
 import { isAlive } from '../session/home.ts'
 
-/** How often to look at a condition by default, ms. For what costs next to nothing to look at. */
+/** Default poll interval, ms. Suits checks that cost almost nothing. */
 const LOOK_MS = 50
 
 export interface Limits {
   limitMs: number
-  /** How often to look, ms. */
+  /** Poll interval, ms. */
   everyMs?: number
   signal?: AbortSignal | undefined
 }
 
-/** Looks again and again until `look` gives a value. Undefined if the limit comes first. */
+/** Polls until `look` returns a value. Undefined on timeout. */
 export async function until<T>(
   look: () => Promise<T | undefined> | T | undefined,
   { limitMs, everyMs = LOOK_MS, signal }: Limits
@@ -27,12 +27,12 @@ export async function until<T>(
   }
 }
 
-/** Returns false if the process still lives at the limit. */
+/** Returns false if the process is still alive at the deadline. */
 export async function untilGone(pid: number, limitMs: number): Promise<boolean> {
   return (await until(() => (isAlive(pid) ? undefined : true), { limitMs })) === true
 }
 
-/** Sends a signal. Returns false if the process was gone already. */
+/** Sends a signal. Returns false if the process had already exited. */
 export function signalProcess(pid: number, signal: NodeJS.Signals): boolean {
   try {
     process.kill(pid, signal)

@@ -1,6 +1,6 @@
 /**
- * Receipts in a file: one JSON object a line, each a receipt as its holder signed it and the blocks that it
- * is over, both in base64. Checked with nothing but their bytes: no node, no network.
+ * Receipt file: one JSON object per line, with a holder's signed receipt and the blocks that it covers, both
+ * in base64. Verification needs no node or network.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import { createInterface } from 'node:readline'
@@ -11,17 +11,17 @@ const VERSION = 1
 
 export interface ReceiptFile {
   add: (receipt: HeldReceipt) => void
-  /** Everything is on disk when it resolves. @throws what kept a line from being written */
+  /** Resolves once everything is on disk. @throws the first write error */
   close(): Promise<void>
 }
 
-/** Adds to what is in the file: a put that resumes goes on with its receipts. */
+/** Opens the file for appending, so that a resumed put adds to its receipts. */
 export async function writeReceipts(path: string): Promise<ReceiptFile> {
   const file: FileHandle = await open(path, 'a+')
   if (!(await isOfReceipts(file))) {
     await file.close()
-    throw new CairnError('FILE_EXISTS', `${path} is there, and is no file of receipts`, {
-      hint: 'they are added at its end, which would damage it: choose another name'
+    throw new CairnError('FILE_EXISTS', `${path} exists and is not a receipt file`, {
+      hint: 'appending would damage it; choose another name'
     })
   }
   let written: Promise<unknown> = Promise.resolve()
@@ -43,7 +43,7 @@ export async function writeReceipts(path: string): Promise<ReceiptFile> {
   }
 }
 
-/** Whether nothing is in it, or a receipt. What is no file, such as a pipe, can't be damaged. */
+/** True if appending is safe: the file is empty, starts with a receipt, or is not a regular file. */
 async function isOfReceipts(file: FileHandle): Promise<boolean> {
   if (!(await file.stat()).isFile()) return true
   const begin = Buffer.from(`{"v":${VERSION},"receipt":`)
@@ -51,7 +51,7 @@ async function isOfReceipts(file: FileHandle): Promise<boolean> {
   return buffer.subarray(0, bytesRead).equals(begin.subarray(0, bytesRead))
 }
 
-/** What one holder signed, over all lines. */
+/** One holder's receipts, summed over all lines. */
 export interface Holder {
   peer: PeerId
   name: string
@@ -63,13 +63,13 @@ export interface Holder {
 
 export interface ReceiptReport {
   holders: Holder[]
-  /** Lines that prove nothing, and why. */
+  /** Invalid lines, with the reason. */
   bad: { line: number; reason: string }[]
 }
 
 /** Checks every line. @param key count only receipts for this block */
 export async function readReceipts(path: string, key?: BlockKey): Promise<ReceiptReport> {
-  const { nameOf, verifier } = await import('@cairn/node') // not before: libp2p takes half a second to load
+  const { nameOf, verifier } = await import('@cairn/node') // lazy: libp2p takes half a second to load
   const crypto = verifier()
   const found = new Map<string, Holder & { keys: Set<BlockKey> }>()
   const bad: ReceiptReport['bad'] = []
@@ -111,11 +111,11 @@ function fieldsOf(text: string): Record<string, unknown> {
   try {
     return Object(JSON.parse(text))
   } catch {
-    return {} // the caller says what it is not
+    return {} // the caller reports the invalid line
   }
 }
 
-/** @throws an Error that says what the line is not */
+/** @throws TypeError if the line is not a receipt */
 function parseLine(text: string): HeldReceipt {
   const { v, receipt, items } = fieldsOf(text)
   if (v !== VERSION || typeof receipt !== 'string' || typeof items !== 'string') {

@@ -1,7 +1,6 @@
 /**
- * A node in this process, until it is told to stop: what `start` and `join` share. The node and its HTTP
- * interface come up, `running.json` tells other commands where they are, and every way to the end (a
- * signal, `stop`, `leave`, the death of the process it was started for) takes the same clean stop.
+ * Node lifecycle for `start` and `join`: starts the node and its servers, and publishes their addresses in
+ * `running.json`. A signal, `stop`, `leave` and the parent's exit all take the same clean shutdown path.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
@@ -35,53 +34,49 @@ type OfNode =
   | 'config'
 
 export interface NodePlan extends Pick<NodeOptions, OfNode> {
-  /** The port for blocks between members, beside that of `listen`. */
+  /** The port for block transfers between nodes, in addition to that of `listen`. */
   bulkPort?: number
   repairDelayMs?: number
-  /** The port of the HTTP interface. If the usual one is taken and none was asked for, any free one. */
+  /** The HTTP port. By default the standard port, or any free one if that is taken. */
   port?: number
-  /**
-   * The address of the HTTP interface, loopback by default; and whether whoever reaches it may read without
-   * the token.
-   */
+  /** The HTTP address, loopback by default; `freeReads` allows reads without a token. */
   host?: string
   freeReads?: boolean
   /**
-   * Whether S3 is served, too, at this port of the same address. If the usual one is taken, at any free one.
+   * Also serve S3, on the same address. By default on the standard port, or any free one if that is taken.
    */
   s3?: boolean
   s3Port?: number
-  /** Whether buckets that S3 clients make are encrypted. */
+  /** Encrypt the buckets that S3 clients create. */
   encrypt?: boolean
-  /** Where files are served by URL, on an origin of their own. Not at all by default. */
+  /** The address of the file server, which has its own origin. Off by default. */
   files?: FilesAddress
-  /** Pages elsewhere that may call the node, and read files by URL. */
+  /** Web origins that may call the node and read files by URL. */
   origin?: string[]
-  /** Who is told when something is wrong. */
+  /** Recipients of alerts. */
   notify?: Receivers
-  /** Stop when that process is gone. */
+  /** Stop when this process exits. */
   whilePid?: number
-  /** Begins a new node even if the disk of the one before is not mounted. */
+  /** Create a new node even if the previous node's disk is not mounted. */
   anew?: boolean
 }
 
-/** The HTTP port by default. Nothing registered uses it. */
+/** The default HTTP port. No registered service uses it. */
 export const HTTP_PORT = 7401
-/** How often to look whether the process still lives that this node was started for, ms. */
+/** Interval between checks that the parent process is alive, ms. */
 const PARENT_CHECK_MS = 500
 /**
- * The size of V8's young generation, one of its halves, bytes. With 1 MiB a node that takes 10,000 small
- * files collects 2,500 times, and takes half as much processor again. With the 16 that V8 would make it,
- * buffers of blocks stay longer.
+ * V8's semi-space size, bytes. With 1 MiB, storing 10,000 small files causes 2,500 collections and 50 % more
+ * CPU. With V8's default of 16 MiB, block buffers stay in memory longer.
  */
 const YOUNG_BYTES = 4 * 1024 * 1024
 /**
- * How long a clean stop may take, ms. It syncs and closes a disk. One that takes longer is stuck, and a
- * killed node loses nothing.
+ * Shutdown timeout, ms. Shutdown only syncs and closes the store, so a longer one is stuck; killing the node
+ * loses nothing.
  */
 const STOP_LIMIT_MS = 15_000
 
-/** How long after a node's end the word may come that the end was wanted, ms. */
+/** Time after the node ends within which a stop request still counts as the cause, ms. */
 const ASKED_LATEST_MS = 1_000
 
 export interface RunOptions {
@@ -89,7 +84,7 @@ export interface RunOptions {
   signal: AbortSignal
 }
 
-/** Runs until the signal, `cairn stop`, `cairn leave` or the parent's end; resolves to the exit code. */
+/** Runs until a signal, `cairn stop`, `cairn leave` or the parent's exit. Resolves to the exit code. */
 export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Promise<number> {
   const startedMs = performance.now()
   setYoung(YOUNG_BYTES)
@@ -113,7 +108,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         ...given({ files: files?.url, s3: s3?.url })
       })
       await noteMount(plan.home, node.name).catch((error: Error) => {
-        out.note(`a later start will not notice when this disk is not mounted: ${error.message}`)
+        out.note(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
       })
       report(node, { served, files: files?.url, startedMs, out })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
@@ -183,27 +178,27 @@ async function servePlanned(
 
 interface Ends {
   asked: Promise<string>
-  /** Settles when the node has ended, with what it complained of last. */
+  /** Resolves when the node has ended, with the last error that it logged. */
   own: Promise<string | undefined>
   plan: NodePlan
   signal: AbortSignal
 }
 
-/** Why the node is to end. @throws CairnError INTERNAL when it ended by itself */
+/** Resolves to the reason for stopping. @throws CairnError INTERNAL if the node ended unexpectedly */
 async function untilEnd({ asked, own, plan, signal }: Ends): Promise<string> {
   const over = new AbortController()
   const signalled = new Promise<string>((resolve) => {
-    const told = () => resolve(signal.reason?.exit === EXIT.interrupted ? 'Ctrl-C' : 'the system asks for it')
+    const told = () => resolve(signal.reason?.exit === EXIT.interrupted ? 'Ctrl-C' : 'termination signal')
     if (signal.aborted) told()
     signal.addEventListener('abort', told, { once: true })
   })
   const failed = own.then(async (complaint) => {
-    await wait(ASKED_LATEST_MS) // one that leaves ends first and is asked to stop right after
-    throw new CairnError('INTERNAL', `the node ended by itself: ${complaint ?? 'it did not say why'}`, {
-      hint: 'nothing acknowledged is lost: start it again'
+    await wait(ASKED_LATEST_MS) // a leaving node ends just before its stop request arrives
+    throw new CairnError('INTERNAL', `the node stopped unexpectedly: ${complaint ?? 'no error was logged'}`, {
+      hint: 'no acknowledged data is lost; start it again'
     })
   })
-  failed.catch(() => {}) // at a clean stop the race is long over
+  failed.catch(() => {}) // after a clean stop nobody awaits this
   try {
     return await Promise.race([asked, signalled, failed, untilOrphan(plan.whilePid, over.signal)])
   } finally {
@@ -211,15 +206,15 @@ async function untilEnd({ asked, own, plan, signal }: Ends): Promise<string> {
   }
 }
 
-/** Resolves when the process is gone, or when `signal` aborts. Without a process it never does. */
+/** Resolves when the process exits or `signal` aborts. Never resolves without a pid. */
 export async function untilOrphan(pid: number | undefined, signal: AbortSignal): Promise<string> {
   if (pid === undefined) return new Promise(() => {})
   while (isAlive(pid)) {
-    // ref: false, so that the watch alone keeps nothing alive
+    // With `ref: false` this timer does not keep the process alive.
     await wait(PARENT_CHECK_MS, undefined, { signal, ref: false }).catch(() => {})
     if (signal.aborted) return 'over'
   }
-  return 'the process it was started for has ended'
+  return 'the parent process exited'
 }
 
 async function withinLimit(stopping: Promise<unknown>): Promise<void> {
@@ -229,7 +224,7 @@ async function withinLimit(stopping: Promise<unknown>): Promise<void> {
   over.abort()
   if (first === 'late') {
     throw new CairnError('TIMEOUT', `the node did not stop within ${duration(STOP_LIMIT_MS)}`, {
-      hint: 'nothing acknowledged is lost: start it again'
+      hint: 'no acknowledged data is lost; start it again'
     })
   }
 }
@@ -255,8 +250,8 @@ function report(
 ): void {
   const { network } = node
   const { url } = served
-  // what is no terminal may be a log that others read while the code is good
-  const page = out.room === undefined ? 'cairn open' : `${served.signIn()}  (signs a browser in, once)`
+  // Print the sign-in link only to a terminal: others might read a log while the link is valid.
+  const page = out.room === undefined ? 'cairn open' : `${served.signIn()}  (single-use sign-in link)`
   const took = performance.now() - startedMs
   const name = out.prose('bold', safe(node.name))
   const copies = plural(network.replicas, 'copy', 'copies')
@@ -283,14 +278,14 @@ function report(
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(took)}`,
       `  network    ${network.id.slice(0, 8)}… (${kind}), ${copies} of each block`,
       `  data       ${node.home}`,
-      `  interface  ${url}`,
-      `  page       ${page}`,
+      `  HTTP API   ${url}`,
+      `  web UI     ${page}`,
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((said) => `  note       ${safe(said)}`),
       ...offered(node),
       ...(network.open && network.rules === undefined
-        ? ['  In an open network everybody is trusted: keep strangers out. For them: cairn start --public']
+        ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']
         : []),
       `  Try: echo hi | cairn put -      Another machine: ${inviting}      Stop: Ctrl-C, or cairn stop`
     ].join('\n')

@@ -1,8 +1,7 @@
 /**
- * What files were when they were last put under a name: by path, and only while size, times and inode are
- * the same, so that an update reads what has changed. A file that changed so lately that another change
- * could have left its times as they are is not remembered ("racy git"). What the name does not keep is read,
- * whatever is remembered of it.
+ * Stat cache for incremental puts, like git's index: a file is not read again while its size, times and inode
+ * are unchanged. Files modified too recently for their timestamps to reveal another change are not cached
+ * ("racy git"). An entry is used only if the name still retains that file's blocks.
  */
 import { createHash } from 'node:crypto'
 import type { BigIntStats } from 'node:fs'
@@ -11,13 +10,13 @@ import { join, resolve } from 'node:path'
 import { parseCid, type Root } from '@cairn/blocks'
 import type { Kept, KnownFile } from '@cairn/client'
 
-/** How many files of one tree are remembered, at some 400 bytes each on disk and in memory. */
+/** The most files cached per tree, at about 400 bytes each on disk and in memory. */
 const FILES_MAX = 200_000
-/** How many trees are remembered. The one that was put longest ago goes first. */
+/** The most trees cached. The least recently put is evicted first. */
 const TREES_MAX = 32
 /**
- * Files that changed within this time are not remembered, ms. It is coarser than the times of any file system
- * in use: FAT has two seconds.
+ * Files modified within this time are not cached, ms. It exceeds the timestamp resolution of every common
+ * file system: FAT has two seconds.
  */
 const TIMES_GRANULARITY_MS = 2_500
 const NS_PER_MS = 1_000_000n
@@ -36,12 +35,12 @@ export interface StatCache {
   known(path: readonly string[], stats: BigIntStats): KnownFile | undefined
   onRead(path: readonly string[], stats: BigIntStats, openedMs: number): void
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
-  /** How much was not read, because it had not changed. */
+  /** The files that were skipped as unchanged. */
   readonly unchanged: { files: number; bytes: number }
   save(): Promise<void>
 }
 
-/** @param how what else the blocks and digests of a file depend on */
+/** @param how the options that affect a file's blocks and digests */
 export async function openStatCache(home: string, path: string, how: readonly string[]): Promise<StatCache> {
   const about = JSON.stringify([VERSION, resolve(path), ...how])
   const directory = join(home, 'cache')
@@ -81,7 +80,7 @@ export async function openStatCache(home: string, path: string, how: readonly st
   }
 }
 
-/** Those that the name keeps are taken as they were. */
+/** Returns a lookup of cached files whose blocks the name still retains. */
 export function knownIn(cache: StatCache, kept: Pick<Kept, 'has'>) {
   return (path: readonly string[], stats: BigIntStats): KnownFile | undefined => {
     const known = cache.known(path, stats)
@@ -98,7 +97,7 @@ function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {
   return [size, mtimeNs, ctimeNs, ino, dev].join(' ')
 }
 
-/** What the file remembers. Nothing if it can't be read, or is not what was written. */
+/** Loads the cache. Empty if the file is unreadable or fails its checksum. */
 async function read(file: string, about: string): Promise<Map<string, Line>> {
   const text = await readFile(file, 'utf8').catch(() => '')
   const cut = text.indexOf('\n')

@@ -1,7 +1,6 @@
 /**
- * Some of the nodes of `cairn testnet`, in one process: they are whole nodes with a disk and connections of
- * their own, and share what the program itself takes. It hears on stdin which to start and stop, a JSON line
- * each, says on stdout what became of that, and ends with stdin.
+ * Worker process of `cairn testnet`: runs several full nodes, each with its own store and connections. It
+ * reads start and stop commands as JSON lines from stdin, reports on stdout, and exits when stdin closes.
  */
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -12,7 +11,7 @@ import type { CairnNode, NodeOptions } from '@cairn/node'
 export type WorkerCommand = { start: number; options: NodeOptions } | { stop: number } | { tell: 'cost' }
 export type WorkerEvent = { up: number } | { down: number } | { failed: number; why: string } | { cost: Cost }
 
-/** What processes took so far: seconds of the processor, and bytes of memory. */
+/** Resources used so far: CPU seconds and resident bytes. */
 export interface Cost {
   cpuS: number
   bytes: number
@@ -23,14 +22,14 @@ export function ownCost(): Cost {
   return { cpuS: (user + system) / 1e6, bytes: process.memoryUsage.rss() }
 }
 
-/** A timer that is late by more means that the nodes that are up have too much to do, ms. */
+/** Event loop lag above which the process counts as overloaded, ms. */
 const LATE_MS = 100
-/** How long a start may wait for that to end, ms. */
+/** The longest that a start waits for the overload to end, ms. */
 const CALM_MS = 60_000
 
 /**
- * Waits until this process answers at once. A handshake takes some ten round trips, so where each waits for a
- * second, all dials fail, are tried again, and leave even less time for the others.
+ * Waits until the event loop is responsive. A handshake takes about ten round trips, so under heavy lag dials
+ * time out and their retries add more load.
  */
 async function prompt(): Promise<void> {
   const untilMs = performance.now() + CALM_MS
@@ -72,7 +71,7 @@ export async function runWorker(
   lines.on('line', (line) => {
     const order = JSON.parse(line) as WorkerCommand
     if ('tell' in order) return say({ cost: ownCost() })
-    // one after the other: a start is work for the processor, and all of them share one
+    // Run commands serially: starts are CPU-bound and share one thread.
     last = last.then(async () => {
       if ('start' in order && !isOver) await prompt()
       if (!isOver) await obey(order)

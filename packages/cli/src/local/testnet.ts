@@ -1,7 +1,6 @@
 /**
- * A network for strangers on this machine: hundreds of real nodes, several a process, each at an address of
- * its own within 127.0.0.0/8 and in another range of addresses, as strangers would be. Some leave and come
- * back again and again.
+ * Local public network with churn: hundreds of real nodes, several per process. Each has its own address
+ * range within 127.0.0.0/8, as unrelated operators would.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,38 +14,32 @@ import { CLUSTER_FOLDER } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
 import { type Cost, ownCost, type WorkerCommand, type WorkerEvent } from './testnet-worker.ts'
 
-/**
- * How many nodes share a process. With more they wait for each other, and other processors have nothing to
- * do.
- */
+/** Nodes per worker process. With more, they wait for each other while other CPUs are idle. */
 const NODES_A_PART = 50
-/** How much of the disk each node may fill by default, bytes. */
+/** The default capacity of each node, bytes. */
 export const TESTNET_CAPACITY_BYTES = 256 * 1024 * 1024
-/** Ranges of 256 addresses below 127.A, so that A and B have a value for each node. */
+/** The /24 ranges used per value of A in 127.A.B.1. */
 const RANGES = 250
 
-/**
- * How long all nodes of a process may take to stop before it is killed, ms. Nothing acknowledged is lost by
- * that.
- */
+/** Time for a worker to stop its nodes before it is killed, ms. Killing loses no acknowledged data. */
 const STOP_LIMIT_MS = 30_000
 
 export const TESTNET_NODES_MAX = 1_000
 
 export interface Testnet {
-  /** The nodes that are up, without the first. */
+  /** The running nodes, excluding the first. */
   up: ReadonlySet<number>
   /** Starts these, and resolves once each is up or has failed. */
   start(nodes: readonly number[]): Promise<void>
   stop(nodes: readonly number[]): Promise<void>
-  /** What all processes took so far, this one included. */
+  /** Resources used so far by all processes, including this one. */
   cost(): Promise<Cost>
   close(): Promise<void>
 }
 
 export interface TestnetOptions {
   home: string
-  /** How many nodes there are, with the first, which does not run here. */
+  /** The number of nodes, including the first, which the caller runs. */
   count: number
   invite: string
   capacity: number
@@ -54,7 +47,7 @@ export interface TestnetOptions {
   onTrouble: (k: number, why: string) => void
 }
 
-/** Where node K listens: no two are in one range. It keeps the port that the system chooses first. */
+/** The listen address of node K, in a range of its own. The node keeps the first port that it gets. */
 export function listenOf(k: number): string {
   return `/ip4/127.${1 + Math.floor(k / RANGES)}.${1 + (k % RANGES)}.1/tcp/0`
 }
@@ -62,18 +55,18 @@ export function listenOf(k: number): string {
 export const homeOf = (home: string, k: number): string => join(home, CLUSTER_FOLDER, `n${k}`)
 
 /**
- * All hear of each, so their work grows with the square of their number. Beyond so much of it for each
- * processor they talk as many times less often.
+ * Gossip work grows with the square of the node count. Above this much per CPU, intervals are stretched in
+ * proportion.
  */
 const PROMPT_WORK = 1_500
-/** With more in all, each compares its blocks with one that agreed as many times less often still, … */
+/** Above this node count, the idle anti-entropy interval is also stretched in proportion. */
 const COMPARED_NODES = 10
-/** … but at least this often, ms. */
+/** The upper limit of that interval, ms. */
 const COMPARED_MS = 600_000
 
 /**
- * Where hundreds share a processor it has no time for answers each second, so a loss is noticed later than in
- * a network of as many machines. Without this they take each other for dead, and all connect anew.
+ * Timeouts scaled to the load. Hundreds of nodes on one CPU cannot answer probes every second, and would
+ * declare each other dead and reconnect. Failure detection is therefore slower than on real machines.
  */
 export function patienceOf(
   count: number,
@@ -95,12 +88,12 @@ export function patienceOf(
     probeTimeoutMs: factor * probeTimeoutMs,
     suspicionMinMs: factor * suspicionMinMs,
     gapMs: factor * gapMs,
-    // loopback loses nothing, so news need not come from so many sides
+    // Loopback drops no packets, so gossip needs less redundancy.
     ...(factor > 1 && { rumourFactor: 1 })
   }
 }
 
-/** Starts the processes, and no node yet. */
+/** Starts the worker processes, but no node yet. */
 export function openTestnet(options: TestnetOptions): Testnet {
   const { count, home, invite, capacity, onChange, onTrouble } = options
   const up = new Set<number>()
@@ -122,7 +115,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
     waiting.delete(k)
   }
   const broken = Promise.withResolvers<never>()
-  broken.promise.catch(() => {}) // it is told to the callers that wait for nodes
+  broken.promise.catch(() => {}) // awaited by callers that wait for nodes
   const children = Array.from({ length: parts }, () => openPart(hear))
   for (const child of children) child.once('exit', (code, by) => broken.reject(ended(by ?? `code ${code}`)))
   const order = async (nodes: readonly number[], orderOf: (k: number) => WorkerCommand): Promise<void> => {
@@ -134,7 +127,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
         await done
       }
     }
-    // Each start keeps a processor busy. With more at a time, all nodes wait for each other's answers.
+    // One start per CPU: with more, all nodes wait for each other's responses.
     const all = Array.from({ length: availableParallelism() }, one)
     await Promise.race([Promise.all(all), broken.promise])
   }
@@ -165,7 +158,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
   }
 }
 
-/** Room for what dozens of nodes need for a moment: with V8's usual 16 MiB it is collected all the time. */
+/** A larger young generation: with dozens of nodes, V8's default of 16 MiB is collected constantly. */
 const YOUNG = '--max-semi-space-size=64'
 
 const sumOf = (costs: readonly Cost[], what: keyof Cost): number =>
@@ -185,18 +178,18 @@ function openPart(hear: (news: WorkerEvent) => void): ChildProcess {
 }
 
 function ended(how: string): CairnError {
-  return new CairnError('INTERNAL', `some of the nodes ended by themselves: ${how}`, {
-    hint: 'is there memory enough? Try fewer nodes'
+  return new CairnError('INTERNAL', `a worker process exited unexpectedly: ${how}`, {
+    hint: 'it may have run out of memory; try fewer nodes'
   })
 }
 
-/** A tenth of the nodes, at least one, drawn anew each time. */
+/** A random tenth of the nodes, rounded up. */
 function aTenthOf(nodes: number[]): number[] {
   const drawn = nodes.map((k) => ({ k, at: Math.random() })).sort((a, b) => a.at - b.at)
   return drawn.slice(0, Math.ceil(nodes.length / 10)).map(({ k }) => k)
 }
 
-/** Takes a tenth of the nodes away, and back after half of the time, until the signal. */
+/** Repeatedly stops a tenth of the nodes and restarts them after half the interval, until aborted. */
 export async function churn(
   testnet: Testnet,
   { everyMs, signal, onAway }: { everyMs: number; signal: AbortSignal; onAway: (away: number) => void }

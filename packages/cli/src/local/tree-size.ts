@@ -1,9 +1,9 @@
-/** How many bytes a path holds, for a progress bar: a guess that nothing else rests on. */
+/** Size estimate of a directory tree, used only for the progress bar. */
 import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 
-/** Bytes of the files below `path`. What can't be read counts nothing here: the put itself will say so. */
+/** Bytes of the files below `path`. Unreadable entries count as zero; the put itself reports them. */
 export async function measure(
   path: string,
   options: { hidden: boolean; ignores?: WalkPathOptions['ignores']; signal: AbortSignal },

@@ -1,9 +1,9 @@
-/** What a node in the foreground tells of its life: members that come and go, repairs, warnings. */
+/** Event log of a running node: membership changes, repairs and warnings. */
 import type { Forecast, NodeEvent } from '@cairn/node'
 import { duration, plural, safe, size } from './format.ts'
 import type { Output } from './output.ts'
 
-/** A line for a person; `undefined` for what only a program wants. */
+/** The log line for an event. Undefined for events that appear only with `--json`. */
 export function eventText(event: NodeEvent): string | undefined {
   switch (event.type) {
     case 'member':
@@ -11,7 +11,7 @@ export function eventText(event: NodeEvent): string | undefined {
     case 'repair':
       return repairText(event)
     case 'safe':
-      return `all is safe again: ${forecastText(event)}`
+      return `fully replicated again: ${forecastText(event)}`
     case 'block-lost':
       return `block ${event.cid}: ${safe(event.reason)}`
     case 'fault':
@@ -23,14 +23,14 @@ export function eventText(event: NodeEvent): string | undefined {
   }
 }
 
-/** What it did, before the CID of the block. */
+/** Describes an audit fault. The block's CID follows this text. */
 export function faultText(kind: 'wrong-answer' | 'asked-for-it'): string {
-  return kind === 'wrong-answer' ? 'signed a wrong proof of' : 'asked for what it had signed that it holds,'
+  return kind === 'wrong-answer' ? 'signed a wrong proof of' : 'requested a block that it had signed for,'
 }
 
-/** `it was said to take 14 s, and took 12 s`. */
+/** `repair took 12 s (estimated 14 s)`. */
 export function forecastText({ saidSeconds, tookSeconds }: Forecast): string {
-  return `it was said to take ${duration(1_000 * saidSeconds)}, and took ${duration(1_000 * tookSeconds)}`
+  return `repair took ${duration(1_000 * tookSeconds)} (estimated ${duration(1_000 * saidSeconds)})`
 }
 
 function repairText({ blocks, bytes, left }: Extract<NodeEvent, { type: 'repair' }>): string | undefined {
@@ -40,14 +40,12 @@ function repairText({ blocks, bytes, left }: Extract<NodeEvent, { type: 'repair'
 
 function memberText({ name, state, was }: Extract<NodeEvent, { type: 'member' }>): string | undefined {
   const who = safe(name)
-  if (state === 'suspect') return undefined // it may yet answer; `cairn peers` shows it
-  if (state === 'alive') return was === 'suspect' ? undefined : `${who} is here`
-  return state === 'dead'
-    ? `${who} is gone`
-    : `${who} is ${state === 'leaving' ? 'leaving' : 'no longer a member'}`
+  if (state === 'suspect') return undefined // it may still respond; `cairn peers` shows it
+  if (state === 'alive') return was === 'suspect' ? undefined : `${who} is online`
+  return state === 'dead' ? `${who} is offline` : `${who} ${state === 'leaving' ? 'is leaving' : 'has left'}`
 }
 
-/** Tells until the node ends; resolves with the last error that it told, if there was one. */
+/** Logs events until the node ends. Resolves to the last error logged, if any. */
 export async function logEvents(events: AsyncIterable<NodeEvent>, out: Output): Promise<string | undefined> {
   let lastError: string | undefined
   for await (const event of events) {

@@ -1,6 +1,6 @@
 /**
- * How a command that fails says so, and with which exit code: what went wrong, a code to search for,
- * and what to do next. A script branches on the exit code or on `error.code`, never on the words.
+ * Exit codes and error output: a message, a searchable code and a hint. Scripts should branch on the exit
+ * code or `error.code`, never on the wording.
  */
 import { systemCode, systemWords } from '@cairn/blocks/fs'
 import { CairnError, type ErrorCode, isError } from '@cairn/core'
@@ -18,14 +18,31 @@ export const EXIT = {
   integrity: 7,
   auth: 8,
   quota: 9,
-  /** Kept, but for some files that could not be read. */
+  /** Stored, except for files that could not be read. */
   incomplete: 10,
   /** 128 + SIGINT, as shells report it. */
   interrupted: 130,
   terminated: 143
 } as const
 
-/** What a command fails with that started a node, by the exit code of the node. */
+/** The meaning of each exit code, for `--help` and the manual. */
+export const EXIT_MEANINGS: Readonly<Record<(typeof EXIT)[keyof typeof EXIT], string>> = {
+  0: 'success',
+  1: 'failure',
+  2: 'invalid usage or configuration',
+  3: 'no node reachable',
+  4: 'not found',
+  5: 'timeout, or no online node has the data',
+  6: 'under-replicated: too few copies, or no quorum for a name',
+  7: 'integrity check failed',
+  8: 'permission denied',
+  9: 'out of space',
+  10: 'stored, except for unreadable files',
+  130: 'interrupted (Ctrl-C)',
+  143: 'terminated (SIGTERM)'
+}
+
+/** The error code for each exit code of a spawned node. */
 const OF_NODE: Readonly<Record<number, ErrorCode>> = {
   [EXIT.usage]: 'BAD_CONFIG',
   [EXIT.unreachable]: 'UNREACHABLE',
@@ -36,7 +53,7 @@ const OF_NODE: Readonly<Record<number, ErrorCode>> = {
   [EXIT.quota]: 'FULL'
 }
 
-/** So that it exits with the same code. @param exit null for a node that was killed */
+/** Lets the parent exit with the node's exit code. @param exit null if the node was killed */
 export function codeOfNode(exit: number | null): ErrorCode {
   return OF_NODE[exit ?? EXIT.failure] ?? 'INTERNAL'
 }
@@ -49,36 +66,44 @@ export interface Failure {
   exit: number
 }
 
-/** What the system calls it -> what it means here. Anything else of the system's is a plain failure. */
+/** Messages and exit codes for system errors. Any other system error is a plain failure. */
 const SYSTEM: Record<string, { says: string; exit: number; hint?: string }> = {
   ENOENT: { says: 'there is no such file or directory', exit: EXIT.notFound, hint: 'check the path' },
-  ENOTDIR: { says: 'a part of the path is a file', exit: EXIT.notFound, hint: 'check the path' },
-  EISDIR: { says: 'it is a directory, and a file was expected', exit: EXIT.failure },
-  EEXIST: { says: 'there is something of that name already', exit: EXIT.failure },
-  EACCES: { says: 'not allowed', exit: EXIT.failure, hint: 'check who may read or write it' },
-  EPERM: { says: 'not allowed', exit: EXIT.failure, hint: 'check who may read or write it' },
-  EROFS: { says: 'the disk can only be read', exit: EXIT.failure },
-  EIO: { says: 'the disk failed', exit: EXIT.failure, hint: 'look at the system log' },
-  ENAMETOOLONG: { says: 'the name is too long for this disk', exit: EXIT.failure },
-  EMFILE: { says: 'too many files are open', exit: EXIT.failure, hint: 'allow more: ulimit -n' },
+  ENOTDIR: {
+    says: 'a component of the path is not a directory',
+    exit: EXIT.notFound,
+    hint: 'check the path'
+  },
+  EISDIR: { says: 'expected a file, but this is a directory', exit: EXIT.failure },
+  EEXIST: { says: 'it already exists', exit: EXIT.failure },
+  EACCES: { says: 'permission denied', exit: EXIT.failure, hint: 'check its permissions' },
+  EPERM: { says: 'operation not permitted', exit: EXIT.failure, hint: 'check its permissions' },
+  EROFS: { says: 'read-only file system', exit: EXIT.failure },
+  EIO: {
+    says: 'input/output error',
+    exit: EXIT.failure,
+    hint: 'check the system log; the disk may be failing'
+  },
+  ENAMETOOLONG: { says: 'the name is too long for this file system', exit: EXIT.failure },
+  EMFILE: { says: 'too many files are open', exit: EXIT.failure, hint: 'raise the limit: ulimit -n' },
   ENOSPC: {
     says: 'the disk is full',
     exit: EXIT.quota,
-    hint: 'make room on that disk, and run the same command again'
+    hint: 'free some space, and run the same command again'
   },
   EDQUOT: {
     says: 'your quota on that disk is used up',
     exit: EXIT.quota,
-    hint: 'make room in the quota, and run the same command again'
+    hint: 'free some space, and run the same command again'
   }
 }
 
-/** Where the command can say better what to do than whoever made the error. */
+/** CLI-specific hints that override the error's own. */
 const HINTS: { [code in ErrorCode]?: string } = {
-  UNAUTHORIZED: 'CAIRN_TOKEN=… with what is in the file `token` of the home of that node'
+  UNAUTHORIZED: "set CAIRN_TOKEN to the contents of the file `token` in that node's data directory"
 }
 
-/** Any thrown value, as what is shown of it. */
+/** Converts any thrown value to a printable failure. */
 export function describeFailure(error: unknown): Failure {
   if (CairnError.is(error)) {
     const { code, message } = error
@@ -89,7 +114,7 @@ export function describeFailure(error: unknown): Failure {
     return {
       code: 'TIMEOUT',
       message: 'it took longer than --timeout allows',
-      hint: 'allow more with --timeout, or see what is wrong with: cairn status',
+      hint: 'raise --timeout, or check the network with cairn status',
       retryable: true,
       exit: EXIT.timeout
     }
@@ -106,21 +131,21 @@ export function describeFailure(error: unknown): Failure {
   return {
     code: 'INTERNAL',
     message: isError(error) ? `${error.name}: ${error.message}` : String(error),
-    hint: 'this is a defect of Cairn: CAIRN_DEBUG=1 shows where; please report it',
+    hint: 'this is a bug in Cairn; please report it with the output of CAIRN_DEBUG=1',
     retryable: false,
     exit: EXIT.failure
   }
 }
 
-/** Column at which the code stands, where the message leaves room. */
+/** The column of the error code, if the message is short enough. */
 const CODE_COLUMN = 64
 
-/** Two lines for a person. */
+/** The human-readable form: the message and code, then the hint. */
 export function failureText(failure: Failure, out: Pick<Output, 'prose'>): string {
   const [first = '', ...rest] = safeProse(failure.message).split('\n')
   const head = `error: ${first}`
   const gap = ' '.repeat(Math.max(2, CODE_COLUMN - head.length))
-  // The system's own codes tell a person nothing that the message does not.
+  // System error codes add nothing to the message.
   const code = Object.hasOwn(SYSTEM, failure.code) ? '' : gap + out.prose('dim', failure.code)
   const lines = [`${out.prose('red', 'error:')} ${first}${code}`, ...rest.map((line) => `  ${line}`)]
   if (failure.hint !== undefined) {
@@ -131,8 +156,8 @@ export function failureText(failure: Failure, out: Pick<Output, 'prose'>): strin
 }
 
 /**
- * Prints the error and returns the exit code. With `--json` it is the last line of stdout, so that one
- * stream tells a script all; a command whose stdout is content says it on stderr instead.
+ * Prints the error and returns the exit code. With `--json` the error is the last line of stdout, so that a
+ * script needs only one stream. Commands that write content to stdout use stderr instead.
  */
 export function reportFailure(
   error: unknown,

@@ -1,6 +1,6 @@
 /**
- * How numbers, names and tables look to a person. Pure: text in, text out. Exact values go to `--json`;
- * here sizes are decimal (1 GB = 10^9 bytes, as disks are sold) with at most one digit after the point.
+ * Pure formatting of numbers, names and tables. Sizes are decimal (1 GB = 10^9 bytes, as disks are sold) with
+ * at most one decimal place; `--json` has the exact values.
  */
 import { sized } from '@cairn/core'
 
@@ -30,27 +30,27 @@ export function duration(ms: number): string {
  */
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu
 
-/** A name from outside, fit for a terminal: `a\u{1b}[2Jb`. A backslash is doubled: nothing is lost. */
+/** Escapes an untrusted name for a terminal: `a\u{1b}[2Jb`. Backslashes are doubled, so it is reversible. */
 export function safe(text: string): string {
   return text
     .replaceAll('\\', '\\\\')
     .replace(UNSAFE, (char) => `\\u{${(char.codePointAt(0) as number).toString(16)}}`)
 }
 
-/** Prose from outside (an error's message): as `safe`, but lines stay lines and backslashes single. */
+/** Like `safe` for untrusted messages, but newlines, tabs and backslashes are kept. */
 export function safeProse(text: string): string {
   return text.replace(UNSAFE, (char) =>
     char === '\n' || char === '\t' ? char : `\\u{${(char.codePointAt(0) as number).toString(16)}}`
   )
 }
 
-// wide enough for East Asian text and emoji, the two cases that break columns in practice
+// Double-width characters: East Asian text and emoji, the two cases that break columns in practice.
 const EAST_ASIAN = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe4f\uff00-\uff60]/
 const EMOJI = /\p{Emoji_Presentation}/u
-/** What `styleText` puts around a text: it takes no room. */
+/** The colour sequences of `styleText`, which have no width. */
 const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g')
 
-/** Columns of a terminal that a text takes, colours not counted. */
+/** The display width of a text in terminal columns. */
 export function width(text: string): number {
   let columns = 0
   for (const char of text.replace(COLOUR, '')) {
@@ -61,8 +61,8 @@ export function width(text: string): number {
 }
 
 /**
- * Rows under their titles, two spaces between columns, no trailing blanks. A title that begins with > has its
- * column at the right, where numbers line up.
+ * A table with two spaces between columns and no trailing blanks. A title that starts with > marks a
+ * right-aligned column.
  */
 export function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
   const atRight = titles.map((title) => title.startsWith('>'))
@@ -80,12 +80,12 @@ export function table(titles: readonly string[], rows: readonly (readonly string
   return [line(head), ...rows.map(line)].join('\n')
 }
 
-/** Of a cell that is cut, at least so much is left: less says nothing. */
+/** The minimum width of a truncated cell. A shorter one is useless, so its column is dropped. */
 const CUT_MIN = 10
 
 /**
- * The same, no wider than `room`: columns that can be missed, the first of them first, are cut or left out.
- * What is not for a terminal has no width, and is whole.
+ * A table no wider than `room`: the `spare` columns are truncated or dropped, in order. Without a width (not
+ * a terminal) the table is complete.
  */
 export function fitted(
   titles: readonly string[],
@@ -109,12 +109,12 @@ function cut(text: string, most: number): string {
   return width(text) <= most ? text : `${[...text].slice(0, most - 1).join('')}…`
 }
 
-/** `2026-01-19 16:42 UTC`: the same for everybody who is told of it. */
+/** `2026-01-19 16:42 UTC`, independent of the reader's time zone. */
 export function momentText(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
 }
 
-/** For a shell, only where it must be. What no terminal should get is written as bash and zsh read it. */
+/** Shell-quotes a text if necessary. Unsafe characters use the `$'…'` syntax of bash and zsh. */
 export function quoted(text: string): string {
   if (/^[\w./@%+=:,-]+$/.test(text)) return text
   if (text.search(UNSAFE) < 0) return `'${text.replaceAll("'", "'\\''")}'`
@@ -124,7 +124,7 @@ export function quoted(text: string): string {
   return `$'${written}'`
 }
 
-/** The last argument of a command, for a shell: no option, even if it begins with a dash. */
+/** Quotes a command's last argument, with `--` before it if it starts with a dash. */
 export function operand(text: string): string {
   return text.startsWith('-') ? `-- ${quoted(text)}` : quoted(text)
 }

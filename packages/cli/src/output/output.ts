@@ -1,13 +1,13 @@
 /**
- * Where a command's words go: data to stdout, prose and progress to stderr, and with `--json` one JSON
- * object a line on stdout and nothing else, errors included. Nothing else writes to either stream.
+ * Command output: data goes to stdout, messages and progress to stderr. With `--json`, stdout has one JSON
+ * object per line, errors included. Nothing else writes to either stream.
  */
 import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
 import { fitted } from './format.ts'
 import { type LiveLine, liveLine } from './progress.ts'
 
-/** Of every JSON line, so that a script can tell when their shape changes. */
+/** The version in every JSON line, so that scripts can detect a change of shape. */
 export const JSON_VERSION = 1
 
 type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan'
@@ -23,13 +23,13 @@ export interface Output {
   readonly quiet: boolean
   readonly streams: Streams
   readonly live: LiveLine
-  /** Columns of the terminal that stdout is; undefined when it is none. */
+  /** The terminal's width. Undefined if stdout is not a terminal. */
   readonly room: number | undefined
-  /** A result: the line of JSON, or its text. Both are data, so both go to stdout. */
+  /** Prints a result to stdout, as JSON or as text. */
   result(value: object, text: () => string): void
   /**
-   * Results as rows of a table, once all are there, since it needs their widths. With `--json` each is a line
-   * as soon as it comes. A terminal too narrow leaves out columns of `spare`. Gives the number of results.
+   * Prints a table once all rows are known, or streams JSON lines. A narrow terminal drops the `spare`
+   * columns. Returns the number of items.
    */
   list<T extends object>(
     items: Iterable<T> | AsyncIterable<T>,
@@ -37,14 +37,14 @@ export interface Output {
     rowOf: (item: T) => readonly string[],
     spare?: readonly string[]
   ): Promise<number>
-  /** Prose for a person: stderr, and not at all with `--json` or `-q`. */
+  /** An informational message on stderr. Suppressed by `--json` and `-q`. */
   note(text: string): void
-  /** What must be seen even with `-q`; with `--json` a line `{"warning": …}` on stderr. */
+  /** A warning on stderr, shown even with `-q`. With `--json` it is a line `{"warning": …}`. */
   warn(text: string): void
-  /** Raw bytes of content. Resolves when more may be written. */
+  /** Writes raw content. Resolves when more may be written. */
   bytes(chunk: Uint8Array): Promise<void>
   style(style: Style, text: string): string
-  /** The same for stderr, which may be a terminal when stdout is not. */
+  /** Like `style` for stderr, which may be a terminal when stdout is not. */
   prose(style: Style, text: string): string
 }
 
@@ -110,7 +110,7 @@ function wantsColour(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && TERM !== 'dumb'
 }
 
-/** CIDs as text, which write themselves as links; signed bytes in hexadecimal. */
+/** JSON replacer: CIDs become strings instead of links, and bytes become hexadecimal. */
 function plain(_key: string, value: unknown): unknown {
   if (ArrayBuffer.isView(value)) return toHex(bytesIn(value) as Uint8Array)
   return typeof value === 'object' && value !== null && '/' in value ? value['/'] : value

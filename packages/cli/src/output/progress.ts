@@ -1,16 +1,16 @@
 /**
- * One line that says how far a long command is: pure text from a state, and a writer that shows it on
- * a terminal's stderr and nowhere else. Put shows two phases, because bytes sent are not replicas kept.
+ * Progress line: pure formatters, and a writer that draws only on a terminal's stderr. A put shows two
+ * phases, because bytes sent are not yet confirmed replicas.
  */
 import { duration, rate, size, width } from './format.ts'
 
 const BAR_CELLS = 10
-/** Rates are of the last seconds, so that a stall shows. */
+/** Rates cover only the last few seconds, so that a stall is visible. */
 const RATE_WINDOW_MS = 5_000
-/** Ten a second: smooth to the eye, nothing to a terminal. */
+/** Ten redraws per second look smooth and cost little. */
 const DRAW_MIN_MS = 100
 
-/** What a terminal of unknown width (some say 0) is taken to have. */
+/** The width assumed for a terminal that reports none, or 0. */
 const COLUMNS_UNKNOWN = 80
 
 /** `███████░░░`. */
@@ -21,9 +21,9 @@ export function bar(part: number, whole: number): string {
 }
 
 export interface Meter {
-  /** Tells what has been done in all by `nowMs`. */
+  /** Records the total done by `nowMs`. */
   add(done: number, nowMs: number): void
-  /** Units a second over the last seconds; 0 before two readings. */
+  /** Units per second over the window; 0 before two readings. */
   perSecond(): number
 }
 
@@ -50,7 +50,7 @@ export interface PutState {
   sent: number
   /** Unknown while the directory is still being measured, and for stdin. */
   total: number | undefined
-  /** Mean receipts of the blocks acknowledged so far. */
+  /** The mean number of receipts per acknowledged block. */
   replicas: number
   wanted: number
   perSecond: number
@@ -66,7 +66,7 @@ export function putLine(state: PutState): string {
     total === undefined
       ? `hashing ${size(hashed)}`
       : `hashing ${bar(hashed, total)} ${size(hashed)}/${size(total)}`
-  // confirmed over the whole: what is not yet sent has no replica
+  // Average over all bytes: unsent ones have no replica.
   const confirmed = total === undefined || total === 0 ? replicas : (replicas * sent) / total
   const kept = `replicas ${bar(confirmed, wanted)} ${confirmed.toFixed(1)}/${wanted}`
   return [`${hashing}   ${kept}`, ...tail(total === undefined ? undefined : total - sent, perSecond)].join(
@@ -77,7 +77,7 @@ export function putLine(state: PutState): string {
 export interface GetState {
   done: number
   total: number | undefined
-  /** Found already there and verified, of `done`. */
+  /** The part of `done` that was already on disk and verified. */
   resumed: number
   perSecond: number
 }
@@ -111,15 +111,15 @@ export function fit(line: string, columns: number): string {
 }
 
 export interface LiveLine {
-  /** Whether anybody sees it. */
+  /** False if the line is never drawn. */
   readonly isSeen: boolean
-  /** Shows the line that `render` gives, unless one was shown a moment ago. */
+  /** Draws the line, at most once per redraw interval. */
   show(render: () => string): void
-  /** Takes the line away, before anything else is printed. */
+  /** Erases the line. Call it before printing anything else. */
   clear(): void
 }
 
-/** A line that redraws itself on a terminal, and says nothing to a pipe or a file. */
+/** A line that is redrawn in place on a terminal, and never written to a pipe or file. */
 export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine {
   let shownMs = 0
   let visible = false
@@ -139,10 +139,10 @@ export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine
   }
 }
 
-/** How often a wait is told anew, ms. */
+/** Redraw interval of the elapsed time, ms. */
 const TOLD_MS = 1_000
 
-/** Says for how long something takes already, until it is over. */
+/** Shows the elapsed time while `work` runs. */
 export async function during<T>(live: LiveLine, what: string, work: () => Promise<T>): Promise<T> {
   const sinceMs = performance.now()
   const tell = (): void => live.show(() => `${what}: ${duration(performance.now() - sinceMs)}`)

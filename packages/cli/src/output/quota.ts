@@ -1,16 +1,16 @@
-/** What a member of a network for strangers gives and may keep, in two lines. */
+/** Quota summary for a node in a public network: the space that it offers and may use. */
 import type { SeatRules } from '@cairn/core'
 import { duration, plural, size } from './format.ts'
 
 export interface Offer {
-  /** Copies of every block. */
+  /** The replication factor. */
   replicas: number
   rules: SeatRules
-  /** Bytes of its disk that this node may fill. */
+  /** The node's capacity, bytes. */
   capacity: number
 }
 
-/** What a member may keep in the end, as content: each byte of it lies on N disks. */
+/** The eventual quota in bytes of content. Each byte is stored on N disks. */
 export function mayKeep({ replicas, rules, capacity }: Offer): number {
   return Math.floor((capacity * rules.quotaPercent) / 100 / replicas)
 }
@@ -18,10 +18,10 @@ export function mayKeep({ replicas, rules, capacity }: Offer): number {
 export function offerLines(offer: Offer): string[] {
   const { replicas, rules, capacity } = offer
   const later = mayKeep(offer)
-  const grows = `, and up to ${size(later)} later: after ${duration(rules.ageingMs)} at the least`
+  const grows = ` now, ${size(later)} after at least ${duration(rules.ageingMs)}`
   const copies = `in ${plural(replicas, 'copy', 'copies')}`
   return [
-    `  you give   up to ${size(capacity)} of this disk to others (--capacity)`,
-    `  you keep   up to ${size(rules.newcomerBytes)}${later > rules.newcomerBytes ? grows : ''}, ${copies}`
+    `  you offer  up to ${size(capacity)} of this disk to others (--capacity)`,
+    `  your quota ${size(rules.newcomerBytes)}${later > rules.newcomerBytes ? grows : ''}, ${copies}`
   ]
 }

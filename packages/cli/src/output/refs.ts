@@ -1,15 +1,14 @@
-/** How names and those that acknowledged them are shown. */
+/** Formatting of names, their receipts and replaced states. */
 
 import type { Pin, Ref, RefReceiptInfo, Replaced } from '@cairn/client'
 import { operand, safe, size } from './format.ts'
 
-/** Said after something was removed. */
-export const GC_DELAY_NOTE =
-  'What nothing else keeps is deleted on every node, some minutes from now (cairn gc).'
+/** Printed after a removal. */
+export const GC_DELAY_NOTE = 'Unreferenced data is deleted from every node in a few minutes (see cairn gc).'
 
 /** `acknowledged by amber-fox 12:00:01.120, iron-owl 12:00:01.123`. */
 export function acknowledgedBy(receipts: readonly RefReceiptInfo[]): string {
-  if (receipts.length === 0) return 'acknowledged before'
+  if (receipts.length === 0) return 'already acknowledged'
   const each = receipts.map(
     ({ name, timeMs }) => `${safe(name)} ${new Date(timeMs).toISOString().slice(11, 23)}`
   )
@@ -21,7 +20,7 @@ export function refLine({ name, sequence, root }: Ref): string {
   return `${safe(name)}  ${sequence}  ${root?.toString() ?? '(removed)'}`
 }
 
-/** The day on which a pin that is kept for a while ends, as its maker's clock counts: `2027-01-19`. */
+/** A pin's expiry date by its creator's clock: `2027-01-19`. */
 export function untilText({ createdMs, lifetimeMs }: Pick<Pin, 'createdMs' | 'lifetimeMs'>): string {
   return new Date(createdMs + lifetimeMs).toISOString().slice(0, 10)
 }

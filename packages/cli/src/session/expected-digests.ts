@@ -1,4 +1,4 @@
-/** What stands after `--expect`, in the forms that people have at hand. */
+/** Parser for the value of `--expect`: a digest, a checksum tool's output, or a checksum file. */
 import { stat } from 'node:fs/promises'
 import { basename, relative, resolve } from 'node:path'
 import { parseDigest, parseSums, type Sum } from '@cairn/blocks'
@@ -7,10 +7,9 @@ import { CairnError } from '@cairn/core'
 import { ifThere, readText } from './text-file.ts'
 
 /**
- * A digest, or what a tool prints of one file, which may have another name here; of `@FILE` what is in it.
- * That file may lie in the directory and not be listed itself.
- *
- * @param path of what is put
+ * Accepts a digest, a tool's output for one file (whatever its name there), or `@FILE`. That file may be
+ * inside the directory without listing itself.
+ * @param path the path being put
  * @throws CairnError BAD_REQUEST
  */
 export async function expectedOf(text: string, path: string): Promise<Expect> {
@@ -34,7 +33,7 @@ async function pasted(text: string): Promise<Pick<Sum, 'name' | 'hex'>[]> {
     } catch {
       if ((await ifThere(stat(text))) === undefined) throw error
       throw new CairnError('BAD_REQUEST', `${text} is a file, and a digest was expected`, {
-        hint: `of a file of checksums: --expect @${text}`
+        hint: `for a checksum file, use --expect @${text}`
       })
     }
   }

@@ -1,10 +1,10 @@
 /**
- * The home of a node as the command sees it, and which nodes a command talks to. Reads three small
- * files only, so that a command that asks a running node never loads one.
+ * The data directory as the CLI sees it, and discovery of the nodes to connect to. It reads only these files,
+ * so that client commands never load the node's code:
  *
- *   HOME/running.json  {pid, url, addresses}: written by `start` when it answers, removed at its end
- *   HOME/token         what the HTTP API asks for
- *   HOME/cluster/nK    the same again, for each node of a cluster on this machine
+ * - `running.json`: pid, URL and addresses, present while the node runs
+ * - `token`: the admin token of the HTTP API
+ * - `cluster/nK`: the same for each node of a local cluster
  */
 import { mkdir, readdir, readFile, readlink, rename, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
@@ -16,11 +16,11 @@ export interface Running {
   pid: number
   /** The URL of the HTTP API. */
   url: string
-  /** The multiaddrs that members dial. */
+  /** The multiaddrs that other nodes dial. */
   addresses: string[]
-  /** Where files are served by URL, if they are. */
+  /** The file server's URL, if enabled. */
   files?: string
-  /** Where S3 is served, if it is. */
+  /** The S3 endpoint, if enabled. */
   s3?: string
 }
 
@@ -32,37 +32,37 @@ export interface Target {
 export const CLUSTER_FOLDER = 'cluster'
 const RUNNING_FILE = 'running.json'
 
-/** @throws CairnError BAD_REQUEST for `--home ""`, which is a variable that was not set */
+/** @throws CairnError BAD_REQUEST for `--home ""`, which usually comes from an unset variable */
 export function homePath(given: string | undefined): string {
   if (given === '') {
-    throw new CairnError('BAD_REQUEST', '--home names no folder', {
-      hint: 'was it a variable that is not set? Without --home it is ~/.cairn'
+    throw new CairnError('BAD_REQUEST', '--home is empty', {
+      hint: 'check for an unset variable; the default is ~/.cairn'
     })
   }
   return resolve(given ?? (process.env.CAIRN_HOME || join(homeOfUser(), '.cairn')))
 }
 
-/** @throws CairnError BAD_REQUEST for a user whom the system does not know, as in containers */
+/** @throws CairnError BAD_REQUEST for a user unknown to the system, as in containers */
 function homeOfUser(): string {
   try {
     return homedir()
   } catch (cause) {
     throw new CairnError('BAD_REQUEST', 'this user has no home folder', {
       cause,
-      hint: 'name a folder for the node: --home DIR, or CAIRN_HOME=DIR'
+      hint: 'give a data directory: --home DIR, or CAIRN_HOME=DIR'
     })
   }
 }
 
 /**
- * Makes the folder of a home before any node did.
- * @throws CairnError BAD_CONFIG for one that has somebody's things in it
+ * Creates the data directory if no node has yet.
+ * @throws CairnError BAD_CONFIG if it contains unrelated files
  */
 export async function makeHome(home: string): Promise<void> {
   await mkdir(home, { recursive: true, mode: 0o700 })
   const names = await readdir(home)
   if (names.length === 0 || names.includes('identity.key') || (await clusterHomes(home)).length > 0) return
-  await (await import('@cairn/node')).refuseOther(home) // loaded here alone: most commands need no node
+  await (await import('@cairn/node')).refuseOther(home) // lazy: most commands need no node
 }
 
 async function readText(path: string): Promise<string | undefined> {
@@ -75,7 +75,7 @@ async function readText(path: string): Promise<string | undefined> {
   }
 }
 
-/** Whether a process of that id lives. One of another user counts. */
+/** True if the process exists, even if it belongs to another user. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
@@ -85,7 +85,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/** The node that runs in a home, if its process lives; a file left by a killed one tells nothing. */
+/** The node running in a data directory. A file left by a killed node is ignored. */
 export async function readRunning(home: string): Promise<Running | undefined> {
   const text = await readText(join(home, RUNNING_FILE))
   if (text === undefined) return undefined
@@ -105,16 +105,16 @@ function parseRunning(text: string): Running | undefined {
       ...(typeof s3 === 'string' && { s3 })
     }
   } catch {
-    return undefined // half-written: it is replaced whole, so only a foreign hand leaves it so
+    return undefined // writes are atomic, so something else damaged it
   }
 }
 
-/** A process id is used again after a reboot; where /proc tells, another program is not taken for a node. */
+/** Process ids are reused after a reboot. Where /proc exists, the command line must look like Cairn's. */
 async function isNode(pid: number): Promise<boolean> {
   if (!isAlive(pid)) return false
   const command = await readText(`/proc/${pid}/cmdline`).catch(() => undefined)
   if (command === undefined || command === '' || /cairn|main\.[jt]s/.test(command)) return true
-  // one file with Node inside may be called anything
+  // The single-file executable may have any name.
   return isSea() && (await readlink(`/proc/${pid}/exe`).catch(() => undefined)) === process.execPath
 }
 
@@ -151,7 +151,7 @@ async function targetOf(home: string): Promise<Target | undefined> {
   return running === undefined ? undefined : { url: running.url, token: await readToken(home) }
 }
 
-/** The nodes of this home: its own, else all of its cluster's, so that a dead one is passed over. */
+/** The data directory's own node, or else all running nodes of its cluster, for failover. */
 async function localTargets(home: string): Promise<Target[]> {
   const own = await targetOf(home)
   if (own !== undefined) return [own]
@@ -160,15 +160,15 @@ async function localTargets(home: string): Promise<Target[]> {
 }
 
 /**
- * The nodes that a command talks to: those named, else those of the home.
- * @throws CairnError UNREACHABLE, saying how to start one
+ * The nodes to connect to: those named, or else the local ones.
+ * @throws CairnError UNREACHABLE if there is none
  */
 export async function findTargets(home: string, named: readonly string[]): Promise<Target[]> {
   const local = await localTargets(home)
   if (named.length > 0) return named.map((text) => namedTarget(text, local))
   if (local.length > 0) return local
   throw new CairnError('UNREACHABLE', `no node is running in ${home}`, {
-    hint: 'cairn start · or five on this machine: cairn cluster start 5 · or another: --node URL'
+    hint: 'cairn start · for a local cluster: cairn cluster start 5 · for a remote node: --node URL'
   })
 }
 

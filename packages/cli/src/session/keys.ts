@@ -1,6 +1,6 @@
 /**
- * Keys of refs, a small file each: `HOME/keys/NAME.key`, mode 0600, as libp2p writes a key. How far each of
- * their names has come is noted in `HOME/keys/seen`, so that no node that knows less can take one back.
+ * Signing keys, stored as `HOME/keys/NAME.key` (mode 0600, libp2p format). `HOME/keys/seen` records the
+ * latest sequence number of each of their names, so that a stale node cannot roll one back.
  */
 import { createHash } from 'node:crypto'
 import { mkdir, open, readdir, readFile, rename, writeFile } from 'node:fs/promises'
@@ -16,14 +16,14 @@ const ENDING = '.key'
 
 function pathOf(home: string, name: string): string {
   if (NAME.test(name) && !name.startsWith('.')) return join(home, 'keys', name + ENDING)
-  throw new CairnError('BAD_NAME', `no key can be called ${JSON.stringify(name)}`, {
-    hint: 'letters, digits, _ - and . make a name'
+  throw new CairnError('BAD_NAME', `invalid key name ${JSON.stringify(name)}`, {
+    hint: 'use letters, digits, _, - and .'
   })
 }
 
 /**
- * Makes the folder of the keys, and the home round it: keys may be made before any node is.
- * @throws CairnError BAD_CONFIG where somebody's things are
+ * Creates the key folder, and the data directory too: keys may be created before any node.
+ * @throws CairnError BAD_CONFIG if the data directory contains unrelated files
  */
 export async function makeKeysFolder(home: string): Promise<void> {
   await makeHome(home)
@@ -45,11 +45,11 @@ export async function readSeed(home: string, name: string): Promise<Uint8Array> 
   const key = await ifThere(readFile(pathOf(home, name)))
   if (key !== undefined) return await importKey(key)
   throw new CairnError('NOT_FOUND', `there is no key ${name}`, {
-    hint: `cairn key new ${name} makes one; cairn key ls shows those there are`
+    hint: `create it with cairn key new ${name}; list keys with cairn key ls`
   })
 }
 
-/** Never in the place of another: what a lost key signed stays as it is. @throws CairnError FILE_EXISTS */
+/** Never overwrites a key: names signed by a lost key cannot be updated. @throws CairnError FILE_EXISTS */
 export async function writeSeed(home: string, name: string, seed: Uint8Array): Promise<void> {
   const { exportKey } = await import('@cairn/client')
   const path = pathOf(home, name)
@@ -64,11 +64,11 @@ export async function writeSeed(home: string, name: string, seed: Uint8Array): P
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    throw new CairnError('FILE_EXISTS', `there is a key ${name} already`, { hint: 'choose another name' })
+    throw new CairnError('FILE_EXISTS', `the key ${name} already exists`, { hint: 'choose another name' })
   }
 }
 
-/** What the names of the keys here had come to when a command last saw them. */
+/** Persists the latest epoch and sequence number seen of each name. */
 export function refMemory(home: string): RefMemory {
   const folder = join(home, 'keys', 'seen')
   const fileOf = ({ network, owner, name }: Parameters<RefMemory['recall']>[0]): string =>

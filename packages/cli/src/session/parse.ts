@@ -1,6 +1,6 @@
 /**
- * What a person types, as numbers: sizes, durations, ranges, counts, addresses. Each refuses what it
- * does not understand with BAD_REQUEST and an example of what it would take.
+ * Parsers for command-line values: sizes, durations, ranges, counts and addresses. Each rejects invalid input
+ * with BAD_REQUEST and an example.
  */
 import { isIP } from 'node:net'
 import { CairnError, REPLICAS_MAX } from '@cairn/core'
@@ -12,7 +12,7 @@ function refuse(what: string, text: string, hint: string): CairnError {
 /** Digits as people write them: `1.5`, `1,5`, `1 500`, `1'500`, `1.500,5`. */
 const NUMBER = String.raw`\d(?:[\d.,]|[\s'’](?=\d{3}(?!\d)))*`
 
-/** NaN for what is none. @throws CairnError for `1,500`, which is another number in each half of the world */
+/** NaN if invalid. @throws CairnError for `1,500`, whose value depends on the locale */
 function numberIn(written: string): number {
   const text = written.replace(/[\s'’]/g, '')
   if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text)
@@ -42,7 +42,7 @@ export function parseSize(text: string, what = 'a size'): number {
   return bytes
 }
 
-/** How many bytes may go to other members. */
+/** Upload limits towards other nodes. */
 export interface LendingLimits {
   hourBytes?: number
   dayBytes?: number
@@ -54,13 +54,13 @@ export function parseLending(texts: readonly string[]): LendingLimits {
   for (const text of texts) {
     const [, bytes, unit] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d)$/i.exec(text.trim()) ?? []
     if (bytes === undefined || unit === undefined)
-      throw refuse('what others get', text, 'write it as 50GB/day, or 5GB/hour')
+      throw refuse('an upload limit', text, 'write it as 50GB/day, or 5GB/hour')
     limits[/^h/i.test(unit) ? 'hourBytes' : 'dayBytes'] = parseSize(bytes)
   }
   return limits
 }
 
-/** Each with the words for it, milliseconds. A month has no one length. */
+/** Unit spellings and their lengths in milliseconds. Months are excluded because their length varies. */
 const DURATIONS: readonly (readonly [RegExp, number])[] = [
   [/^(?:ms|msecs?|milliseconds?)$/, 1],
   [/^(?:s|secs?|seconds?)$/, 1e3],
@@ -71,10 +71,10 @@ const DURATIONS: readonly (readonly [RegExp, number])[] = [
   [/^(?:y|yrs?|years?)$/, 365 * 864e5]
 ]
 const PART = new RegExp(`(${NUMBER})\\s*([a-z]+)(?:\\s*,?\\s*(?:and\\s)?\\s*)`, 'gi')
-/** Node's timers hold 31 bits; a longer wait would end at once. */
+/** Node's timers hold 31 bits; a longer timer would fire immediately. */
 const DURATION_MAX_MS = 2 ** 31 - 1
 
-/** `500ms`, `5 min`, `1h30m`, `30 days` -> milliseconds. A bare number would be a guess, so it is refused. */
+/** `500ms`, `5 min`, `1h30m`, `30 days` -> milliseconds. A number without a unit is rejected. */
 export function parseDuration(text: string, what = 'a duration', mostMs = DURATION_MAX_MS): number {
   const trimmed = text.trim()
   const parts = [...trimmed.matchAll(PART)]
@@ -107,7 +107,7 @@ export function parsePort(text: string): number {
   return parseCount(text, 'a port', { least: 0, most: 65_535 })
 }
 
-/** Both ends are included, as in HTTP; without an end it is open. Or so many bytes at the end. */
+/** An inclusive range as in HTTP, open-ended without `end`; or the last bytes. */
 export type ByteRange = { start: number; end?: number } | { last: number }
 
 /** `1000-1999`, `1000-`, `-100`. */
@@ -131,7 +131,7 @@ export function parseAck(text: string): (typeof ACKS)[number] {
   return ack
 }
 
-/** What is to be called so. A shell completes a folder's name as `./photos/`, which no name is. */
+/** Normalises a name. Shell completion turns `photos` into `./photos/`. */
 export function parseName(text: string): string {
   const words = text.split('/').filter((word) => word !== '' && word !== '.')
   if (words.includes('..')) throw refuse('a name', text, 'write it as photos, or as photos/2024')
@@ -147,7 +147,7 @@ export function parseHash(text: string): (typeof HASHES)[number] {
   return hash
 }
 
-/** A multiaddr as it is, or `0.0.0.0:4001`, `[::1]:4001` as one. */
+/** Accepts a multiaddr, or converts `0.0.0.0:4001` or `[::1]:4001` to one. */
 export function parseListen(text: string): string {
   if (text.startsWith('/')) return text
   const [, v6, v4, port] = /^(?:\[([0-9a-f:]+)\]|(\d+\.\d+\.\d+\.\d+)):(\d+)$/i.exec(text) ?? []
@@ -157,21 +157,21 @@ export function parseListen(text: string): string {
   return v6 === undefined ? `/ip4/${v4}/tcp/${parsePort(port)}` : `/ip6/${v6}/tcp/${parsePort(port)}`
 }
 
-/** An address that others can be told: not 0.0.0.0, which is none of theirs. */
+/** An address that can be announced to others, so not a wildcard. */
 export function parseHost(text: string): string {
   if (isIP(text) === 0 || text === '0.0.0.0' || text === '::') {
-    throw refuse('the address of an interface', text, 'one of this machine that others reach, as 192.168.1.7')
+    throw refuse('the address of an interface', text, 'give an address of this machine, such as 192.168.1.7')
   }
   return text
 }
 
-/** Where files are served by URL. What is left out is as usual. */
+/** The file server's address. Omitted parts take their defaults. */
 export interface FilesAddress {
   host?: string
   port?: number
 }
 
-/** `7490`, `0.0.0.0`, `0.0.0.0:7490`, `[::]:7490`; `true` for the usual. */
+/** `7490`, `0.0.0.0`, `0.0.0.0:7490`, `[::]:7490`; `true` for the default. */
 export function parseFilesAddress(text: string): FilesAddress {
   if (text === 'true') return {}
   if (/^\d+$/.test(text)) return { port: parsePort(text) }
@@ -183,17 +183,17 @@ export function parseFilesAddress(text: string): FilesAddress {
   return { host, ...(port === undefined ? {} : { port: parsePort(port) }) }
 }
 
-/** What can't be a part of an invite: quotes, line breaks, the marks of a mail that cites it. */
+/** Characters that never occur in an invite: quotes, line breaks, e-mail quoting marks. */
 const NOT_OF_INVITES = /[^\w/.,:#%~-]/g
 
-/** With what an address begins, and so an invite. */
+/** The start of an address, and therefore of an invite. */
 const ADDRESS = /\/(?:ip[46]|dns(?:4|6|addr)?)\//
 
-/** An invite as it was copied: in lines, in quotes, with words before it or a full stop behind. */
+/** Cleans a pasted invite of line breaks, quotes, leading words and trailing punctuation. */
 export function parseJoin(text: string): string {
   const first = text.indexOf('/')
   if (first < 0) return text.trim()
-  // programs for text make long dashes of short ones
+  // Word processors turn hyphens into dashes.
   const bare = text
     .replace(/[\u2010-\u2012\u2212]/g, '-')
     .replaceAll('\u2014', '--')
@@ -208,7 +208,7 @@ export interface DagPath {
   path: string[]
 }
 
-/** `CID`, `CID/a/b`, `/ipfs/CID/a`, `ipfs://CID/a`. What the CID is worth is judged where it is parsed. */
+/** `CID`, `CID/a/b`, `/ipfs/CID/a`, `ipfs://CID/a`. The CID itself is not validated here. */
 export function parseDagPath(text: string): DagPath {
   const bare = text.replace(/^ipfs:\/\//, '').replace(/^\/ipfs\//, '')
   const [cid = '', ...path] = bare.split('/')

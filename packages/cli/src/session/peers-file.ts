@@ -1,6 +1,6 @@
 /**
- * A file of known members of a network, which lets anybody in who has it: `cairn network peers` writes one,
- * and `cairn join FILE` reads it. It is TOML, so that people can take members out, or add some.
+ * Peers file: a hand-editable TOML list of a network's nodes. `cairn network peers` writes it, and anyone who
+ * has it can join with `cairn join FILE`.
  */
 import { CairnError, NETWORK_ID_BYTES } from '@cairn/core'
 import { parse, TomlError } from 'smol-toml'
@@ -11,19 +11,19 @@ export interface KnownPeers {
   isPublic?: true
   /** Multiaddrs with `/p2p/PEER`. */
   members: string[]
-  /** A name whose TXT records at `_dnsaddr.NAME` have more of them. */
+  /** A DNS name whose TXT records at `_dnsaddr.NAME` list more nodes. */
   dns?: string
 }
 
-/** How many members of one file are tried. */
+/** The most nodes in one file. */
 export const MEMBERS_MAX = 64
-/** What an id of a network looks like. */
+/** The syntax of a network id. */
 export const ID = new RegExp(`^[0-9a-f]{${2 * NETWORK_ID_BYTES}}$`)
 const KEYS = ['network', 'public', 'members', 'dns']
 
 export function formatPeers({ network, isPublic, members, dns }: KnownPeers): string {
   return [
-    '# Members of a Cairn network. Who has this file can join: cairn join FILE',
+    '# Nodes of a Cairn network. Anyone with this file can join: cairn join FILE',
     ...(network === undefined ? [] : [`network = "${network}"`]),
     ...(isPublic === true ? ['public = true'] : []),
     'members = [',
@@ -33,7 +33,7 @@ export function formatPeers({ network, isPublic, members, dns }: KnownPeers): st
   ].join('\n')
 }
 
-/** @throws CairnError BAD_CONFIG that names the file, and what is wrong with it */
+/** @throws CairnError BAD_CONFIG with the file name and the problem */
 export function parsePeers(toml: string, file: string): KnownPeers {
   const { network, public: isPublic, members = [], dns, ...others } = read(toml, file)
   const [unknown] = Object.keys(others)
@@ -48,7 +48,8 @@ export function parsePeers(toml: string, file: string): KnownPeers {
   if (!Array.isArray(members) || !members.every((member) => typeof member === 'string'))
     throw wrong(file, 'members must be a list of addresses')
   if (members.length === 0 && dns === undefined) throw wrong(file, 'it names no members')
-  if (members.length > MEMBERS_MAX) throw wrong(file, `${members.length} members; ${MEMBERS_MAX} are enough`)
+  if (members.length > MEMBERS_MAX)
+    throw wrong(file, `it lists ${members.length} members; the limit is ${MEMBERS_MAX}`)
   return {
     members: members.map((member: string) => member.trim()),
     ...(network === undefined ? {} : { network }),
@@ -67,8 +68,8 @@ function read(toml: string, file: string): Record<string, unknown> {
 }
 
 function wrong(file: string, why: string, cause?: unknown): CairnError {
-  return new CairnError('BAD_CONFIG', `${file} is no list of a network's members: ${why}`, {
+  return new CairnError('BAD_CONFIG', `${file} is not a valid peers file: ${why}`, {
     cause,
-    hint: 'a member makes one: cairn network peers > FILE'
+    hint: 'create one on a node of the network: cairn network peers > FILE'
   })
 }

@@ -1,6 +1,6 @@
 /**
- * The rules of a network for strangers as people write them: `ageing=20m`, `range-members=300`. The names are
- * those of core's `SeatRules` without their unit, which stands with the value.
+ * Syntax of `--rule` for public networks: `ageing=20m`, `range-members=300`. The names are those of core's
+ * `SeatRules`, with the unit moved to the value.
  */
 import { CairnError, checkSeatRules, nearest, SEAT_RULES, type SeatRules, TESTNET_RULES } from '@cairn/core'
 import { duration, size } from '../output/format.ts'
@@ -10,7 +10,7 @@ type Key = keyof SeatRules
 
 const YEARS_MS = 10 * 365 * 86_400_000
 
-/** How values are read and shown, by the unit that a rule's name ends with. */
+/** Parser and formatter for each unit suffix of a rule's name. */
 const UNITS = [
   { ending: /Ms$/, read: (text: string) => parseDuration(text, 'a duration', YEARS_MS), show: duration },
   { ending: /Bytes$/, read: (text: string) => parseSize(text), show: size },
@@ -40,7 +40,7 @@ export interface RuleFlags {
   rule?: string[]
 }
 
-/** What `start` was told, or undefined for a network that is none for strangers. @throws CairnError */
+/** The rules given to `start`. Undefined if the network is not public. @throws CairnError */
 export function rulesOf({ public: isPublic, testnet, rule = [] }: RuleFlags): SeatRules | undefined {
   if (isPublic !== true && testnet !== true && rule.length === 0) return undefined
   const rules: Record<string, number> = { ...(testnet === true ? TESTNET_RULES : SEAT_RULES) }
@@ -55,8 +55,8 @@ export function rulesOf({ public: isPublic, testnet, rule = [] }: RuleFlags): Se
 
 function unknown(word: string): CairnError {
   const meant = nearest(word, [...KEYS.keys()])
-  const known = `write it as ageing=20m; there are: ${[...KEYS.keys()].join(', ')}`
-  return new CairnError('BAD_REQUEST', `"${word}" is no rule of a network`, {
+  const known = `write it as ageing=20m; known rules: ${[...KEYS.keys()].join(', ')}`
+  return new CairnError('BAD_REQUEST', `unknown network rule "${word}"`, {
     hint: meant === undefined || meant === word ? known : `did you mean ${meant}=…?`
   })
 }

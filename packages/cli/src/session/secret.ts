@@ -1,6 +1,6 @@
 /**
- * The secret of whoever owns this home: what is encrypted is read with it alone. One small file,
- * `HOME/keys/secret`, mode 0600, made when it is first needed.
+ * The user's encryption key, created on first use in `HOME/keys/secret` (mode 0600). Encrypted data cannot be
+ * read without it.
  */
 import { randomBytes } from 'node:crypto'
 import { open, readFile } from 'node:fs/promises'
@@ -14,7 +14,7 @@ import { ifThere } from './text-file.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 
-/** Undefined if there is no secret yet. @throws CairnError BAD_CONFIG */
+/** Undefined if there is no key yet. @throws CairnError BAD_CONFIG */
 export async function readSecret(home: string): Promise<Uint8Array | undefined> {
   const path = secretFile(home)
   const text = await ifThere(readFile(path, 'utf8'))
@@ -22,13 +22,13 @@ export async function readSecret(home: string): Promise<Uint8Array | undefined> 
   const secret = /^[0-9a-f]*$/.test(text.trim()) ? new Uint8Array(Buffer.from(text.trim(), 'hex')) : undefined
   if (secret?.length === SECRET_BYTES) return secret
   throw new CairnError('BAD_CONFIG', `${path} is damaged`, {
-    hint: 'move it away, and restore it from its phrase: cairn key recover'
+    hint: 'move it away, and restore it from the recovery phrase: cairn key recover'
   })
 }
 
 /**
- * The secret of a home, for its node, as soon as there is one. A node of `cairn cluster` has that of the
- * cluster's home, too: it is there that the command makes one.
+ * Returns a live lookup of a node's encryption keys. A node of `cairn cluster` also uses the key of the
+ * cluster's data directory, where the CLI creates it.
  */
 export function secretsOf(home: string): () => Promise<Uint8Array[]> {
   const above = dirname(resolve(home))
@@ -38,7 +38,7 @@ export function secretsOf(home: string): () => Promise<Uint8Array[]> {
 }
 
 /**
- * Writes a secret, never in place of another: what that encrypted would be lost.
+ * Never overwrites another key, because its data would become unreadable.
  * @throws CairnError FILE_EXISTS
  */
 export async function writeSecret(home: string, secret: Uint8Array): Promise<void> {
@@ -58,8 +58,10 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     const there = await readSecret(home)
     if (there !== undefined && equalBytes(there, secret)) return
-    throw new CairnError('FILE_EXISTS', 'this home has another secret already', {
-      hint: `write down its phrase (cairn key phrase), then move ${path} away`
+    throw new CairnError('FILE_EXISTS', 'this data directory already has a different encryption key', {
+      hint:
+        'to use both keys, give this one its own directory: --home DIR --node URL\n' +
+        `or write down the existing phrase (cairn key phrase), then move ${path} away`
     })
   }
 }
@@ -77,7 +79,7 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** The home's secret, made if there is none yet. */
+/** The encryption key, created if there is none. */
 export async function ownSecret(home: string): Promise<{ secret: Uint8Array; isNew: boolean }> {
   const there = await readSecret(home)
   if (there !== undefined) return { secret: there, isNew: false }
@@ -86,12 +88,12 @@ export async function ownSecret(home: string): Promise<{ secret: Uint8Array; isN
   return { secret, isNew: true }
 }
 
-/** A secret is made when it is first needed. That its loss is final is said before anything is encrypted. */
+/** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
 export async function needSecret(home: string, out: Output): Promise<void> {
   const { isNew } = await ownSecret(home)
   if (!isNew) return
   out.warn(
-    'what you encrypt can be read with the secret of this home alone, which was made now. Who loses it ' +
-      'loses the data.\n  Write it down, as 24 words: cairn key phrase'
+    'created a new encryption key. If you lose it, your encrypted data ' +
+      'is lost too.\n  Write down its 24-word recovery phrase: cairn key phrase'
   )
 }

@@ -1,6 +1,6 @@
 /**
- * One run of a command: its global options with the settings behind them, its output, the signal that
- * Ctrl-C and --timeout give, and the client of the nodes that it talks to.
+ * Context of one command: global options and settings, output, the abort signal for Ctrl-C and `--timeout`,
+ * and the client.
  */
 import { availableParallelism } from 'node:os'
 import type { Client, ClientOptions, Link, RefKey, WorkProgress } from '@cairn/client'
@@ -31,23 +31,23 @@ export interface Session {
   readonly settings: Settings
   /** Aborted by Ctrl-C, SIGTERM and --timeout, with the reason. */
   readonly signal: AbortSignal
-  /** @throws CairnError UNREACHABLE when no node runs here and none was named */
+  /** @throws CairnError UNREACHABLE if no local node is running and none was named */
   targets(): Promise<Target[]>
-  /** With a link, one that also reads what that leads to, and needs no node here. */
+  /** With a share link, the client can also read its target and needs no local node. */
   client(link?: Pick<Link, 'server' | 'secret'>): Promise<Client>
-  /** A client of the first node alone, for what each node keeps for itself. */
+  /** A client of only the first node, for per-node state. */
   firstClient(): Promise<Client>
   /** The same session, but it looks for its nodes again: they may have restarted on other ports. */
   renewed(): Session
 }
 
-/** What main hands to every command, and gets back. */
+/** State shared between `main` and the command: the streams and the exit code. */
 export interface Program {
   streams: Streams
   exit: number
 }
 
-/** Ends a command that a signal stopped. */
+/** The abort reason after a signal. */
 class Interrupted extends Error {
   override readonly name = 'Interrupted'
   readonly exit: number
@@ -58,15 +58,15 @@ class Interrupted extends Error {
 }
 
 export interface ActOptions {
-  /** Whether stdout carries content. Then errors never go there, `--json` or not. */
+  /** True if stdout carries content. Errors then go to stderr, even with `--json`. */
   stdoutIsContent?: (command: Command) => boolean
-  /** What the same command does if it is run again after it was stopped. */
+  /** A note on how to resume, printed after an interruption. */
   again?: string
 }
 
 /**
- * Makes of what a command does the action that commander calls. `run` gets the arguments of the command, and
- * the command itself last. A number returned is the exit code.
+ * Wraps a command as a commander action. `run` receives the session, the arguments and then the command. If
+ * it returns a number, that is the exit code.
  */
 export function act(
   program: Program,
@@ -97,7 +97,8 @@ export function act(
 
 function endOf(error: unknown, signal: AbortSignal, report: () => number): number {
   if (signal.aborted && signal.reason instanceof Interrupted) return signal.reason.exit
-  if ((error as NodeJS.ErrnoException)?.code === 'EPIPE') return EXIT.ok // `| head` has had enough
+  // the reader, such as `head`, closed the pipe
+  if ((error as NodeJS.ErrnoException)?.code === 'EPIPE') return EXIT.ok
   return report()
 }
 
@@ -109,7 +110,7 @@ export function outputOf(streams: Streams, globals: GlobalOptions): Output {
   })
 }
 
-/** The first signal asks the command to end, a second ends it where it stands. */
+/** The first signal aborts the command cleanly; a second exits immediately. */
 function interruptible(): { signal: AbortSignal; release(): void } {
   const controller = new AbortController()
   const stop = (exit: number): void => {
@@ -176,7 +177,7 @@ async function keyOf(home: string, name: string): Promise<RefKey> {
   return { ...(await refKey(await readSeed(home, name))), memory: refMemory(home) }
 }
 
-/** One client over several nodes, each with a token of its own: the first that answers serves. */
+/** A client with failover across several nodes, each with its own token. */
 export async function clientOf(
   targets: readonly Target[],
   {
@@ -194,7 +195,7 @@ export async function clientOf(
   const urls = targets.map(({ url, token }) => (token === undefined ? url : { url, token }))
   const how = {
     secrets,
-    // with two, those who send the blocks need the other one
+    // With only two CPUs, the sending nodes need the second one.
     sharedMemory: availableParallelism() > 2,
     ...(files && { files }),
     ...(direct === undefined ? {} : { direct }),
@@ -203,7 +204,7 @@ export async function clientOf(
   return createClient({ urls, ...how, ...(key === undefined ? {} : { key }) })
 }
 
-/** A flag, else its environment variable (commander reads both), else the settings. */
+/** A flag, else its environment variable (commander reads both), else `cairn.toml`. */
 export function setting<K extends keyof Settings>(
   session: Session,
   command: Command,
@@ -212,7 +213,7 @@ export function setting<K extends keyof Settings>(
   return (command.opts()[key] as Settings[K] | undefined) ?? session.settings[key]
 }
 
-/** For a value that a command cannot do without. */
+/** Returns a required value, or throws BAD_REQUEST. */
 export function need<T>(value: T | undefined, message: string, hint: string): T {
   if (value === undefined) throw new CairnError('BAD_REQUEST', message, { hint })
   return value

@@ -1,110 +1,150 @@
 /**
- * Every setting for people: what it does, its default in words, an example, and the variable that wins over
- * the file. `cairn config` shows them, and writes the sample from them.
+ * The settings table: type, default, description and an example of each key in `cairn.toml`. It is the source
+ * of `cairn config`, the sample file and the manual's settings reference.
  */
 import { keyOf, type Settings } from './settings.ts'
 
 export interface SettingDefinition {
-  about: string
-  /** An example, as TOML. */
-  example: string
-  /** The default in words, or what the command does without the setting. */
+  type: string
+  /** The default, in words. */
   without: string
+  /** A one-line description. */
+  about: string
+  /** An example value, in TOML. */
+  example: string
 }
 
 export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefinition } = {
   listen: {
-    about: 'where members reach this node',
-    example: '["0.0.0.0:4001"]',
-    without: 'this machine alone'
+    type: 'list of addresses',
+    without: 'loopback only',
+    about: 'Addresses on which other nodes reach this node',
+    example: '["0.0.0.0:4001"]'
   },
-  capacity: { about: 'at most so much of the disk', example: '"200GB"', without: 'half of what is free' },
+  capacity: {
+    type: 'size',
+    without: 'half of the free space',
+    about: 'Disk space limit',
+    example: '"200GB"'
+  },
   lend: {
-    about: 'how much goes to other members in an hour, and in a day',
-    example: '["5GB/hour", "50GB/day"]',
-    without: 'what they ask for'
+    type: 'list of rates',
+    without: 'no limit',
+    about: 'Hourly and daily limits on uploads to other nodes',
+    example: '["5GB/hour", "50GB/day"]'
   },
   zone: {
-    about: 'what fails together: a house, a rack. Copies go to different ones',
-    example: '"cellar"',
-    without: 'none'
+    type: 'string',
+    without: 'none',
+    about: 'Failure domain, such as a building or rack; copies go to different zones',
+    example: '"cellar"'
   },
-  name: { about: 'what people call it', example: '"old-pc"', without: 'two words' },
+  name: { type: 'string', without: 'two generated words', about: 'Name of this node', example: '"old-pc"' },
   replicas: {
-    about: 'copies of every block, in a network that begins here and of what is put from here',
-    example: '3',
-    without: '3, or what the network has'
+    type: 'integer',
+    without: "3, or the network's",
+    about: 'Replication factor of a network created here, and of data stored from here',
+    example: '3'
   },
   encrypt: {
-    about: 'whether puts, and buckets that S3 clients make, are encrypted, so that no member can read them',
-    example: 'true',
-    without: 'only in a public network'
+    type: 'boolean',
+    without: 'only in a public network',
+    about: 'Encrypt puts, and buckets that S3 clients create',
+    example: 'true'
   },
-  mdns: { about: 'find members on the local network', example: 'true', without: 'false' },
+  mdns: { type: 'boolean', without: 'false', about: 'Discover nodes on the local network', example: 'true' },
   repairDelay: {
-    about: 'how long this node waits for a member that is away before it makes its copies again',
-    example: '"15s"',
-    without: '15s'
+    type: 'duration',
+    without: '15s',
+    about: 'Time to wait for an offline node before replacing its copies',
+    example: '"15s"'
   },
-  port: { about: 'of the HTTP interface and the page', example: '7401', without: '7401, or any free one' },
+  port: {
+    type: 'port',
+    without: '7401, or any free port',
+    about: 'Port of the HTTP API and web UI',
+    example: '7401'
+  },
   host: {
-    about: 'its address; others reach it at one of this machine’s',
-    example: '"192.168.1.7"',
-    without: '127.0.0.1'
+    type: 'IP address',
+    without: '127.0.0.1',
+    about: 'Address of the HTTP API, web UI and S3',
+    example: '"192.168.1.7"'
   },
   freeReads: {
-    about: 'whoever reaches it may read without the token',
-    example: 'true',
-    without: 'on this machine alone'
+    type: 'boolean',
+    without: 'only from this machine',
+    about: 'Allow reads over HTTP without a token',
+    example: 'true'
   },
   origin: {
-    about: 'pages of other servers that may call it',
-    example: '["https://photos.example"]',
-    without: 'none'
+    type: 'list of origins',
+    without: 'none',
+    about: 'Web origins that may call this node (CORS)',
+    example: '["https://photos.example"]'
   },
-  files: { about: 'files by URL', example: 'true', without: 'none' },
-  s3: { about: 'names as S3 buckets', example: 'true', without: 'false' },
-  s3Port: { about: 'of S3', example: '7480', without: '7480, or any free one' },
-  bulkPort: { about: 'where members send each other blocks', example: '4002', without: 'any free one' },
+  files: {
+    type: 'true, port or address',
+    without: 'off',
+    about: 'Serve unencrypted files by URL, without a token',
+    example: 'true'
+  },
+  s3: { type: 'boolean', without: 'false', about: 'Serve the S3 API', example: 'true' },
+  s3Port: { type: 'port', without: '7480, or any free port', about: 'Port of the S3 API', example: '7480' },
+  bulkPort: {
+    type: 'port',
+    without: 'any free port',
+    about: 'Port for block transfers between nodes',
+    example: '4002'
+  },
   notifyUrl: {
-    about: 'where trouble is told by POST, as JSON',
-    example: '"https://example.org/hook"',
-    without: 'nowhere'
+    type: 'URL',
+    without: 'none',
+    about: 'Webhook that receives alerts as JSON by POST',
+    example: '"https://example.org/hook"'
   },
   notifyCommand: {
-    about: 'what is run then; the text comes in CAIRN_NOTICE and on stdin',
-    example: '\'notify-send Cairn "$CAIRN_NOTICE"\'',
-    without: 'nothing'
+    type: 'string',
+    without: 'none',
+    about: 'Shell command run for each alert, with the text in CAIRN_NOTICE and on stdin',
+    example: '\'notify-send Cairn "$CAIRN_NOTICE"\''
   },
   notifyMail: {
-    about: 'who gets a mail then, by this machine’s sendmail',
-    example: '"me@example.org"',
-    without: 'nobody'
+    type: 'e-mail address',
+    without: 'none',
+    about: "Recipient of alerts, sent with this machine's sendmail",
+    example: '"me@example.org"'
   },
   node: {
-    about: 'nodes that commands ask',
-    example: '["http://127.0.0.1:7401"]',
-    without: 'the one of this home'
+    type: 'list of URLs',
+    without: 'the local node',
+    about: 'Nodes that commands connect to',
+    example: '["http://127.0.0.1:7401"]'
   },
-  timeout: { about: 'after which a command gives up', example: '"60s"', without: 'none' }
+  timeout: {
+    type: 'duration',
+    without: 'none',
+    about: 'Time after which a command gives up',
+    example: '"60s"'
+  }
 }
 
-/** The variable that stands for an option: CAIRN_BULK_PORT for `bulk-port`. */
+/** The environment variable of a key: CAIRN_BULK_PORT for `bulk-port`. */
 export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', '_').toUpperCase()}`
 
-/** Keys that a variable gives, too. */
+/** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE =
   /^(?:capacity|zone|name|replicas|repair-delay|port|host|files|s3-port|bulk-port|node)$/
 
-/** A `cairn.toml` in which every key is there and none is set. */
+/** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {
   const lines = Object.entries(SETTINGS).map(
     ([field, { about, example, without }]) =>
-      `# ${about} (without it: ${without})\n# ${keyOf(field)} = ${example}\n`
+      `# ${about} (default: ${without})\n# ${keyOf(field)} = ${example}\n`
   )
   return [
-    '# Settings of the Cairn node in this folder. Take the # off a line to set it, and start the node again.',
-    '# A flag of the command wins over a variable CAIRN_..., and that over this file.\n',
+    '# Settings of the Cairn node in this folder. Uncomment a line and restart the node to apply it.',
+    '# Flags override CAIRN_* environment variables, which override this file.\n',
     ...lines
   ].join('\n')
 }

@@ -1,7 +1,6 @@
 /**
- * `cairn.toml` in the home: what a person would otherwise type each time. A flag wins over the
- * environment (`CAIRN_…`), that over this file, and this over the defaults. An unknown key or a value
- * of the wrong kind is an error: a setting that silently does nothing is worse than none.
+ * Parser for `cairn.toml`. Precedence: flag, environment (`CAIRN_…`), this file, default. An unknown key or a
+ * value of the wrong type is an error, so that no setting is silently ignored.
  */
 import { join } from 'node:path'
 import { CairnError, nearest, REPLICAS_MAX } from '@cairn/core'
@@ -20,7 +19,7 @@ import {
 import { ifThere, readText } from './text-file.ts'
 
 export interface Settings {
-  /** The URLs of the nodes that commands talk to. */
+  /** The URLs of the nodes that commands connect to. */
   node?: string[]
   timeout?: number
   replicas?: number
@@ -31,11 +30,11 @@ export interface Settings {
   host?: string
   freeReads?: boolean
   files?: FilesAddress
-  /** Pages elsewhere that may call the node. */
+  /** Web origins that may call the node. */
   origin?: string[]
   bulkPort?: number
   capacity?: number
-  /** How much of the line other members get. */
+  /** Upload limits towards other nodes. */
   lend?: LendingLimits
   zone?: string
   name?: string
@@ -43,7 +42,7 @@ export interface Settings {
   s3?: boolean
   s3Port?: number
   repairDelay?: number
-  /** Who is told when something is wrong. */
+  /** Recipients of alerts. */
   notifyUrl?: string
   notifyCommand?: string
   notifyMail?: string
@@ -53,7 +52,7 @@ export const SETTINGS_FILE = 'cairn.toml'
 
 interface Kind<T> {
   kind: string
-  /** The value. Undefined if it is of another kind. */
+  /** The parsed value. Undefined if it has the wrong type. */
   read(value: unknown): T | undefined
 }
 
@@ -68,7 +67,7 @@ const isMail = (value: unknown): value is string =>
 
 function texts(each: (value: string) => string = (value) => value): Kind<string[]> {
   return {
-    kind: 'a list of texts',
+    kind: 'a list of strings',
     read(value) {
       const list = typeof value === 'string' ? [value] : value
       if (!Array.isArray(list) || !list.every((item) => typeof item === 'string')) return undefined
@@ -88,7 +87,7 @@ function worded<T>(kind: string, read: (value: string) => T): Kind<T> {
   return { kind, read: (value) => (typeof value === 'string' ? read(value) : undefined) }
 }
 
-/** Every key as it is written in the file. The field is the same in camel case. */
+/** The parser of each setting, by its camel-case field name. */
 const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   node: texts(),
   timeout: worded('a duration such as "30s"', parseDuration),
@@ -130,12 +129,12 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   notifyMail: { kind: 'a mail address', read: (value) => (isMail(value) ? value : undefined) }
 }
 
-/** As it is written in the file. */
+/** The kebab-case key of a field, as written in the file. */
 export const keyOf = (field: string): string => field.replace(/[A-Z]/g, (char) => `-${char.toLowerCase()}`)
 
 const FIELDS = new Map(Object.keys(KEYS).map((field) => [keyOf(field), field as keyof Settings]))
 
-/** @throws CairnError BAD_CONFIG that names the file, the key and what it would take. */
+/** @throws CairnError BAD_CONFIG with the file, the key and the expected type */
 export function parseSettings(toml: string, file: string): Settings {
   const settings: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(parseToml(toml, file))) {
@@ -165,7 +164,7 @@ function readValue(field: keyof Settings, value: unknown, file: string): unknown
     })
   }
   throw new CairnError('BAD_CONFIG', `${keyOf(field)} in ${file} must be ${kind.kind}`, {
-    hint: `correct it, or take the line out`
+    hint: `correct or remove the line`
   })
 }
 
@@ -176,12 +175,12 @@ function parseToml(toml: string, file: string): Record<string, unknown> {
     const where = cause instanceof TomlError ? ` at line ${cause.line}, column ${cause.column}` : ''
     throw new CairnError('BAD_CONFIG', `${file} is not valid TOML${where}`, {
       cause,
-      hint: 'a line reads: key = "value"'
+      hint: 'the syntax is: key = "value"'
     })
   }
 }
 
-/** The settings of a home; none when it has no file. */
+/** The settings of a data directory; empty if it has no file. */
 export async function readSettings(home: string): Promise<Settings> {
   const file = join(home, SETTINGS_FILE)
   const toml = await ifThere(readText(file))

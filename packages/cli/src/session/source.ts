@@ -1,16 +1,16 @@
-/** What a command reads: something by its name or CID, or what a link leads to. */
+/** Resolves the argument of a read command: a name, a CID or a share link. */
 import type { Client } from '@cairn/client'
 import type { Session } from './session.ts'
 
 export interface ResolvedSource {
   client: Client
-  /** What is read, as every command takes it. */
+  /** The name or CID with its path. */
   what: string
-  /** What it is called, if the link says so. */
+  /** The file name in the link, if any. */
   name: string | undefined
 }
 
-/** A link needs neither a node here nor a token. @throws CairnError BAD_REQUEST for a part of a link */
+/** A link needs neither a local node nor a token. @throws CairnError BAD_REQUEST for an incomplete link */
 export async function resolveSource(session: Session, text: string): Promise<ResolvedSource> {
   const link = /^\s*https?:/i.test(text) ? (await import('@cairn/client')).parseLink(text) : undefined
   if (link === undefined) return { client: await session.client(), what: text, name: undefined }

@@ -1,19 +1,19 @@
-/** Text files that people give to a command, in the encodings that editors and Windows save them in. */
+/** Reader for user-supplied text files, in the encodings that editors and Windows use. */
 import { open } from 'node:fs/promises'
 import { decodeText } from '@cairn/blocks'
 import { CairnError, sized } from '@cairn/core'
 
-/** The longest text that is read, bytes: a list of checksums of a million files with long names. */
+/** The size limit, bytes: enough for the checksums of a million files with long names. */
 const TEXT_BYTES_MAX = 256 * 1024 * 1024
 
-/** @param names whether it lists names of files, which may be any bytes */
+/** @param names true if the text contains file names, which may be arbitrary bytes */
 export async function readText(path: string, { names = false } = {}): Promise<string> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
     if (size > TEXT_BYTES_MAX) {
-      throw new CairnError('BAD_REQUEST', `${path} has ${sized(size)}: no list that Cairn reads is so long`, {
-        hint: 'was the name of another file meant?'
+      throw new CairnError('BAD_REQUEST', `${path} is too large for a text file (${sized(size)})`, {
+        hint: 'check the file name'
       })
     }
     return decodeText(await file.readFile(), { what: path, names })
@@ -22,7 +22,7 @@ export async function readText(path: string, { names = false } = {}): Promise<st
   }
 }
 
-/** Undefined where there is no such file or folder. */
+/** Undefined if the file or folder does not exist. */
 export async function ifThere<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read

@@ -1,4 +1,4 @@
-/** Files on disk against the digests that were kept when they were put: the whole way out, disk included. */
+/** End-to-end check of downloaded files: reads them back from disk and compares their stored digests. */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import { createDigester, DIGEST_NAMES, type Digester, type Digests, differing } from '@cairn/blocks'
@@ -9,17 +9,17 @@ import { plural, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
 const READ_BYTES = 1024 * 1024
-/** How many files that differ are named. For the others only their number is told. */
+/** The most mismatches listed by name. The rest are counted. */
 const NAMED_MAX = 20
 
 export interface Checked {
-  /** How many files have kept digests, and agree with them. */
+  /** Files that have stored digests and match them. */
   checked: number
-  /** How many files have no kept digest. */
+  /** Files without a stored digest. */
   unchecked: number
 }
 
-/** @throws CairnError DIGEST_MISMATCH naming the files that are not what was put */
+/** @throws CairnError DIGEST_MISMATCH listing the files that differ */
 export async function checkFiles(
   { out, signal }: Session,
   client: Client,
@@ -46,9 +46,9 @@ export async function checkFiles(
   if (wrong.length > 0) throw mismatch(wrong)
   const all = count.checked + count.unchecked
   if (count.unchecked > 0) {
-    out.warn(`${plural(count.unchecked, 'file')} of ${all} had no digests kept; the CIDs agree`)
+    out.warn(`${plural(count.unchecked, 'file')} of ${all} had no stored digests; their CIDs match`)
   }
-  if (count.checked > 0) out.note(`${plural(count.checked, 'file')} read again: the digests agree`)
+  if (count.checked > 0) out.note(`${plural(count.checked, 'file')} read back: the digests match`)
   return count
 }
 
@@ -58,14 +58,14 @@ function mismatch(wrong: readonly string[]): CairnError {
   const lines = more > 0 ? [...named, `and ${more} more`] : named
   return new CairnError(
     'DIGEST_MISMATCH',
-    `not what was put, by the digests kept with it:\n${lines.join('\n')}`,
+    `these files do not match their stored digests:\n${lines.join('\n')}`,
     {
-      hint: 'get it again with --force; if that changes nothing, the digests or the disk are wrong'
+      hint: 'download again with --force; if that does not help, the digests or the disk are faulty'
     }
   )
 }
 
-/** One digester for as long as the same digests are wanted: each has threads of its own. */
+/** Reuses one digester while the algorithms stay the same, since each starts its own threads. */
 function digesters() {
   let names = ''
   let digester: Digester | undefined

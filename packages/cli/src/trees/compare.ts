@@ -1,4 +1,4 @@
-/** A path on disk against what a CID stands for, name by name; of the network's side only nodes are read. */
+/** Comparison of a local path with a stored tree, entry by entry. It fetches tree nodes, never file data. */
 import { lstat, readlink, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileBlocks, type GetBlock, hashOf, type TreeEntry, type WalkEntry, walk } from '@cairn/blocks'
@@ -20,7 +20,9 @@ export interface CompareOptions {
   onFile: (files: number) => void
 }
 
-/** Every difference, in the order of the disk, then what is missing there. Returns how many files agree. */
+/**
+ * Yields the differences in disk order, then the entries missing on disk. Returns the number of equal files.
+ */
 export async function* compare(
   path: string,
   cid: Cid,
@@ -28,13 +30,13 @@ export async function* compare(
 ): AsyncGenerator<Difference, number> {
   const there = new Map<string, WalkEntry>()
   for await (const entry of walk(cid, getBlock)) there.set(entry.path.join('/'), entry)
-  const real = await realpath(path) // a symlink that is named itself is followed
+  const real = await realpath(path) // a symlink given as the argument is followed
   let same = 0
   let files = 0
   const ignored = ignoring([])
   const ignores = async (path: readonly string[], onDisk: string) => {
     const isIgnored = await ignored(path, onDisk)
-    // An ignored file is compared if it was put all the same.
+    // An ignored file is still compared if the stored tree contains it.
     return (name: string, isDirectory: boolean) =>
       !there.has([...path, name].join('/')) && isIgnored(name, isDirectory)
   }
@@ -70,6 +72,6 @@ async function isSame(
   let next = await blocks.next()
   while (next.done !== true) next = await blocks.next()
   if (next.value.cid.equals(other.cid)) return true
-  // cut in another way, perhaps: by its nodes, leaf for leaf
+  // The stored file may be chunked differently: compare it leaf by leaf.
   return await sameContent({ getBlock }, path, other.cid, size)
 }

@@ -1,4 +1,4 @@
-/** From `CID/path` as typed to the CID of what it names, and plain blocks as @cairn/blocks asks for them. */
+/** Resolution of `NAME/path` and `CID/path` to a CID, and block getters for `@cairn/blocks`. */
 import { folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -13,11 +13,11 @@ export interface Found {
   cid: Cid
   root: Cid
   path: string[]
-  /** What a file or directory of it is called: the last name of the path, the ref, or the CID. */
+  /** The default local file name: the last path component, the ref's name, or the CID. */
   name: string
 }
 
-/** Of `CID/path`, or of a ref's name in its place. @throws CairnError BAD_CID, NOT_FOUND */
+/** Resolves `CID/path`, `NAME/path` or `NAME@DATE/path`. @throws CairnError BAD_CID, NOT_FOUND */
 export async function find(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
   const text = await resolveDate(typed, client, signal)
   const getBlock = blocksOf(client, signal)
@@ -27,32 +27,32 @@ export async function find(typed: string, client: Client, signal: AbortSignal): 
   const name = path.findLast((one) => one !== '.') ?? (place === text ? `${root}` : nameOfRef(text))
   if (path.length === 0) return { cid: root, root, path, name }
   try {
-    // as it was typed: a key of a bucket may be no path
+    // Use the text as typed: a bucket key need not be a valid path.
     const below = place.slice(place.indexOf(word) + word.length + 1)
     return { cid: await resolvePath(root, below, getBlock), root, path, name }
   } catch (error) {
     if (place === text || !CairnError.is(error, 'NOT_FOUND')) throw error
-    // whoever typed a name does not know its CID
+    // Report the name that the user typed, not its CID.
     const called = text.split('/').filter(Boolean).slice(0, -path.length).join('/')
-    throw new CairnError('NOT_FOUND', `${called} holds no ${path.join('/')}`, {
+    throw new CairnError('NOT_FOUND', `${called} does not contain ${path.join('/')}`, {
       cause: error,
-      hint: `list what there is: cairn ls ${operand(called)}`
+      hint: `list its contents: cairn ls ${operand(called)}`
     })
   }
 }
 
-/** `photos` of `photos`, `photos@3` and `OWNER/photos`. */
+/** Extracts `photos` from `photos`, `photos@3` and `OWNER/photos`. */
 function nameOfRef(text: string): string {
   const last = text.split('/').findLast((name) => name !== '') ?? text
   return last.replace(/@\d+$/, '')
 }
 
-/** A folder of a bucket has no CID that others could follow. */
+/** Undefined for a bucket folder, which has no CID that others could resolve. */
 export function cidText(cid: Cid): string | undefined {
   return folderOf(cid) === undefined ? `${cid}` : undefined
 }
 
-/** Asks for the root's block once, whoever needs it. For a small file it is all. */
+/** Caches the root block, which several callers need. For a small file it is the only block. */
 export function withRoot(cid: Cid, getBlock: GetBlock): GetBlock {
   let root: Promise<Uint8Array> | undefined
   return (of) => {

@@ -1,4 +1,4 @@
-/** What of a path on disk becomes a tree, and what the person who typed the command is told of the rest. */
+/** File selection for a put (hidden, excluded and unreadable entries), and the report of what was skipped. */
 import type { BigIntStats } from 'node:fs'
 import { basename } from 'node:path'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
@@ -21,19 +21,16 @@ export interface Unread {
 export interface FileSelection {
   /** The options for `walkPath`. */
   readonly how: WalkPathOptions
-  /** What vanished or could not be read. Only the first are named. */
+  /** Entries that vanished or could not be read, up to a limit. */
   readonly unread: readonly Unread[]
-  /**
-   * Says what was left out, what could not be read, and which modes were dropped. Call it once the walk is
-   * over.
-   */
+  /** Reports skipped and unreadable entries, and dropped modes. Call it after the walk. */
   tell(out: Output): void
 }
 
-/** How many names are told one by one. For the others only their number is told. */
+/** The most entries listed by name. The rest are counted. */
 const LEFT_OUT_NAMED_MAX = 5
 const UNREAD_NAMED_MAX = 20
-/** How many are remembered for `--json`, at some 200 bytes each. */
+/** The most unreadable entries recorded for `--json`, at about 200 bytes each. */
 const UNREAD_MAX = 100_000
 
 export function selectFiles({
@@ -75,7 +72,7 @@ export function selectFiles({
   }
 }
 
-/** Whoever gets the file back would miss its mode: it can be run, or nobody else may read it. */
+/** True if losing the mode matters: the file is executable or private. */
 function hasModeOfItsOwn({ mode }: BigIntStats): boolean {
   return process.platform !== 'win32' && ((mode & 0o111n) !== 0n || (mode & 0o077n) === 0n)
 }
@@ -85,7 +82,7 @@ function tellLeftOut(out: Output, leftOut: readonly LeftOut[]): void {
   const hidden = leftOut.some(({ why }) => why === 'hidden')
   const named = leftOut.slice(0, LEFT_OUT_NAMED_MAX).map(({ path, why }) => `  ${safe(path)} (${why})`)
   const more = leftOut.length - named.length
-  const advice = hidden ? '; --hidden takes hidden ones' : ''
+  const advice = hidden ? '; --hidden includes hidden files' : ''
   out.note(
     [
       `left out ${plural(leftOut.length, 'entry', 'entries')}${advice}:`,

@@ -1,7 +1,6 @@
 /**
- * What `--exclude` and the `.cairnignore` of each directory leave out of a tree, read as git reads a
- * `.gitignore`: the last pattern that matches decides, a deeper file goes before those above it, the command
- * line before all.
+ * Ignore rules from `--exclude` and `.cairnignore` files, with git's semantics: the last matching pattern
+ * wins, deeper files override shallower ones, and the command line overrides all.
  */
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
@@ -10,13 +9,13 @@ import { ifThere, readText } from '../session/text-file.ts'
 
 export const IGNORE_FILE = '.cairnignore'
 
-/** Patterns, and how many names lead to the directory that they are relative to. */
+/** Patterns, and the depth of the directory that they are relative to. */
 interface Rules {
   readonly depth: number
   readonly patterns: Ignore
 }
 
-/** What one walk leaves out. It must come to directories depth first. */
+/** The ignore test for one walk, which must visit directories depth first. */
 export function ignoring(exclude: readonly string[]): NonNullable<WalkPathOptions['ignores']> {
   let above: Rules[] = []
   return async (path, onDisk) => {
@@ -29,9 +28,9 @@ export function ignoring(exclude: readonly string[]): NonNullable<WalkPathOption
   }
 }
 
-/** Patterns and names are compared with their accents composed: a Mac's are not, and nobody sees that. */
+/** Patterns and names are compared in NFC, because macOS decomposes accents in file names. */
 async function patternsOf(rules: string | readonly string[]): Promise<Ignore> {
-  const { default: ignore } = await import('ignore') // most commands need none of it
+  const { default: ignore } = await import('ignore') // lazy: most commands do not need it
   const composed =
     typeof rules === 'string' ? rules.normalize('NFC') : rules.map((rule) => rule.normalize('NFC'))
   return ignore({ ignorecase: false, allowRelativePaths: true }).add(composed)

@@ -23,14 +23,14 @@ living('start -d returns once the node is up; config says where each value comes
     const home = join(folder, 'home')
     const env = { CAIRN_HOME: home, CAIRN_ZONE: 'cellar' }
     assert.is((await cairn(['config', 'init'], { env })).exit, 0)
-    assert.match((await cairn(['config', 'init'], { env })).stderr, 'is there already')
+    assert.match((await cairn(['config', 'init'], { env })).stderr, 'already exists')
     await writeFile(join(home, 'cairn.toml'), 'port = 0\ncapacity = "100MB"\nname = "old pc"\n')
     const started = await cairn(['--json', 'start', '-d', '--replicas', '2'], { env })
     try {
       assert.is(started.exit, 0, started.stdout + started.stderr)
       assert.is((await cairn(['status'], { env })).exit, 0)
       const again = await cairn(['start', '-d'], { env })
-      assert.match(again.stderr, /a node runs in .* already/)
+      assert.match(again.stderr, /a node is already running in /)
       const shown = jsonLines((await cairn(['--json', 'config', 'show'], { env })).stdout)
       const from = (key: string) => {
         const { value, from } = shown.find((one) => one.key === key) ?? {}
@@ -43,7 +43,7 @@ living('start -d returns once the node is up; config says where each value comes
 
       const asked = await cairn(['network', 'set', 'replicas', '1'], { env })
       assert.is(asked.exit, 2)
-      assert.match(asked.stderr, 'this must be confirmed: 1 copy of every block, in the place of 2.')
+      assert.match(asked.stderr, 'this must be confirmed: 1 copy of every block instead of 2.')
       const changed = await cairn(['network', 'set', 'replicas', '1', '--yes'], { env })
       assert.is(changed.exit, 0, changed.stderr)
     } finally {
@@ -57,7 +57,7 @@ living('start -d returns once the node is up; config says where each value comes
       const { port } = taken.address() as AddressInfo
       const failed = await cairn(['start', '-d', '--port', String(port)], { env })
       assert.is(failed.exit, 1)
-      assert.match(failed.stderr, /^error: the node did not start. It said: [\s\S]*PORT_IN_USE/)
+      assert.match(failed.stderr, /^error: the node did not start: [\s\S]*PORT_IN_USE/)
     } finally {
       taken.close()
     }

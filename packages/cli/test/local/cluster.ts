@@ -75,8 +75,8 @@ cluster('a directory goes in, is looked at, and comes back', async () => {
     const [, cid = ''] =
       /^(bafy\w+) {2}tree\/ {2}2\.5 MB {2}3\/3 replicas \(.+, .+, .+\)\n$/.exec(put.stdout) ?? []
     assert.is.not(cid, '', put.stdout)
-    assert.match(put.stderr, /left out 1 entry; --hidden takes hidden ones/)
-    assert.match(put.stderr, `Get it back: cairn get ${cid} -o tree`)
+    assert.match(put.stderr, /left out 1 entry; --hidden includes hidden files/)
+    assert.match(put.stderr, `Restore with: cairn get ${cid} -o tree`)
     assert.is(ok(await run('cid', '-q', tree)).stdout, `${cid}\n`)
     assert.is(ok(await run('put', '-Q', '-q', tree)).stdout, `${cid}\n`)
 
@@ -97,7 +97,7 @@ cluster('a directory goes in, is looked at, and comes back', async () => {
     assert.ok((await readFile(join(back, 'sub', 'large'))).equals(await readFile(join(tree, 'sub', 'large'))))
     assert.is(await readlink(join(back, 'link')), 'sub/large')
     assert.ok((await lstat(join(back, 'sub', 'empty'))).isDirectory())
-    assert.match(ok(await run('get', cid, '-o', back)).stderr, /2\.5 MB were there already/)
+    assert.match(ok(await run('get', cid, '-o', back)).stderr, /2\.5 MB already present/)
     await writeFile(join(back, 'a.txt'), 'other')
     assert.match(ok(await run('get', cid, '-o', back), 1).stderr, /FILE_EXISTS/)
     assert.is(await readFile(join(back, 'a.txt'), 'utf8'), 'other')
@@ -162,7 +162,7 @@ cluster('with fewer members than N it is stored, says so, and exits with 6', asy
   await withCluster(2, async (run) => {
     const put = ok(await cairnPut(run), 6)
     assert.match(put.stdout, /2\/3 replicas/)
-    assert.match(put.stderr, /2 of 3, waiting for a member/)
+    assert.match(put.stderr, /stored with only 2 of 3 copies/)
     const cid = put.stdout.split(' ')[0] as string
     assert.match(ok(await run('status', cid), 6).stdout, /^UNDER-REPLICATED/)
     ok(await run('cluster', 'add'))
@@ -185,7 +185,7 @@ cluster('a stopped cluster returns with what it held; --wipe leaves nothing', as
     ok(await run('cluster', 'start', '3', '-d'))
     assert.match(ok(await run('cat', cid)).stdout, '"@cairn/cli"')
     ok(await run('cluster', 'stop'))
-    assert.match(ok(await run('cluster', 'stop', '--wipe')).stderr, 'deleted what an earlier one held')
+    assert.match(ok(await run('cluster', 'stop', '--wipe')).stderr, 'deleted the data of an earlier cluster')
     assert.is(await lstat(join(home, 'cluster')).catch(() => 'gone'), 'gone')
     const { stdout, stderr } = ok(await run('cluster', 'stop', '--wipe'))
     assert.equal([stdout, stderr], ['no cluster was running\n', ''])

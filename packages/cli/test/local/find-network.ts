@@ -106,7 +106,7 @@ find('what names nothing is an error that says what would', async () => {
     const places = { folders: [], dns }
     const none = await failureOf(findNetwork('testnet', places))
     assert.is(none.code, 'BAD_INVITE')
-    assert.match(none.message, 'no lasting public testnet yet')
+    assert.match(none.message, 'no permanent public testnet yet')
     assert.match(none.shellHint ?? '', 'cairn start --public --testnet')
     for (const name of ['nowhere', 'nowhere.example', './gone.toml', 'constructor', '', '8.8.8.8:4001'])
       assert.is((await failureOf(findNetwork(name, places))).code, 'BAD_INVITE', name)

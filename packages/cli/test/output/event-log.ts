@@ -9,13 +9,13 @@ const member = { type: 'member', peer: 'p', name: 'iron-owl\u001b[1m', atMs: 0 }
 
 tell('members that come and go are told, doubts are not', () => {
   const table: [string, string | undefined, string | undefined][] = [
-    ['alive', undefined, 'iron-owl\\u{1b}[1m is here'],
-    ['alive', 'dead', 'iron-owl\\u{1b}[1m is here'],
+    ['alive', undefined, 'iron-owl\\u{1b}[1m is online'],
+    ['alive', 'dead', 'iron-owl\\u{1b}[1m is online'],
     ['suspect', 'alive', undefined],
     ['alive', 'suspect', undefined],
-    ['dead', 'suspect', 'iron-owl\\u{1b}[1m is gone'],
+    ['dead', 'suspect', 'iron-owl\\u{1b}[1m is offline'],
     ['leaving', 'alive', 'iron-owl\\u{1b}[1m is leaving'],
-    ['left', 'leaving', 'iron-owl\\u{1b}[1m is no longer a member']
+    ['left', 'leaving', 'iron-owl\\u{1b}[1m has left']
   ]
   for (const [state, was, text] of table) {
     assert.is(eventText({ ...member, state, was } as unknown as NodeEvent), text, `${was} -> ${state}`)

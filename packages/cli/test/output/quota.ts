@@ -11,11 +11,11 @@ offer(
     const rules = { ...SEAT_RULES, quotaPercent: 70, newcomerBytes: 256e6 }
     assert.is(mayKeep({ rules, replicas: 3, capacity: 90e9 }), 21e9)
     assert.equal(offerLines({ rules, replicas: 3, capacity: 90e9 }), [
-      '  you give   up to 90.0 GB of this disk to others (--capacity)',
-      '  you keep   up to 256 MB, and up to 21.0 GB later: after 14 d at the least, in 3 copies'
+      '  you offer  up to 90.0 GB of this disk to others (--capacity)',
+      '  your quota 256 MB now, 21.0 GB after at least 14 d, in 3 copies'
     ])
     const small = offerLines({ rules, replicas: 1, capacity: 1e8 })
-    assert.is(small[1], '  you keep   up to 256 MB, in 1 copy')
+    assert.is(small[1], '  your quota 256 MB, in 1 copy')
   }
 )
 

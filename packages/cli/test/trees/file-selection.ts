@@ -65,7 +65,7 @@ taken('Ctrl-C in a put says that the same command goes on', async () => {
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
     process.kill(-(child.pid as number), 'SIGINT') // as a terminal does
     assert.equal(await closed, [130, null])
-    assert.match((await said).join(''), 'stopped; the same command goes on from here')
+    assert.match((await said).join(''), 'stopped; run the same command again to resume')
   })
 })
 
