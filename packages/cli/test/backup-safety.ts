@@ -1,5 +1,5 @@
 /** Backups and named puts never lose, expose or misreport data. The nodes and the CLI run in this process. */
-// limit: 180 s
+// limit: 300 s
 import { chmod, mkdir, readFile, readlink, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'
@@ -113,7 +113,7 @@ test('an encrypted name stays encrypted, and turning encryption on lists the rea
   })
 })
 
-test("another node's state is retained when replaced; a backup without a quorum fails", async () => {
+test("another node's state is retained when replaced; a backup without a quorum waits for it", async () => {
   const create = { open: false, replicas: 2 }
   await inScope(async ({ cairn, folder, node, url }) => {
     const tree = join(folder, 'tree')
@@ -132,6 +132,7 @@ test("another node's state is retained when replaced; a backup without a quorum 
       const alive = async () => (await client.peers()).filter(({ state }) => state === 'alive').length
       await until(async () => ((await alive()) === 2 ? true : undefined), { limitMs: 30_000 })
       assert.is((await cairn('backup', tree, '--name', 'd')).exit, 0)
+      assert.is((await cairn('backup', tree, '--name', 'e')).exit, 0)
       await cairn('put', tree, '--name', 'etc')
       await writeFile(join(tree, 'a.txt'), 'host 1')
       assert.not.match((await cairn('put', tree, '--name', 'etc')).stderr, /another node/)
@@ -152,10 +153,23 @@ test("another node's state is retained when replaced; a backup without a quorum 
       await server.close()
       await two.stop()
     }
-    const failed = await cairn('backup', tree, '--name', 'd')
-    assert.not([0, 6, 10].includes(failed.exit ?? 0), failed.stderr)
+    const remote = ['backup', tree, '--name', 'e', '--home', join(folder, 'other'), '--node', url]
+    const failed = await inProcess(remote, node.token)
+    assert.is(failed.exit, 1, 'no local node could update the name later')
     assert.match(failed.stderr, /backup NOT saved/)
     assert.not.match(failed.stderr, /nothing has changed/)
+    const pending = await cairn('backup', tree, '--name', 'd')
+    assert.is(pending.exit, 6, pending.stderr)
+    assert.match(pending.stderr, /backup saved, but the name d has no quorum/)
+    assert.is((await cairn('cat', 'd@2999-01-01/a.txt')).stdout, 'host 2')
+    const back = await createNode({ home, local: true })
+    try {
+      const publish = async () => (await cairn('backup', 'publish', 'd')).exit === 0 || undefined
+      assert.ok(await until(publish, { limitMs: 60_000, everyMs: 1_000 }))
+      assert.is((await cairn('cat', 'd/a.txt')).stdout, 'host 2')
+    } finally {
+      await back.stop()
+    }
   }, create)
 })
 

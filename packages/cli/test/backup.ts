@@ -1,10 +1,12 @@
 /** A folder that is backed up: what it was comes back, and no more of it is kept than was asked for. */
-// limit: 120 s
+// limit: 240 s
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { delayAfter, leftOf, parseEvery } from '../src/commands/backup.ts'
+import { leftOf, parseEvery } from '../src/commands/backup.ts'
+import { delayAfter, readRecords } from '../src/local/backup-schedule.ts'
+import { until } from '../src/local/processes.ts'
 import { nextTitle } from '../src/trees/backup-states.ts'
 import { cairn, inTempFolder, jsonLines } from './support/run.ts'
 
@@ -71,6 +73,41 @@ backup('states stay in order when the clock is set back', () => {
   assert.is(at('a@b@2026-12-20T030405'), 'a@b@2026-12-21T030405')
   assert.is(at('a@b@2027-12-31T235959'), 'a@b@2028-01-01T000000')
   assert.is(at('a@b@2026-12-21T030405'), 'a@b@2026-12-21T030406')
+})
+
+backup('a schedule survives a restart of the node, reports its failures, and ends when removed', async () => {
+  await inTempFolder(async (folder) => {
+    const env = { CAIRN_HOME: join(folder, 'home') }
+    const run = (...args: string[]) => cairn(args, { env })
+    const start = () => run('start', '-d', '--port', '0', '--replicas', '1', '--capacity', '100MB')
+    const runs = () => readRecords(env.CAIRN_HOME, 'runs').then((all) => all.get('p'))
+    const photos = join(folder, 'photos')
+    const schedule = () =>
+      run('backup', 'schedule', photos, '--name', 'p', '--every', '2s', '--exclude', '*.tmp')
+    await mkdir(photos)
+    assert.is((await schedule()).exit, 2, 'there is no node yet')
+    await start()
+    try {
+      assert.is((await schedule()).exit, 0)
+      assert.match(
+        `${await until(async () => (await runs())?.error, { limitMs: 40_000 })}`,
+        'contains no files'
+      )
+      assert.match((await run('backup', 'ls')).stdout, /^p +0 +- +never +every 2.0 s$/m)
+      await run('stop')
+      for (const file of ['a.jpg', 'b.tmp']) await writeFile(join(photos, file), file)
+      await start()
+      assert.ok(await until(async () => (await runs())?.successMs, { limitMs: 40_000 }))
+      assert.is((await run('backup', 'unschedule', 'p')).exit, 0)
+      assert.is((await readRecords(env.CAIRN_HOME, 'schedule')).size, 0)
+      assert.equal(
+        jsonLines((await run('ls', 'p', '--json')).stdout).map(({ name }) => name),
+        ['a.jpg']
+      )
+    } finally {
+      await run('stop')
+    }
+  })
 })
 
 backup('a failed backup is retried within a minute, then at least every ten minutes', () => {

@@ -2,6 +2,7 @@
 import { stat } from '@cairn/blocks'
 import { putFacts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { isOverdue, readRecords, removeRecord } from '../local/backup-schedule.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTE } from '../output/refs.ts'
@@ -12,21 +13,49 @@ import { blocksOf, find } from '../trees/dag.ts'
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
 export async function listBackups(session: Session): Promise<void> {
-  const { out, signal } = session
+  const { home, out, signal } = session
   const client = await session.client()
   const refs = await client.refs.list({ signal })
-  const backups = [...(await allBackups(client, signal))].flatMap(([name, states]) => {
+  const stored = await allBackups(client, signal)
+  const [schedules, runs] = [await readRecords(home, 'schedule'), await readRecords(home, 'runs')]
+  const backups = [...new Set([...stored.keys(), ...schedules.keys()])].sort().map((name) => {
+    const states = stored.get(name) ?? []
     const [latest] = states
-    if (latest === undefined) return []
     // A run that finds no change adds no state, but it renews the time of the name's last put.
-    const ref = refs.find((one) => one.name === name && one.root?.equals(latest.root) === true)
-    const lastSuccessMs = Math.max(latest.createdMs, (ref && putFacts(ref)?.putMs) ?? 0)
-    return [{ name, states: states.length, bytes: latest.bytes, lastSuccessMs, latest: latest.name }]
+    const ref = refs.find((one) => one.name === name && one.root?.equals(latest?.root) === true)
+    const lastSuccessMs = latest && Math.max(latest.createdMs, (ref && putFacts(ref)?.putMs) ?? 0)
+    const schedule = schedules.get(name)
+    const plan = schedule && {
+      path: schedule.path,
+      everyMs: schedule.everyMs,
+      overdue: isOverdue(schedule, runs.get(name), Date.now()),
+      error: runs.get(name)?.error
+    }
+    return {
+      name,
+      states: states.length,
+      bytes: latest?.bytes,
+      lastSuccessMs,
+      latest: latest?.name,
+      schedule: plan
+    }
   })
-  backups.sort((a, b) => (a.name < b.name ? -1 : 1))
-  await out.list(backups, ['NAME', '>STATES', '>SIZE', '>LAST SUCCESS'], (one) => {
-    return [safe(one.name), `${one.states}`, size(one.bytes), ago(one.lastSuccessMs)]
-  })
+  await out.list(
+    backups,
+    ['NAME', '>STATES', '>SIZE', '>LAST SUCCESS', 'SCHEDULE'],
+    ({ schedule, ...one }) => [
+      safe(one.name),
+      `${one.states}`,
+      one.bytes === undefined ? '-' : size(one.bytes),
+      one.lastSuccessMs === undefined ? 'never' : ago(one.lastSuccessMs),
+      schedule === undefined
+        ? '-'
+        : `every ${duration(schedule.everyMs)}${schedule.overdue ? ', OVERDUE' : ''}`
+    ]
+  )
+  for (const { name, schedule } of backups) {
+    if (schedule?.error !== undefined) out.warn(`${safe(name)}: ${safe(schedule.error)}`)
+  }
   if (backups.length === 0) out.note('No backups yet. Create one: cairn backup PATH --name NAME')
 }
 
@@ -85,6 +114,7 @@ export async function removeBackup({ out, signal, ...session }: Session, name: s
       hint: 'list backups with cairn backup ls; remove other data with cairn rm'
     })
   }
+  for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(session.home, kind, name)
   for (const [done, { root, name: title }] of states.entries()) {
     out.live.show(() => `${done} of ${plural(states.length, 'state')} removed`)
     await client.pins.rm(root, { name: title })

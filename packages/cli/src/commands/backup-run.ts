@@ -5,18 +5,20 @@
 import { walkPath } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import type { Command } from 'commander'
+import { writeRecord } from '../local/backup-schedule.ts'
 import { applyRetention, type RetentionPolicy, shrunkFrom } from '../local/retention.ts'
-import { describeFailure, EXIT, printFailure } from '../output/failure.ts'
-import { plural, safe, size } from '../output/format.ts'
-import type { Session } from '../session/session.ts'
+import { describeFailure, EXIT, printFailure, SAVED } from '../output/failure.ts'
+import { plural, quoted, safe, size } from '../output/format.ts'
+import { encryptionFor } from '../session/encryption-choice.ts'
+import { hasNode } from '../session/home.ts'
+import type { GlobalOptions, Session } from '../session/session.ts'
 import { type BackupState, nextTitle, parseTitle, statesOf } from '../trees/backup-states.ts'
 import { selectFiles } from '../trees/file-selection.ts'
-import { putPath } from './put.ts'
+import { type PutFlags, putPath } from './put.ts'
 
 /** States kept when no retention option is given: a month of daily backups. */
 export const KEEP_DEFAULT = 30
-/** The exit codes of a backup that was saved. */
-export const SAVED: readonly number[] = [EXIT.ok, EXIT.underReplicated, EXIT.incomplete]
 
 export interface BackupFlags {
   name: string
@@ -32,6 +34,13 @@ export interface BackupFlags {
   keepMonthly?: number
   keepYearly?: number
   allowShrink?: boolean
+  /** The signing key, from the global option. */
+  key?: string
+}
+
+export function flagsOf(command: Command): BackupFlags & { every?: number } {
+  const key = command.optsWithGlobals<GlobalOptions>().key ?? process.env.CAIRN_KEY
+  return { ...command.opts<BackupFlags>(), ...(key ? { key } : {}) }
 }
 
 /** Prints the outcome, failures included, and returns the exit code. */
@@ -64,7 +73,17 @@ async function save(
     })
   }
   // Each state has its own pin, so the name need not retain earlier roots.
-  const { exit, result } = await putPath(session, path, { ...flags, ack: 'all', keep: 0, preserve })
+  const options = { ...flags, ack: 'all', keep: 0, preserve } as const
+  const put = await putPath(session, path, options).catch((error: unknown) => {
+    // Stdin cannot be read twice, and only a local node can update the name later.
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || path === '-') throw error
+    return error
+  })
+  if (put instanceof CairnError) {
+    if (!(await hasNode(session.home))) throw put
+    return { exit: await saveWithoutName(session, path, options), states: [] }
+  }
+  const { exit, result } = put
   const { cid: root } = result
   const client = await session.client() // the put may have created the encryption key
   const states = await statesOf(client, name, signal)
@@ -77,6 +96,33 @@ async function save(
   const pin = await client.pins.add(root, { name: title, hide, replicas: result.wanted, signal })
   out.result({ title, root }, () => `${safe(title)}  ${root}`)
   return { exit, states: [{ ...pin, name: title }, ...states] }
+}
+
+/** Saves a state while its name has no quorum, and leaves the name's update to the node. */
+async function saveWithoutName(
+  session: Session,
+  path: string,
+  { name, key, keep: _, ...flags }: PutFlags & BackupFlags
+): Promise<number> {
+  const { home, out, signal } = session
+  const client = await session.client()
+  const [latest] = await statesOf(client, name, signal)
+  // The name may be unreadable without a quorum, so an encrypted latest state decides too.
+  const wasEncrypted = latest !== undefined && (await client.isEncrypted(latest.root, { signal }))
+  const asked = flags.encrypt ?? (wasEncrypted || undefined)
+  const { encrypt } = await encryptionFor(session, {
+    name: asked === undefined ? name : undefined,
+    encrypt: asked
+  })
+  const title = nextTitle(name, latest?.name, new Date())
+  const { exit, result } = await putPath(session, path, { ...flags, encrypt, title })
+  await writeRecord(home, 'pending', { name, title, savedMs: Date.now(), key })
+  out.result({ title, root: result.cid, pending: true }, () => `${safe(title)}  ${result.cid}`)
+  out.warn(
+    `backup saved, but the name ${safe(name)} has no quorum and is not updated yet.\n` +
+      `  The node updates it once enough nodes are online. Until then, use: cairn get ${quoted(title)}`
+  )
+  return exit === EXIT.ok ? EXIT.underReplicated : exit
 }
 
 async function hasNoFiles(path: string, flags: BackupFlags): Promise<boolean> {

@@ -2,19 +2,19 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
+import { delayAfter } from '../local/backup-schedule.ts'
+import { SAVED } from '../output/failure.ts'
 import { duration } from '../output/format.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { listBackups, listStates, listVersions, removeBackup } from './backup-list.ts'
-import { type BackupFlags, backUp, KEEP_DEFAULT, SAVED } from './backup-run.ts'
+import { backUp, flagsOf, KEEP_DEFAULT } from './backup-run.ts'
+import { publish, schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
 
 /** The most states per retention rule. Each is one row in `cairn ls` and a claim on every block. */
 const KEEP_MAX = 1_000
 const EVERY_MIN_MS = 1_000
-/** The delay before the first retry of a failed backup, ms. It doubles up to the maximum. */
-const RETRY_MIN_MS = 30_000
-const RETRY_MAX_MS = 10 * 60_000
 /** The interval between checks for a due backup, ms. A machine that slept catches up within this time. */
 const POLL_MS = 60_000
 
@@ -44,6 +44,22 @@ export function addBackup(root: Command, program: Program): void {
     const lines = once.options.map((one) => help.formatItem(one.flags, width, one.description, help))
     return ['', 'Options of cairn backup PATH:', ...lines].join('\n')
   })
+  const scheduled = backup
+    .command('schedule')
+    .argument('<PATH>')
+    .summary('have the node back up a folder regularly')
+    .description(
+      'Have the node back up a folder now and then at an interval. The schedule survives restarts, and a ' +
+        'missed backup runs as soon as possible. An overdue backup triggers an alert (see cairn config show).'
+    )
+    .requiredOption('--every <TIME>', 'interval between backups, e.g. 1d (required)', parseEvery)
+  backupFlags(scheduled).action(act(program, schedule))
+  backup
+    .command('unschedule')
+    .argument('<NAME>', '', parseName)
+    .summary('stop a scheduled backup, keeping its states')
+    .action(act(program, unschedule))
+  backup.command('publish', { hidden: true }).argument('<NAME>').action(act(program, publish))
   backup
     .command('ls')
     .argument('[NAME]', '', parseName)
@@ -98,7 +114,7 @@ export function parseEvery(text: string): number {
 
 async function run(session: Session, path: string, command: Command): Promise<number> {
   const { out, signal } = session
-  const { every, ...flags } = command.opts<BackupFlags & { every?: number }>()
+  const { every, ...flags } = flagsOf(command)
   if (every === undefined) return backUp(session, path, flags)
   for (let failures = 0; ; ) {
     const started = now()
@@ -111,11 +127,6 @@ async function run(session: Session, path: string, command: Command): Promise<nu
       await wait(Math.min(leftMs, POLL_MS), undefined, { signal })
     }
   }
-}
-
-/** The time until the next attempt, after this many consecutive failures. */
-export function delayAfter(failures: number, everyMs: number): number {
-  return failures === 0 ? everyMs : Math.min(everyMs, RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (failures - 1))
 }
 
 /** Readings of the wall clock and the monotonic clock. */

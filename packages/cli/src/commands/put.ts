@@ -38,6 +38,8 @@ export interface PutFlags extends SelectionFlags {
   onlyCid?: boolean
   receipts?: string
   replicas?: number
+  /** Without a name: the pin's label, instead of the file name. */
+  title?: string
 }
 
 /** The most distinct reasons printed for under-replicated blocks. */
@@ -173,7 +175,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     return { name: refName, upload: client.put(out.streams.stdin, named), total: Promise.resolve(undefined) }
   }
   const isDirectory = (await stat(path)).isDirectory()
-  const name = refName ?? basename(resolve(path)) + (isDirectory ? '/' : '')
+  const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
   const cache = await cacheFor(session, flags, path)
   const kept = refName === undefined || noCache ? undefined : await client.kept(refName, { signal })
   const files = kept?.encrypted

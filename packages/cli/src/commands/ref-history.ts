@@ -6,6 +6,7 @@ import { operand, plural, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { parseTitle } from '../trees/backup-states.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
   ref.command('log').argument('<NAME>').summary('show the history of a name').action(act(program, log))
@@ -31,7 +32,9 @@ async function log({ out, signal, ...session }: Session, name: string): Promise<
   const kept = new Set(rootsKept(found).map(String))
   const spared = new Map<string, string>()
   for await (const pin of client.pins.list({ signal }))
-    if (isSpared(pin, found.name)) spared.set(`${pin.root}`, `kept until ${untilText(pin)}`)
+    if (parseTitle(pin.name)?.name === found.name)
+      spared.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
+    else if (isSpared(pin, found.name)) spared.set(`${pin.root}`, `kept until ${untilText(pin)}`)
   const told = (one: { sequence: number; root: unknown }, what: string) => ({
     name,
     sequence: one.sequence,

@@ -6,6 +6,7 @@ import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
 import { type AddressedNotice, deliveries, type Receivers } from './alert-delivery.ts'
 import { noticesDue, type Troubles } from './alert-rules.ts'
+import { overdueBackups } from './backup-schedule.ts'
 
 const EVERY_MS = 60_000
 /** Undelivered alerts queued per receiver. Each poll retries them; the oldest are dropped first. */
@@ -44,7 +45,11 @@ export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers
     try {
       const atMs = Date.now()
       const { bavail, bsize } = await statfs(home)
-      const seen = { status: await node.status(), peers: node.peers(), freeBytes: bavail * bsize }
+      // An unreadable schedule stops backups, and must not stop the other alerts.
+      const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
+        { name: 'schedule', error: message }
+      ])
+      const seen = { status: await node.status(), peers: node.peers(), freeBytes: bavail * bsize, overdue }
       const due = noticesDue(troubles, seen, startMs + performance.now())
       for (const { waiting } of lines) {
         waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))

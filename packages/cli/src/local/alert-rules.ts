@@ -13,6 +13,8 @@ const AWAY_MS = 24 * 3_600_000
 /** Share of the capacity at which the disk alert fires. It clears below the lower share (hysteresis). */
 const FULL_SHARE = 0.9
 const ROOM_SHARE = 0.85
+/** Time for an overdue backup to catch up after a reboot or sleep before it is reported, ms. */
+const OVERDUE_LASTS_MS = 10 * 60_000
 
 export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
@@ -20,6 +22,8 @@ export interface NodeSnapshot {
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
   /** Free bytes on the file system, which other files may fill before the node reaches its capacity. */
   freeBytes?: number
+  /** Scheduled backups that are overdue, each with its last error. */
+  overdue?: readonly { name: string; error?: string | undefined }[]
 }
 
 export interface Notice {
@@ -62,7 +66,7 @@ export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number
 }
 
 function troublesIn(
-  { status, peers, freeBytes = Number.POSITIVE_INFINITY }: NodeSnapshot,
+  { status, peers, freeBytes = Number.POSITIVE_INFINITY, overdue = [] }: NodeSnapshot,
   known: Troubles
 ): Trouble[] {
   const { verdict, reason, usage } = status
@@ -90,6 +94,10 @@ function troublesIn(
     const who = name ?? id
     found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been offline for a day`, who })
   }
+  for (const { name, error } of overdue) {
+    const text = `the backup ${name} is overdue${error === undefined ? '' : `: ${error}`}`
+    found.push({ about: `backup ${name}`, lastsMs: OVERDUE_LASTS_MS, text, who: name })
+  }
   return found
 }
 
@@ -97,6 +105,7 @@ function overText(about: string, who: string | undefined, { status, peers }: Nod
   if (about.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
   if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (about === 'names fork') return 'all forks are resolved'
+  if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
   if (about === 'disk fails') return 'the disk takes writes again'
   if (about === 'disk') return `the disk has room again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')

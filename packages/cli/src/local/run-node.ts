@@ -17,6 +17,7 @@ import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import type { FilesAddress } from '../session/parse.ts'
 import { needSecret, secretsOf } from '../session/secret.ts'
 import type { Receivers } from './alert-delivery.ts'
+import { runScheduler } from './backup-scheduler.ts'
 import { noteMount, refuseUnmounted } from './mount-check.ts'
 import { type RunningS3, reportS3, runS3 } from './run-s3.ts'
 
@@ -105,6 +106,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         pid: process.pid,
         url: served.url,
         addresses,
+        offer: offered(node),
         ...given({ files: files?.url, s3: s3?.url })
       })
       await noteMount(plan.home, node.name).catch((error: Error) => {
@@ -118,11 +120,13 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       const watching = receivers && { home, receivers, out, signal: over.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
+      const scheduler = runScheduler({ home, url: served.url, out, signal: over.signal })
       try {
         const why = await untilEnd({ asked: ended.promise, own, plan, signal })
         out.note(`stopping: ${why}`)
       } finally {
         over.abort()
+        await withinLimit(scheduler)
         if (watched) await withinLimit(watched)
       }
     } finally {

@@ -25,6 +25,9 @@ export const EXIT = {
   terminated: 143
 } as const
 
+/** The exit codes of a backup that was saved. */
+export const SAVED: readonly number[] = [EXIT.ok, EXIT.underReplicated, EXIT.incomplete]
+
 /** The meaning of each exit code, for `--help` and the manual. */
 export const EXIT_MEANINGS: Readonly<Record<(typeof EXIT)[keyof typeof EXIT], string>> = {
   0: 'success',

@@ -22,6 +22,8 @@ export interface Running {
   files?: string
   /** The S3 endpoint, if enabled. */
   s3?: string
+  /** In a public network: the lines that describe the space offered and the quota. */
+  offer?: string[]
 }
 
 export interface Target {
@@ -95,14 +97,15 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, addresses, files, s3 } = JSON.parse(text) as Partial<Running>
+    const { pid, url, addresses, files, s3, offer } = JSON.parse(text) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
     return {
       pid: pid as number,
       url,
       addresses,
       ...(typeof files === 'string' && { files }),
-      ...(typeof s3 === 'string' && { s3 })
+      ...(typeof s3 === 'string' && { s3 }),
+      ...(Array.isArray(offer) && offer.length > 0 && { offer })
     }
   } catch {
     return undefined // writes are atomic, so something else damaged it
@@ -116,6 +119,11 @@ async function isNode(pid: number): Promise<boolean> {
   if (command === undefined || command === '' || /cairn|main\.[jt]s/.test(command)) return true
   // The single-file executable may have any name.
   return isSea() && (await readlink(`/proc/${pid}/exe`).catch(() => undefined)) === process.execPath
+}
+
+/** True if a node has run in this data directory. */
+export async function hasNode(home: string): Promise<boolean> {
+  return (await readText(join(home, 'identity.key'))) !== undefined
 }
 
 export async function writeRunning(home: string, running: Running): Promise<void> {

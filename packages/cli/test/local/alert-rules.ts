@@ -156,4 +156,14 @@ notices('a pipeline that hangs is stopped at the time limit', async () => {
   assert.match((await deliver?.(NOTICE).catch(String)) ?? '', 'no result within 0.1 s')
 })
 
+notices('an overdue backup is reported once with its error, and again when it has caught up', () => {
+  const troubles: Troubles = {}
+  const told = (what: NodeSnapshot, atMs: number) => noticesDue(troubles, what, atMs).map(({ text }) => text)
+  const late = { ...seen(), overdue: [{ name: 'photos', error: 'no files' }] }
+  assert.equal(told(late, 0), [])
+  assert.equal(told(late, 11 * MINUTE), ['the backup photos is overdue: no files'])
+  assert.equal(told(late, HOUR), [])
+  assert.equal(told(seen(), 2 * HOUR), ['the backup photos is no longer overdue'])
+})
+
 notices.run()

@@ -1,0 +1,122 @@
+/**
+ * Backup schedules on disk, and the rules for when one is due or overdue. Each file in `HOME/backups` has one
+ * writer and is replaced atomically: the CLI writes `ID.schedule` and `ID.pending`, the node `ID.runs`.
+ * Times are wall-clock times, because they must survive reboots and include sleep.
+ */
+import { createHash } from 'node:crypto'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CairnError } from '@cairn/core'
+import { ifThere } from '../session/text-file.ts'
+
+const VERSION = 1
+/** The delay before the first retry of a failed backup, ms. It doubles up to the maximum. */
+const RETRY_MIN_MS = 30_000
+const RETRY_MAX_MS = 10 * 60_000
+/** The least time that a due backup gets to finish before it is overdue, ms. */
+const GRACE_MIN_MS = 3_600_000
+
+export interface Schedule {
+  name: string
+  path: string
+  everyMs: number
+  /** The options of `cairn backup run`. */
+  args: string[]
+  createdMs: number
+}
+
+export interface Runs {
+  name: string
+  /** The start of the last successful backup, or the end of the last failed one. */
+  attemptMs: number
+  successMs?: number | undefined
+  /** Consecutive failures, and the message of the last. */
+  failures: number
+  error?: string | undefined
+}
+
+/** A state that was saved while its name had no quorum. The node updates the name when it can. */
+export interface Pending {
+  name: string
+  title: string
+  savedMs: number
+  /** The signing key that owns the name, if it is not the node's. */
+  key?: string | undefined
+}
+
+interface Records {
+  schedule: Schedule
+  runs: Runs
+  pending: Pending
+}
+
+const folderOf = (home: string): string => join(home, 'backups')
+const fileOf = (home: string, kind: keyof Records, name: string): string =>
+  join(folderOf(home), `${createHash('sha256').update(name).digest('hex').slice(0, 32)}.${kind}`)
+
+export async function writeRecord<K extends keyof Records>(
+  home: string,
+  kind: K,
+  record: Records[K]
+): Promise<void> {
+  const file = fileOf(home, kind, record.name)
+  await mkdir(folderOf(home), { recursive: true, mode: 0o700 })
+  const partial = `${file}.${process.pid}`
+  await writeFile(partial, JSON.stringify({ v: VERSION, ...record }), { mode: 0o600, flush: true })
+  await rename(partial, file)
+}
+
+/** Returns false if there was no such record. */
+export async function removeRecord(home: string, kind: keyof Records, name: string): Promise<boolean> {
+  return (await ifThere(rm(fileOf(home, kind, name)).then(() => true))) === true
+}
+
+/** All records of one kind, by backup name. @throws CairnError BAD_CONFIG for a damaged file */
+export async function readRecords<K extends keyof Records>(
+  home: string,
+  kind: K
+): Promise<Map<string, Records[K]>> {
+  const records = new Map<string, Records[K]>()
+  for (const file of (await ifThere(readdir(folderOf(home)))) ?? []) {
+    const path = join(folderOf(home), file)
+    const text = file.endsWith(`.${kind}`) ? await ifThere(readFile(path, 'utf8')) : undefined
+    if (text === undefined) continue
+    try {
+      const { v, ...record } = JSON.parse(text)
+      if (v !== VERSION) throw new TypeError(`unknown version ${v}`)
+      records.set(record.name, record)
+    } catch (cause) {
+      throw new CairnError('BAD_CONFIG', `${path} is damaged or from a newer version`, {
+        cause,
+        hint: 'remove the file, and schedule that backup again'
+      })
+    }
+  }
+  return records
+}
+
+/** The time until the next attempt, after this many consecutive failures. */
+export function delayAfter(failures: number, everyMs: number): number {
+  return failures === 0 ? everyMs : Math.min(everyMs, RETRY_MAX_MS, RETRY_MIN_MS * 2 ** (failures - 1))
+}
+
+/** Due at once if the schedule is new or changed, or if the clock was set back since its last run. */
+export function isDue({ everyMs, createdMs }: Schedule, runs: Runs | undefined, nowMs: number): boolean {
+  if (runs === undefined || runs.attemptMs > nowMs) return true
+  if (runs.attemptMs < createdMs && createdMs <= nowMs) return true
+  return nowMs - runs.attemptMs >= delayAfter(runs.failures, everyMs)
+}
+
+/** True once a backup is late by half its interval, or by an hour if that is longer. */
+export function isOverdue({ everyMs, createdMs }: Schedule, runs: Runs | undefined, nowMs: number): boolean {
+  const dueMs = runs?.successMs === undefined ? createdMs : runs.successMs + everyMs
+  return nowMs - dueMs > Math.max(GRACE_MIN_MS, everyMs / 2)
+}
+
+/** The overdue backups of a data directory, each with its last error. */
+export async function overdueBackups(home: string, nowMs: number): Promise<Pick<Runs, 'name' | 'error'>[]> {
+  const runs = await readRecords(home, 'runs')
+  return [...(await readRecords(home, 'schedule')).values()]
+    .filter((schedule) => isOverdue(schedule, runs.get(schedule.name), nowMs))
+    .map(({ name }) => ({ name, error: runs.get(name)?.error }))
+}
