@@ -1,4 +1,4 @@
-/** A folder that is backed up: what it was comes back, and no more of it is kept than was asked for. */
+/** `cairn backup` with a real node process: restore, retention, schedules and timing. */
 // limit: 240 s
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const backup = suite('backup')
 
-backup('a file that was deleted comes back from an earlier state; the oldest states go', async () => {
+backup('a deleted file is restored from an earlier state; the oldest states expire', async () => {
   await inTempFolder(async (folder) => {
     const env = { CAIRN_HOME: join(folder, 'home') }
     const photos = join(folder, 'photos')
@@ -54,7 +54,7 @@ backup('a file that was deleted comes back from an earlier state; the oldest sta
   })
 })
 
-backup('the next is due when either clock says so: a machine slept, or its time was set', () => {
+backup('a backup is due by either clock, after sleep or a clock change', () => {
   const hourMs = 3_600_000
   const began = { dayMs: 100 * hourMs, runMs: 0 }
   const left = (dayHours: number, runHours: number) =>

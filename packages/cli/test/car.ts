@@ -1,4 +1,4 @@
-/** DAGs that other software made, on a real node: what goes in comes out, and all commands see it. */
+/** CAR import and export of DAGs made by other software, on a real node. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, carOf, cidOf } from '@cairn/blocks'
@@ -20,7 +20,7 @@ function blockOf(bytes: Uint8Array, codec: number): Block {
   return { cid: CID.createV1(codec, cidOf(bytes).multihash), bytes }
 }
 
-/** A document that links to another kind of document, a leaf, and a directory that has a document in it. */
+/** A document that links to another codec, a leaf, and a directory that contains a document. */
 function library(): { root: CID; blocks: Block[] } {
   const leaf = blockOf(Buffer.from('a leaf'), 0x55)
   const inlined = CID.createV1(0x55, Digest.create(0, Buffer.from('carried')))
@@ -38,7 +38,7 @@ async function carFile(path: string, root: CID, blocks: readonly Block[]): Promi
   return path
 }
 
-car('documents go in whole, and are counted, exported and read', async () => {
+car('documents are imported whole, counted, exported and read', async () => {
   await inScope(async ({ cairn, folder }) => {
     const { root, blocks } = library()
     const file = await carFile(join(folder, 'in.car'), root, blocks)
@@ -63,7 +63,7 @@ car('documents go in whole, and are counted, exported and read', async () => {
   })
 })
 
-car('a CAR that lacks blocks keeps nothing and says so, unless the network has them', async () => {
+car('a CAR with missing blocks is rejected unless the network has them', async () => {
   await inScope(async ({ cairn, folder, node }) => {
     const { root, blocks } = library()
     const leaf = blocks[2] as Block

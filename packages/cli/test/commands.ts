@@ -5,7 +5,7 @@ import type { Program } from '../src/session/session.ts'
 
 const commands = suite('commands')
 
-commands('who names a command gets that one alone, and who asks for help gets all', async () => {
+commands('only the named command is loaded; help loads all', async () => {
   const { stdin, stdout, stderr } = process
   const program: Program = { streams: { stdin, stdout, stderr }, exit: 0 }
   const namesFor = async (...args: string[]) =>

@@ -1,4 +1,4 @@
-/** Where `cairn config show` says that a setting comes from. */
+/** The source that `cairn config show` reports for each setting. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -8,7 +8,7 @@ import { inProcess } from './support/scope.ts'
 
 const config = suite('config')
 
-config('all that a node remembers of its last start is shown as that, not as the default', async () => {
+config('settings saved at an earlier start are not reported as defaults', async () => {
   await inTempFolder(async (home) => {
     const lend = { hourBytes: 5e9, dayBytes: 50e9 }
     const kept = { listen: ['/ip4/127.0.0.1/tcp/1'], capacity: 2e9, lend, zone: 'cellar', name: 'nas' }

@@ -1,4 +1,4 @@
-/** What a person reads when something is not as it should be: one line that says what, and what to do. */
+/** Error messages name the cause and the next step. */
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
@@ -30,7 +30,7 @@ words('output on a full disk is one line and exit code 9', async () => {
   }
 })
 
-words('help is a command, too, and a missing file is told in words', async () => {
+words('help works as a command, and a missing file is reported in words', async () => {
   assert.match((await cairn(['help', 'put'])).stdout, /^Usage: cairn put/)
   await inTempFolder(async (folder) => {
     const missing = join(folder, 'none')
@@ -41,13 +41,13 @@ words('help is a command, too, and a missing file is told in words', async () =>
   })
 })
 
-words('a node that listens on loopback alone is known for one that no other machine reaches', () => {
+words('a node that listens only on loopback is detected as unreachable', () => {
   assert.ok(isLoopbackOnly(['/ip4/127.0.0.1/tcp/4001', '/ip6/::1/tcp/1/p2p/12D3']))
   assert.not.ok(isLoopbackOnly(['/ip4/127.0.0.1/tcp/4001', '/ip4/192.168.1.7/tcp/4001']))
   assert.not.ok(isLoopbackOnly(['/dns4/node.example/tcp/4001']))
 })
 
-words('a table is cut to its terminal, what can be missed first, and is whole elsewhere', () => {
+words('a table drops optional columns to fit a terminal, and is complete in a pipe', () => {
   const rows = [['photos', '3', 'b'.repeat(59)]]
   const show = (room: number | undefined) => fitted(['NAME', 'COPIES', 'CID'], rows, { room, spare: ['CID'] })
   assert.match(show(undefined), 'b'.repeat(59))

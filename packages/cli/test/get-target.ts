@@ -7,7 +7,7 @@ import { inTempFolder } from './support/run.ts'
 
 const target = suite('where a get writes')
 
-target('a file goes into a folder, a folder becomes what it is to be called', () =>
+target('a file goes into a target folder; a folder becomes the target', () =>
   inTempFolder(async (at) => {
     await mkdir(join(at, 'there'))
     assert.is(await targetOf(join(at, 'there'), 'a.txt', 'file'), join(at, 'there', 'a.txt'))
@@ -16,7 +16,7 @@ target('a file goes into a folder, a folder becomes what it is to be called', ()
   })
 )
 
-target('where there is no folder to write to, it is named, with how to make it', () =>
+target('a missing parent folder is reported with a mkdir hint', () =>
   inTempFolder(async (at) => {
     const missing = join(at, 'my photos')
     for (const output of [join(missing, 'a.txt'), `${missing}/`]) {

@@ -9,12 +9,12 @@ const about = { kind: 'pin', bytes: 3e5, replicas: 3, lifetimeMs: 0, createdMs: 
 const shown = (...kept: [name: string, root: string][]) =>
   keptText(kept.map(([name, root]) => ({ ...about, name, root })) as never, 80).split('\n')
 
-list('it fits a terminal, also where a folder is kept by a name and without one', () => {
+list('the list fits a terminal, even if a folder has both a name and a pin', () => {
   for (const line of shown(['photos', cid('a')], ['photos/', cid('a')], ['notes', cid('b')]))
     assert.ok(width(line) <= 80, line)
 })
 
-list('where one title is of two things, whole CIDs tell them apart', () => {
+list('ambiguous titles are listed with full CIDs', () => {
   const lines = shown(['photos', cid('a')], ['photos/', cid('b')]).join('\n')
   for (const char of ['a', 'b']) assert.ok(lines.includes(cid(char)), lines)
 })

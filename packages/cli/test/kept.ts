@@ -1,4 +1,4 @@
-/** What is kept is in one list, and every command takes it by the name that it has there. */
+/** `cairn ls` lists names and pins together, and every command accepts the listed labels. */
 // limit: 300 s
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,51 +11,48 @@ import { inScope } from './support/scope.ts'
 
 const kept = suite('kept')
 
-kept(
-  'what was put with a name and without one is called so by every command, and comes back so',
-  async () => {
-    await inScope(async ({ folder, cairn, put }) => {
-      const tree = join(folder, 'tree')
-      const cid = await put(tree)
-      await put(tree, '--name', 'my photos')
-      const list = jsonLines((await cairn('ls', '--json')).stdout)
-      assert.equal(
-        list.map(({ name, root, kind, bytes }) => [name, root, kind, bytes]),
-        [
-          ['my photos', cid, 'name', 2_500_003],
-          ['tree/', cid, 'pin', 2_500_003]
-        ]
-      )
-      for (const name of list.map((one) => String(one.name))) {
-        for (const command of ['ls', 'stat', 'status', 'sums']) {
-          const { exit, stdout, stderr } = await cairn(command, name)
-          assert.is(exit, 0, `${command} ${name}: ${stdout}${stderr}`)
-        }
-        const verified = await cairn('verify', tree, name)
-        assert.is(verified.exit, 0, verified.stdout + verified.stderr)
-        assert.is((await cairn('cat', `${name.replace(/\/$/, '')}/a.txt`)).stdout, 'a')
+kept('every command accepts the labels of names and pins', async () => {
+  await inScope(async ({ folder, cairn, put }) => {
+    const tree = join(folder, 'tree')
+    const cid = await put(tree)
+    await put(tree, '--name', 'my photos')
+    const list = jsonLines((await cairn('ls', '--json')).stdout)
+    assert.equal(
+      list.map(({ name, root, kind, bytes }) => [name, root, kind, bytes]),
+      [
+        ['my photos', cid, 'name', 2_500_003],
+        ['tree/', cid, 'pin', 2_500_003]
+      ]
+    )
+    for (const name of list.map((one) => String(one.name))) {
+      for (const command of ['ls', 'stat', 'status', 'sums']) {
+        const { exit, stdout, stderr } = await cairn(command, name)
+        assert.is(exit, 0, `${command} ${name}: ${stdout}${stderr}`)
       }
-      const before = process.cwd()
-      const back = join(folder, 'home')
-      process.chdir(back)
-      try {
-        assert.is((await cairn('get', 'my photos')).exit, 0)
-        assert.is((await cairn('get', 'tree/')).exit, 0)
-      } finally {
-        process.chdir(before)
-      }
-      for (const name of ['my photos', 'tree'])
-        assert.is(await readFile(join(back, name, 'a.txt'), 'utf8'), 'a')
-      assert.not.ok((await readdir(back)).some((name) => name.startsWith('baf')))
-      assert.is((await cairn('rm', 'my photos')).exit, 0)
-      assert.is((await cairn('rm', 'tree/')).exit, 0)
-      assert.is((await cairn('ls', '--json')).stdout, '')
-      assert.is((await cairn('cat', 'tree/a.txt')).exit, 4)
-    })
-  }
-)
+      const verified = await cairn('verify', tree, name)
+      assert.is(verified.exit, 0, verified.stdout + verified.stderr)
+      assert.is((await cairn('cat', `${name.replace(/\/$/, '')}/a.txt`)).stdout, 'a')
+    }
+    const before = process.cwd()
+    const back = join(folder, 'home')
+    process.chdir(back)
+    try {
+      assert.is((await cairn('get', 'my photos')).exit, 0)
+      assert.is((await cairn('get', 'tree/')).exit, 0)
+    } finally {
+      process.chdir(before)
+    }
+    for (const name of ['my photos', 'tree'])
+      assert.is(await readFile(join(back, name, 'a.txt'), 'utf8'), 'a')
+    assert.not.ok((await readdir(back)).some((name) => name.startsWith('baf')))
+    assert.is((await cairn('rm', 'my photos')).exit, 0)
+    assert.is((await cairn('rm', 'tree/')).exit, 0)
+    assert.is((await cairn('ls', '--json')).stdout, '')
+    assert.is((await cairn('cat', 'tree/a.txt')).exit, 4)
+  })
+})
 
-kept('of several things with one title the command says how to tell them apart', async () => {
+kept('an ambiguous title is reported with the candidates', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const file = join(folder, 'report.txt')
     await writeFile(file, 'one')
@@ -73,7 +70,7 @@ kept('of several things with one title the command says how to tell them apart',
   })
 })
 
-kept('a wrong folder that is put under a name twice ends nothing for a month', async () => {
+kept('putting the wrong folder twice retains the original for a month', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const cid = await put(join(folder, 'tree'), '--name', 'photos')
     const wrong = join(folder, 'wrong.txt')
@@ -92,35 +89,32 @@ kept('a wrong folder that is put under a name twice ends nothing for a month', a
   })
 })
 
-kept(
-  'an update that fails pins nothing, and only a pin is removed by the name of an earlier content',
-  async () => {
-    await inScope(async ({ folder, cairn, put, node, url }) => {
-      await put(join(folder, 'tree'), '--name', 'photos')
-      const { token } = node
-      const client = createClient({ url, ...(token !== undefined && { token }) })
-      const failed = client.put('wrong', { ref: { name: 'photos', ifSequence: 7 } })
-      await failed.then(
-        () => assert.unreachable(),
-        (error) => assert.ok(CairnError.is(error, 'REF_STALE'), String(error))
-      )
-      assert.equal(
-        jsonLines((await cairn('pin', 'ls', '--json')).stdout).map(({ name }) => name),
-        []
-      )
-      await writeFile(join(folder, 'tree', 'a.txt'), 'b')
-      await put(join(folder, 'tree'), '--name', 'photos')
-      const earlier = await cairn('rm', 'photos@1')
-      assert.is(earlier.exit, 4)
-      assert.match(earlier.stderr, 'photos@1 has no pin of its own: it is part of photos')
-      assert.is((await cairn('ref', 'rm', 'phtos')).exit, 4, 'there is none to remove')
-      assert.is((await cairn('ref', 'rm', 'photos')).exit, 0)
-      assert.is((await cairn('ref', 'rm', 'photos')).exit, 4, 'it is gone already')
-    })
-  }
-)
+kept('a failed update pins nothing, and removing an earlier state removes only its pin', async () => {
+  await inScope(async ({ folder, cairn, put, node, url }) => {
+    await put(join(folder, 'tree'), '--name', 'photos')
+    const { token } = node
+    const client = createClient({ url, ...(token !== undefined && { token }) })
+    const failed = client.put('wrong', { ref: { name: 'photos', ifSequence: 7 } })
+    await failed.then(
+      () => assert.unreachable(),
+      (error) => assert.ok(CairnError.is(error, 'REF_STALE'), String(error))
+    )
+    assert.equal(
+      jsonLines((await cairn('pin', 'ls', '--json')).stdout).map(({ name }) => name),
+      []
+    )
+    await writeFile(join(folder, 'tree', 'a.txt'), 'b')
+    await put(join(folder, 'tree'), '--name', 'photos')
+    const earlier = await cairn('rm', 'photos@1')
+    assert.is(earlier.exit, 4)
+    assert.match(earlier.stderr, 'photos@1 has no pin of its own: it is part of photos')
+    assert.is((await cairn('ref', 'rm', 'phtos')).exit, 4, 'there is none to remove')
+    assert.is((await cairn('ref', 'rm', 'photos')).exit, 0)
+    assert.is((await cairn('ref', 'rm', 'photos')).exit, 4, 'it is gone already')
+  })
+})
 
-kept('a file or folder of what was put under a name is removed from it, and the rest stays', async () => {
+kept('rm removes one file or folder from a name and keeps the rest', async () => {
   await inScope(async ({ folder, cairn, put, node }) => {
     await put(join(folder, 'tree'), '--name', 'my photos')
     const names = async (...path: string[]) =>
@@ -149,7 +143,7 @@ kept('a file or folder of what was put under a name is removed from it, and the 
   })
 })
 
-kept('an update that leaves most as it was, also elsewhere in the tree, is told as no loss', async () => {
+kept('an update that keeps or moves most files does not warn', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     await put(join(folder, 'tree'), '--name', 'photos')
     await writeFile(join(folder, 'tree', 'a.txt'), 'b')
@@ -172,7 +166,7 @@ kept('an update that leaves most as it was, also elsewhere in the tree, is told 
   })
 })
 
-kept('an update that changes nothing tells how many copies there are, not how many are wanted', async () => {
+kept('an unchanged update reports the actual number of copies', async () => {
   const use: Parameters<typeof inScope>[0] = async ({ folder, cairn }) => {
     const how = ['--name', 'photos', '--exclude', 'sub', '--digests', 'none', '--json']
     assert.is((await cairn('put', join(folder, 'tree'), ...how)).exit, 6)
@@ -183,7 +177,7 @@ kept('an update that changes nothing tells how many copies there are, not how ma
   await inScope(use, { open: false, replicas: 2 })
 })
 
-kept('a key that is no path means its own object to cat and rm, and not that of the path', async () => {
+kept('cat and rm use a key that is not a path literally', async () => {
   await inScope(async ({ cairn, node }) => {
     const bucket = node.client.bucket('a/odd')
     const odd = ['x//y', '/lead', './dot', 'x/']
@@ -204,7 +198,7 @@ kept('a key that is no path means its own object to cat and rm, and not that of 
   })
 })
 
-kept('a bucket that a put replaces is kept as any other content is, unless told otherwise', async () => {
+kept('a bucket replaced by a put is retained unless --keep 0 is given', async () => {
   await inScope(async ({ folder, cairn, put, node }) => {
     for (const name of ['mistaken', 'meant']) await node.client.bucket(name).put('only/here', `of ${name}`)
     const file = join(folder, 'tree', 'a.txt')

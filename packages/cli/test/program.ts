@@ -12,10 +12,10 @@ import { COMMAND, cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const program = suite('program')
 
-/** Nothing listens there: a port that the system hands to nobody by itself. */
+/** A port that nothing listens on and the system never assigns. */
 const NOBODY = 'http://127.0.0.1:1'
 
-program('what is not understood exits with 2, names it, and says what was meant', async () => {
+program('invalid usage exits with 2, names the problem and suggests a fix', async () => {
   const table: [string[], RegExp, RegExp][] = [
     [['put'], /missing required argument/, /cairn put --help/],
     [['--key', 'mine', 'put'], /missing required argument/, /cairn put --help/],
@@ -88,7 +88,7 @@ program('without a node, a command says how to start one and exits with 3', asyn
   })
 })
 
-program('what a killed node left behind is not taken for a running one', async () => {
+program('the files of a killed node are not mistaken for a running one', async () => {
   await inTempFolder(async (home) => {
     // a process id above the largest that Linux gives
     const left = JSON.stringify({ pid: 2 ** 22 + 1, url: NOBODY, addresses: [] })
@@ -112,7 +112,7 @@ program('a node that was named but does not answer exits with 3', async () => {
   })
 })
 
-program('a mistake in cairn.toml stops every command, and is named', async () => {
+program('an error in cairn.toml is reported and stops every command', async () => {
   await inTempFolder(async (home) => {
     await writeFile(join(home, 'cairn.toml'), 'replcas = 3\n')
     const { exit, stderr } = await cairn(['--home', home, 'status'])
@@ -122,7 +122,7 @@ program('a mistake in cairn.toml stops every command, and is named', async () =>
   })
 })
 
-program('cid needs no node, and gives what IPFS tools give', async () => {
+program('cid needs no node and matches IPFS tools', async () => {
   const { exit, stdout, stderr } = await cairn(['cid', '-'], { stdin: 'hello IPFS\n' })
   assert.is(exit, 0, stderr)
   assert.is(stdout, 'bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa\n')
@@ -132,22 +132,19 @@ program('cid needs no node, and gives what IPFS tools give', async () => {
   assert.equal(jsonLines(json.stdout), [{ v: 1, cid: stdout.trim(), size: 11, blocks: 1 }])
 })
 
-program(
-  'cid of a directory leaves hidden files out unless told, and a missing path exits with 4',
-  async () => {
-    await inTempFolder(async (folder) => {
-      await mkdir(join(folder, 'd'))
-      await writeFile(join(folder, 'd', 'a'), 'a')
-      const plain = (await cairn(['cid', '-q', join(folder, 'd')])).stdout
-      await writeFile(join(folder, 'd', '.b'), 'b')
-      assert.is((await cairn(['cid', '-q', join(folder, 'd')])).stdout, plain)
-      assert.is.not((await cairn(['cid', '-q', '--hidden', join(folder, 'd')])).stdout, plain)
-      const missing = await cairn(['cid', join(folder, 'none')])
-      assert.is(missing.exit, 4)
-      assert.match(missing.stderr, /try: check the path/)
-    })
-  }
-)
+program('cid skips hidden files by default, and a missing path exits with 4', async () => {
+  await inTempFolder(async (folder) => {
+    await mkdir(join(folder, 'd'))
+    await writeFile(join(folder, 'd', 'a'), 'a')
+    const plain = (await cairn(['cid', '-q', join(folder, 'd')])).stdout
+    await writeFile(join(folder, 'd', '.b'), 'b')
+    assert.is((await cairn(['cid', '-q', join(folder, 'd')])).stdout, plain)
+    assert.is.not((await cairn(['cid', '-q', '--hidden', join(folder, 'd')])).stdout, plain)
+    const missing = await cairn(['cid', join(folder, 'none')])
+    assert.is(missing.exit, 4)
+    assert.match(missing.stderr, /try: check the path/)
+  })
+})
 
 program('version prints the version, asked for either way', async () => {
   for (const asked of ['version', '--version', '-V']) {
@@ -182,7 +179,7 @@ program('a usage error points to the help of the very command', async () => {
   assert.match(stderr, 'try: cairn ref set --help')
 })
 
-program('colours are for terminals, and for who asks', async () => {
+program('colours are used on terminals or when forced', async () => {
   const plain = await cairn(['pt'])
   assert.not.match(plain.stderr, '\u001b')
   const forced = await cairn(['pt'], { env: { FORCE_COLOR: '1' } })
@@ -191,7 +188,7 @@ program('colours are for terminals, and for who asks', async () => {
   assert.not.match(refused.stderr, '\u001b')
 })
 
-program('output that finds no room is told in a line, and one that nobody reads is no failure', async () => {
+program('a full disk for output is an error; a closed pipe is not', async () => {
   const shell = (script: string) =>
     promisify(execFile)('bash', ['-c', `set -o pipefail; ${script}`, process.execPath, COMMAND]).then(
       ({ stderr }) => ({ code: 0, stderr }),

@@ -1,4 +1,4 @@
-/** What a member of a network for strangers is told and spared, command by command. */
+/** CLI behaviour in a public network. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient, type Outlook } from '@cairn/client'
@@ -13,7 +13,7 @@ const PUBLIC = { open: true, replicas: 1, rules: TESTNET_RULES }
 
 const strangers = suite('public')
 
-strangers('what is put among strangers is encrypted, unless told otherwise', async () => {
+strangers('a public network encrypts puts by default', async () => {
   await inScope(async ({ cairn, folder, node, url }) => {
     const file = join(folder, 'letter.txt')
     const text = 'not for everybody'
@@ -47,9 +47,9 @@ strangers('what is put among strangers is encrypted, unless told otherwise', asy
   }, PUBLIC)
 })
 
-strangers('what comes by URL, by S3 and into buckets is encrypted there, too', async () => {
+strangers('uploads by URL, by S3 and to buckets are encrypted too', async () => {
   await inScope(async ({ cairn, node, url }) => {
-    await cairn('put', '-Q', '--encrypt', 'package.json') // the home has a secret from now on
+    await cairn('put', '-Q', '--encrypt', 'package.json') // creates the encryption key
     const headers = { authorization: `Bearer ${node.token}`, 'content-type': 'text/plain' }
     const put = await fetch(`${url}/name/notes/a.txt`, { method: 'PUT', headers, body: 'dear diary' })
     assert.is(put.status, 200, await put.text())
@@ -69,14 +69,14 @@ strangers('what comes by URL, by S3 and into buckets is encrypted there, too', a
   }, PUBLIC)
 })
 
-strangers('a private network takes puts as ever', async () => {
+strangers('a private network does not encrypt by default', async () => {
   await inScope(async ({ node, put, url, folder }) => {
     const cid = await put(join(folder, 'tree/a.txt'))
     assert.is(await (await createClient({ url, token: node.token }).get(cid)).text(), 'a')
   })
 })
 
-strangers('an operator refuses a CID, sees what is lent, and has the file by which others join', async () => {
+strangers('an operator can refuse a CID, see upload usage and export a peers file', async () => {
   await inScope(async ({ cairn, put, folder, node }) => {
     const big = await put('--no-encrypt', join(folder, 'tree/sub/big'))
     const refused = await cairn('refuse', big)
@@ -102,7 +102,7 @@ strangers('an operator refuses a CID, sees what is lent, and has the file by whi
   })
 })
 
-strangers('doctor says what keeps others out, and what to do about it', async () => {
+strangers('doctor explains why a node is unreachable, and the fix', async () => {
   const by = '12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ' as Outlook['seen'][number]['by']
   const outlook = { ports: [4_001], told: [], isPublic: true }
   const seen = { by, host: '/ip4/8.8.8.8', reached: [] }

@@ -5,7 +5,7 @@ import { damageText, resultText } from '../src/commands/scrub.ts'
 const READ = { blocks: 10, bytes: 10_000 }
 const scrub = suite('scrub')
 
-scrub('a damaged copy that nothing need replace is told apart from one that is not back yet', () => {
+scrub('a damaged surplus replica is distinguished from one awaiting repair', () => {
   const text = (damaged: number, refetched: number, besides: number) =>
     resultText({ ...READ, damaged, refetched, besides })
   assert.match(text(0, 0, 0), 'no damage found')
@@ -15,7 +15,7 @@ scrub('a damaged copy that nothing need replace is told apart from one that is n
   assert.match(text(3, 1, 1), '1 replaced, 1 not needed: other nodes hold enough; 1 not yet')
 })
 
-scrub('what became of each copy is told', () => {
+scrub('the outcome of each damaged copy is shown', () => {
   const cid = 'bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa' as never
   const one = (more: object) =>
     damageText({ found: 1, healed: 1, latest: [{ cid, foundMs: 0, ...more }] }, 9_000)

@@ -27,7 +27,7 @@ interface Scope {
   run(home: string, ...args: string[]): Promise<Ended>
 }
 
-/** Homes in one temporary folder; whatever the test does, none of its nodes is left. */
+/** Data directories in one temporary folder. All their nodes are stopped at the end. */
 async function inScope(use: (scope: Scope) => Promise<void>): Promise<void> {
   await inTempFolder(async (folder) => {
     const children: ChildProcess[] = []
@@ -82,7 +82,7 @@ function collect(child: ChildProcess): Promise<Ended> {
   })
 }
 
-start('two nodes meet by one string, one leaves, the other stops', async () => {
+start('two nodes connect by invite, one leaves, the other stops', async () => {
   await inScope(async ({ begin, run }) => {
     const one = await begin('one', ['start', '--replicas', '2', '--port', '0'])
     const invite = (await run('one', 'invite', '-q')).stdout.trim()
@@ -132,7 +132,7 @@ start('two nodes meet by one string, one leaves, the other stops', async () => {
   })
 })
 
-start('what a home keeps secret is readable by its owner alone, and is not told', async () => {
+start('secrets are readable only by their owner and are never printed', async () => {
   await inScope(async ({ begin, run }) => {
     const one = await begin('one', ['start', '--port', '0', '--json'])
     for (const name of ['identity.key', 'network.json', 'token', 'running.json']) {
@@ -153,7 +153,7 @@ start('what a home keeps secret is readable by its owner alone, and is not told'
   })
 })
 
-start("behind, somebody's folder is refused, and a log of his own in it stays", async () => {
+start('-d refuses a folder with unrelated files and leaves its log alone', async () => {
   await inScope(async ({ folder, run }) => {
     await mkdir(join(folder, 'share'))
     for (const name of ['letter.txt', 'node.log']) await writeFile(join(folder, 'share', name), 'dear')
@@ -164,7 +164,7 @@ start("behind, somebody's folder is refused, and a log of his own in it stays", 
   })
 })
 
-start('settings of the home are used, flags win over them', async () => {
+start('cairn.toml is used, and flags override it', async () => {
   await inScope(async ({ begin, run, folder }) => {
     const one = await begin('one', ['start', '--port', '0'])
     await run('one', 'stop')
@@ -179,7 +179,7 @@ start('settings of the home are used, flags win over them', async () => {
   })
 })
 
-start('a join that cannot be says why and exits with a code that fits', async () => {
+start('a failed join reports the cause with a matching exit code', async () => {
   await inScope(async ({ run, folder }) => {
     const nonsense = await run('one', 'join', 'nonsense', '--port', '0')
     assert.is(nonsense.exit, 2, nonsense.stderr)
@@ -191,7 +191,7 @@ start('a join that cannot be says why and exits with a code that fits', async ()
   })
 })
 
-start('on an address of its own it may be read with the token, or freely if that was said', async () => {
+start('on an external address, reads need the token unless --free-reads is given', async () => {
   await inScope(async ({ begin, run }) => {
     for (const free of [false, true]) {
       const flags = ['--port', '0', '--host', '127.0.0.2', ...(free ? ['--free-reads'] : [])]

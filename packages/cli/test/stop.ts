@@ -1,4 +1,4 @@
-/** Which node `cairn stop` stops, and which it waits for. */
+/** `cairn stop` with a node other than the local one. */
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -7,7 +7,7 @@ import { inScope } from './support/scope.ts'
 
 const stop = suite('stop')
 
-stop('who stops another node does not wait for the one of the home', async () => {
+stop('stopping another node does not wait for the local one', async () => {
   await inScope(async ({ folder, node, cairn }) => {
     const home = join(folder, 'home')
     await writeRunning(home, { pid: process.pid, url: 'http://127.0.0.1:1', addresses: [] })

@@ -6,7 +6,7 @@ import { inScope } from './support/scope.ts'
 
 const token = suite('token and origin')
 
-token('a token is printed once, listed with what it may, and removed', async () => {
+token('a token is printed once, listed with its rights, and removed', async () => {
   await inScope(async ({ cairn, folder, node }) => {
     const made = await cairn('token', 'add', '--may', 'read,name:a,b', '--may', ' put', '--expires', '7d')
     assert.is(made.exit, 0, made.stderr)
@@ -29,7 +29,7 @@ token('a token is printed once, listed with what it may, and removed', async () 
   })
 })
 
-token('an origin is let in as browsers write it', async () => {
+token('an origin is normalised to the form that browsers send', async () => {
   await inScope(async ({ cairn, node }) => {
     assert.is((await cairn('origin', 'add', 'https://App.example/path')).stdout, 'https://app.example\n')
     assert.ok(node.access.origins.has('https://app.example'))

@@ -16,7 +16,7 @@ async function* pieces(...texts: (string | Error)[]) {
 }
 const nobody = () => {}
 
-writing('a link stays a link, and its file is replaced once all is there', () =>
+writing('a symlink is kept and its target replaced atomically', () =>
   inTempFolder(async (folder) => {
     const [file, link] = [join(folder, 'a.car'), join(folder, 'latest.car')]
     await writeFile(file, 'before')
@@ -33,7 +33,7 @@ writing('a link stays a link, and its file is replaced once all is there', () =>
   })
 )
 
-writing('a pipe gets what is written, and stays there', () =>
+writing('a pipe is written to, not replaced', () =>
   inTempFolder(async (folder) => {
     if (process.platform === 'win32') return console.log('SKIPPED: Windows has no pipes with a path')
     const pipe = join(folder, 'pipe')

@@ -1,4 +1,4 @@
-/** What `cairn service install` writes for each system; a word with any sign in it stays one word. */
+/** Service files for each platform, including the quoting of special characters. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -25,7 +25,7 @@ const asked = (platform: NodeJS.Platform, user = ann) => {
   return found
 }
 
-/** What runs in a home, as far as `cairn stop` sees it: a process, and an answer that ends it. */
+/** A stand-in node for `cairn stop`: a process, and a server whose response ends it. */
 async function standIn(home: string) {
   const child = spawn(process.execPath, ['-e', 'process.stdin.resume()', 'cairn'], { stdio: 'pipe' })
   const asked: (string | undefined)[] = []
@@ -48,7 +48,7 @@ async function standIn(home: string) {
 
 const boot = suite('at boot')
 
-boot('systemd: for one user or for the machine, with every sign taken as text', async () => {
+boot('systemd: user and system units, with special characters escaped', async () => {
   const unit = asked('linux')
   assert.is(unit.path, '/users/ann/.config/systemd/user/cairn.service')
   assert.match(
@@ -74,7 +74,7 @@ boot('systemd: for one user or for the machine, with every sign taken as text', 
   })
 })
 
-boot('where no systemd runs, the command says what to run instead, and writes nothing', async () => {
+boot('without systemd, install prints the command to run and writes nothing', async () => {
   if (process.platform !== 'linux' || existsSync('/run/systemd/system')) {
     console.log('SKIPPED: it would install a node here')
     return
@@ -89,7 +89,7 @@ boot('where no systemd runs, the command says what to run instead, and writes no
   })
 })
 
-boot('launchd and Windows: the same, escaped as each wants it', () => {
+boot('launchd and Windows: arguments are escaped for each format', () => {
   const plist = asked('darwin')
   assert.is(plist.path, '/users/ann/Library/LaunchAgents/store.cairn.cairn.plist')
   assert.match(plist.text, '<string>/disks/50% &quot;new&quot; $HOME\\x &amp; &lt;co&gt;</string>')
@@ -105,7 +105,7 @@ boot('launchd and Windows: the same, escaped as each wants it', () => {
   assert.is(autostartPlan({ platform: 'freebsd', name: 'cairn', command, user: ann }), undefined)
 })
 
-boot('what starts a home is known for that, and for no other', () => {
+boot('a service file is recognised only for its own data directory', () => {
   const homes = ['/disks/a', '/disks/a b', '/disks/a/b', '/disks', '/a', '/<&>/disks/a', 'C:\\a "b"\\']
   for (const platform of ['linux', 'darwin', 'win32'] as const) {
     const of = (home: string) =>
@@ -116,14 +116,14 @@ boot('what starts a home is known for that, and for no other', () => {
   }
 })
 
-boot('installed again it runs again, for one home; where that fails, what was installed stays', async () => {
+boot('reinstalling restarts the service; a failed reinstall keeps the old one', async () => {
   if (process.platform === 'win32') return
   const { platform, env } = process
   const { PATH } = env
   const { userInfo } = os
   await inTempFolder(async (folder) => {
     const loaded = join(folder, 'loaded')
-    // as launchd, which takes nothing that it knows already
+    // Like launchd, reject a job that is already loaded.
     const load = `test ! -e ${loaded} && cp "$3" ${loaded}`
     const launchctl = `#!/bin/sh\nif [ $1 = bootout ]; then rm ${loaded}; else ${load}; fi\n`
     await writeFile(join(folder, 'launchctl'), launchctl, { mode: 0o755 })

@@ -1,4 +1,4 @@
-/** A node that goes on by itself, and its settings: what a person does on the first evening. */
+/** Background start (`-d`) and `cairn config`. */
 // limit: 120 s
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -12,13 +12,13 @@ import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
 const living = suite('living with a node')
 
-living('every setting is in the sample, and each example is taken', () => {
+living('the sample lists every setting, and each example parses', () => {
   assert.equal(parseSettings(sampleSettings(), 'sample'), {})
   const set = sampleSettings().replace(/^# ([a-z0-9-]+ = )/gm, '$1')
   assert.is(Object.keys(parseSettings(set, 'sample')).length, (set.match(/^[a-z]/gm) ?? []).length)
 })
 
-living('start -d returns once the node is up; config says where each value comes from', async () => {
+living('start -d returns once the node is up; config shows the source of each value', async () => {
   await inTempFolder(async (folder) => {
     const home = join(folder, 'home')
     const env = { CAIRN_HOME: home, CAIRN_ZONE: 'cellar' }

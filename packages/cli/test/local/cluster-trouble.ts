@@ -9,13 +9,13 @@ import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
 const trouble = suite('a cluster with trouble')
 
-trouble('the more nodes a core has to bear, the longer each is waited for', () => {
+trouble('the startup timeout grows with the nodes per core', () => {
   assert.is(readyLimitMs(2, 2), 70_000)
   assert.is(readyLimitMs(30, 2), 210_000)
   assert.ok(readyLimitMs(30, 2) > readyLimitMs(30, 16))
 })
 
-trouble('a node that does not start is named, and takes no other with it', async () => {
+trouble('a node that fails to start is reported and the others stay up', async () => {
   await inTempFolder(async (folder) => {
     const home = join(folder, 'home')
     const run = (...args: string[]) => cairn(args, { env: { CAIRN_HOME: home } })
@@ -37,7 +37,7 @@ trouble('a node that does not start is named, and takes no other with it', async
   })
 })
 
-trouble("somebody's folder is not taken for one", async () => {
+trouble('a folder with unrelated files is refused', async () => {
   await inTempFolder(async (folder) => {
     await writeFile(join(folder, 'letter.txt'), 'dear')
     for (const args of [

@@ -11,7 +11,7 @@ import { COMMAND, cairn, cleanEnv, type Ended, inTempFolder, jsonLines } from '.
 
 const cluster = suite('cluster')
 
-/** For things that take a second or two on an idle machine. */
+/** Timeout for steps that take a second or two on an idle machine. */
 const LIMIT_MS = 60_000
 
 interface Node {
@@ -23,7 +23,7 @@ interface Node {
 
 type Run = (...args: string[]) => Promise<Ended>
 
-/** A detached cluster in a home of its own; whatever the test does, no process of it is left. */
+/** Runs a test with a detached cluster, and always stops its processes. */
 async function withCluster(
   n: number,
   use: (run: Run, nodes: Node[], home: string) => Promise<void>,
@@ -68,7 +68,7 @@ async function makeTree(folder: string): Promise<string> {
   return tree
 }
 
-cluster('a directory goes in, is looked at, and comes back', async () => {
+cluster('a directory is stored, inspected and restored', async () => {
   await withCluster(3, async (run, nodes, home) => {
     const tree = await makeTree(join(home, '..'))
     const put = ok(await run('put', tree))
@@ -89,7 +89,7 @@ cluster('a directory goes in, is looked at, and comes back', async () => {
     assert.is(ok(await run('cat', `${cid}/a.txt`)).stdout, 'hello')
     assert.is(ok(await run('get', `${cid}/a.txt`, '--range', '1-3')).stdout, 'ell')
     ok(await run('cat', `${cid}/none`), 4)
-    ok(await run('ls', 'notacid'), 4) // it may be a name, and nobody has it
+    ok(await run('ls', 'notacid'), 4) // it could be a name, so it is not found
 
     const back = join(home, '..', 'back')
     ok(await run('get', cid, '-o', back))
@@ -106,7 +106,7 @@ cluster('a directory goes in, is looked at, and comes back', async () => {
 
     const pins = jsonLines(ok(await run('pin', 'ls', '--json')).stdout)
     assert.ok(pins.some(({ root, name }) => root === cid && name === 'tree/'))
-    // a member that does not answer within a second is not counted
+    // A node that does not respond within a second is not counted.
     const status = await until(async () => /^HEALTHY /.exec((await run('status', cid)).stdout) ?? undefined, {
       limitMs: LIMIT_MS
     })
@@ -128,7 +128,7 @@ cluster('a directory goes in, is looked at, and comes back', async () => {
   })
 })
 
-cluster('a killed node is noticed and repaired, and one more takes part', async () => {
+cluster('a killed node is detected and repaired, and a new one joins', async () => {
   await withCluster(4, async (run, nodes) => {
     ok(await cairnPut(run))
     const second = nodes[1] as Node
@@ -158,7 +158,7 @@ async function cairnPut(run: Run): Promise<Ended> {
   return run('put', new URL('../../package.json', import.meta.url).pathname)
 }
 
-cluster('with fewer members than N it is stored, says so, and exits with 6', async () => {
+cluster('with fewer nodes than N a put is stored, warns, and exits with 6', async () => {
   await withCluster(2, async (run) => {
     const put = ok(await cairnPut(run), 6)
     assert.match(put.stdout, /2\/3 replicas/)
@@ -173,7 +173,7 @@ cluster('with fewer members than N it is stored, says so, and exits with 6', asy
   })
 })
 
-cluster('a stopped cluster returns with what it held; --wipe leaves nothing', async () => {
+cluster('a stopped cluster restarts with its data; --wipe deletes it', async () => {
   await withCluster(3, async (run, nodes, home) => {
     const cid = ok(
       await run('put', '-Q', '-q', new URL('../../package.json', import.meta.url).pathname)
@@ -230,7 +230,7 @@ cluster('in the foreground, nothing outlives a command that was killed', async (
   await inForeground(({ main }) => process.kill(main, 'SIGKILL'))
 })
 
-cluster('with --s3 each node tells where it serves that, also one that comes back or is added', async () => {
+cluster('with --s3 every node reports its endpoint, also after a restart or add', async () => {
   const use = async (run: Run, nodes: Node[]): Promise<void> => {
     ok(await run('cluster', 'kill', '2'))
     assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
@@ -243,7 +243,7 @@ cluster('with --s3 each node tells where it serves that, also one that comes bac
   await withCluster(2, use, ['--s3'])
 })
 
-cluster('a node that comes back has the ports that the cluster was given', async () => {
+cluster('a restarted node uses the ports of the cluster', async () => {
   const use = async (run: Run, nodes: Node[]): Promise<void> => {
     ok(await run('cluster', 'kill', '2'))
     const back = jsonLines(ok(await run('cluster', 'start', '--json')).stdout)[0]?.nodes as Node[]

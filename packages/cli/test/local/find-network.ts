@@ -26,7 +26,7 @@ async function failureOf(work: Promise<unknown>): Promise<CairnError> {
   return error as CairnError
 }
 
-/** What the invites that were found lead to, together. */
+/** The addresses and network of all invites found. */
 function together(found: string | string[]) {
   const invites = [found].flat().map(parseInvite)
   return {
@@ -35,7 +35,7 @@ function together(found: string | string[]) {
   }
 }
 
-find('an invite ends where it is whole, whatever was copied after it', async () => {
+find('text pasted after an invite is ignored', async () => {
   const secret = Buffer.alloc(32, 7).toString('base64url')
   for (const kind of [{ secret }, {}, { isPublic: true as const }]) {
     const invite = inviteText({ addresses: [at(1), at(2)], network: A, ...kind })
@@ -46,10 +46,10 @@ find('an invite ends where it is whole, whatever was copied after it', async () 
   assert.is(await findNetwork(cut, { folders: [] }), cut)
 })
 
-find('a file of members leads where it says, by its path and by its name', async () => {
+find('a peers file is found by path and by name', async () => {
   await inTempFolder(async (folder) => {
     const members = Array.from({ length: 20 }, (_, i) => at(i + 1))
-    const below = join(folder, 'cairn', 'testnet.toml') // as a part of an invite is called, too
+    const below = join(folder, 'cairn', 'testnet.toml') // "cairn" also occurs in invites
     await mkdir(join(folder, 'cairn'))
     for (const path of [join(folder, 'testnet.toml'), below])
       await writeFile(path, `\ufeff${formatPeers({ ...inA, members })}`)
@@ -60,15 +60,15 @@ find('a file of members leads where it says, by its path and by its name', async
   })
 })
 
-find('an invite and an address are taken as they are, also with what was copied around them', async () => {
+find('an invite or address is extracted from surrounding text', async () => {
   const invite = inviteText({ addresses: [at(1)], network: A, isPublic: true })
   assert.is(await findNetwork(`"${invite}".`, { folders: [] }), invite)
   assert.is(await findNetwork(at(1), { folders: [] }), at(1))
-  const half = '/ip4/8.8.8.8/tcp/4001' // what it lacks is said where it is read
+  const half = '/ip4/8.8.8.8/tcp/4001' // the missing part is reported when it is parsed
   assert.is(await findNetwork(half, { folders: [] }), half)
 })
 
-find('a name in DNS tells members, and the network that they must be of', async () => {
+find('a DNS name supplies nodes and their network id', async () => {
   await withDns({ '_dnsaddr.net.example': ['v=spf1 -all', ...dnsRecords(inA)] }, async (dns) => {
     const found = await findNetwork('net.example', { folders: [], dns: dns.resolver })
     assert.equal(together(found), { networks: new Set([A]), members: inA.members })
@@ -76,32 +76,29 @@ find('a name in DNS tells members, and the network that they must be of', async 
   })
 })
 
-find(
-  'several sources are put together, one suffices, and two networks are an error that names both',
-  async () => {
-    const records = {
-      '_dnsaddr.same.example': dnsRecords({ ...inA, members: [at(2), at(3)] }),
-      '_dnsaddr.other.example': dnsRecords({ ...inA, network: B })
-    }
-    await inTempFolder((folder) =>
-      withDns(records, async ({ resolver: dns }) => {
-        const file = join(folder, 'net.toml')
-        const places = { folders: [], dns }
-        await writeFile(file, formatPeers({ ...inA, dns: 'same.example' }))
-        assert.equal(together(await findNetwork(file, places)).members, [at(1), at(2), at(3)])
-        await writeFile(file, formatPeers({ ...inA, dns: 'gone.example' }))
-        assert.equal(together(await findNetwork(file, places)).members, inA.members)
-        await writeFile(file, formatPeers({ ...inA, dns: 'other.example' }))
-        const { code, message } = await failureOf(findNetwork(file, places))
-        assert.is(code, 'WRONG_NETWORK')
-        assert.match(message, `net.toml names ${A}`)
-        assert.match(message, `_dnsaddr.other.example names ${B}`)
-      })
-    )
+find('sources are merged, one is enough, and conflicting networks are both reported', async () => {
+  const records = {
+    '_dnsaddr.same.example': dnsRecords({ ...inA, members: [at(2), at(3)] }),
+    '_dnsaddr.other.example': dnsRecords({ ...inA, network: B })
   }
-)
+  await inTempFolder((folder) =>
+    withDns(records, async ({ resolver: dns }) => {
+      const file = join(folder, 'net.toml')
+      const places = { folders: [], dns }
+      await writeFile(file, formatPeers({ ...inA, dns: 'same.example' }))
+      assert.equal(together(await findNetwork(file, places)).members, [at(1), at(2), at(3)])
+      await writeFile(file, formatPeers({ ...inA, dns: 'gone.example' }))
+      assert.equal(together(await findNetwork(file, places)).members, inA.members)
+      await writeFile(file, formatPeers({ ...inA, dns: 'other.example' }))
+      const { code, message } = await failureOf(findNetwork(file, places))
+      assert.is(code, 'WRONG_NETWORK')
+      assert.match(message, `net.toml names ${A}`)
+      assert.match(message, `_dnsaddr.other.example names ${B}`)
+    })
+  )
+})
 
-find('what names nothing is an error that says what would', async () => {
+find('an unknown network is reported with the accepted forms', async () => {
   await withDns({}, async ({ asked, resolver: dns }) => {
     const places = { folders: [], dns }
     const none = await failureOf(findNetwork('testnet', places))
@@ -114,7 +111,7 @@ find('what names nothing is an error that says what would', async () => {
   })
 })
 
-find('a file that is none is refused with what is wrong', () => {
+find('an invalid peers file is refused with the reason', () => {
   const cases: [string, string][] = [
     ['members = [', 'line 1'],
     ['member = []', 'unknown key "member"'],
@@ -128,7 +125,7 @@ find('a file that is none is refused with what is wrong', () => {
     assert.throws(() => parsePeers(toml, 'f.toml'), new RegExp(`^f.toml.*${why}`), toml)
 })
 
-find('rules are written with their units, and come back as they are shown', () => {
+find('rules with units round-trip through their display form', () => {
   assert.is(rulesOf({}), undefined)
   assert.equal(rulesOf({ public: true }), SEAT_RULES)
   assert.equal(rulesOf({ testnet: true }), TESTNET_RULES)

@@ -8,7 +8,7 @@ import { mountOf, noteMount, refuseUnmounted } from '../../src/local/mount-check
 
 const mounted = suite('mounted')
 
-/** The notes of a user, and a disk at `/disk` of the folder that is mounted or not. */
+/** A user's mount records, and a simulated disk at `/disk` that can be mounted or not. */
 async function withUser(
   test: (world: {
     home: string
@@ -32,11 +32,11 @@ async function withUser(
   }
 }
 
-mounted('a node whose disk is away is not begun anew, and one that was deleted may be', () =>
+mounted('an unmounted disk blocks a new node; a deleted data directory does not', () =>
   withUser(async ({ home, disk, at }) => {
     await refuseUnmounted(home, at)
     await noteMount(home, 'amber-fox', at)
-    await refuseUnmounted(home, at) // its disk is there, and empty: somebody wants a new one
+    await refuseUnmounted(home, at) // mounted and empty: the user wants a new node
     disk.isThere = false
     const error = await refuseUnmounted(home, at).then(
       () => undefined,
@@ -50,16 +50,16 @@ mounted('a node whose disk is away is not begun anew, and one that was deleted m
   })
 )
 
-mounted('of a home on the disk of the user nothing is noted, and a note of before goes', () =>
+mounted('a data directory on the disk of the user is not recorded, and its old record is removed', () =>
   withUser(async ({ home, disk, at }) => {
     await noteMount(home, 'amber-fox', at)
     disk.isThere = false
-    await noteMount(home, 'iron-owl', at) // begun with --new
+    await noteMount(home, 'iron-owl', at) // started with --new
     await refuseUnmounted(home, at)
   })
 )
 
-mounted('a disk is found above whatever is not there yet', async () => {
+mounted('the mount point of a missing path is that of its parent', async () => {
   const there = await mountOf(tmpdir())
   assert.is(await mountOf(join(tmpdir(), 'not', 'there')), there)
   assert.is(await mountOf('/'), '/')

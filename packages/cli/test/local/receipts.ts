@@ -8,7 +8,7 @@ import { inTempFolder } from '../support/run.ts'
 const receipts = suite('a file of receipts')
 const one = { receipt: new Uint8Array([1]), items: new Uint8Array([2]) }
 
-receipts('it grows with each put, and no other file is written to', () =>
+receipts('each put appends to the receipt file, and other files are refused', () =>
   inTempFolder(async (folder) => {
     const [file, photo] = [join(folder, 'receipts'), join(folder, 'sea.jpg')]
     for (const lines of [1, 2]) {

@@ -23,7 +23,7 @@ async function inFolder(use: (folder: string) => Promise<void>): Promise<void> {
 const long = () => Date.now() + 60_000
 const statsOf = (path: string) => stat(path, { bigint: true })
 
-caches('a file is known by its size, times and inode, and only as long as the name keeps it', () =>
+caches('a file is cached by size, times and inode, while the name retains it', () =>
   inFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')
@@ -47,7 +47,7 @@ caches('a file is known by its size, times and inode, and only as long as the na
   })
 )
 
-caches('a file that was written a moment before it was read is not remembered', () =>
+caches('a file modified just before it was read is not cached', () =>
   inFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')
@@ -60,7 +60,7 @@ caches('a file that was written a moment before it was read is not remembered', 
   })
 )
 
-caches('a damaged file of it is nothing, and what is gone from the tree is forgotten', () =>
+caches('a damaged cache is ignored, and deleted files are dropped', () =>
   inFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')

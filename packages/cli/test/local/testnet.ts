@@ -29,7 +29,7 @@ testnet('each node has an address of its own, in a range of its own', () => {
   }
 })
 
-testnet('nodes talk as often as in any network, and less often where many share a processor', () => {
+testnet('intervals are stretched only when many nodes share a CPU', () => {
   assert.equal(configure(patienceOf(10, 2)), configure())
   assert.is(configure(patienceOf(100, 64)).probeIntervalMs, configure().probeIntervalMs)
   for (const count of [100, 300, TESTNET_NODES_MAX]) {
@@ -40,39 +40,36 @@ testnet('nodes talk as often as in any network, and less often where many share 
   }
 })
 
-testnet(
-  'strangers on one machine find each other, one goes and comes back, and all end together',
-  async () => {
-    if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')
-    await inTempFolder(async (folder) => {
-      const args = ['testnet', '4', '--churn', '1s', '--capacity', '64MiB', '--json', '--home', folder]
-      const child = spawn(process.execPath, [COMMAND, ...args], {
-        env: cleanEnv(),
-        stdio: ['ignore', 'pipe', 'ignore']
-      })
-      const ended = once(child, 'exit')
-      try {
-        const away: number[] = []
-        for await (const line of createInterface({ input: child.stdout })) {
-          const said = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
-          if (said.event === 'ready' && said.nodes !== undefined)
-            assert.equal([said.nodes, said.met], [4, true])
-          if (said.event === 'churn') away.push(said.away ?? -1)
-          if (away.length === 2) break
-        }
-        assert.equal(away, [1, 0])
-        const peers = await cairn(['peers', '--home', folder, '--json'])
-        assert.is(peers.stdout.trim().split('\n').length, 4, peers.stderr)
-      } finally {
-        child.kill('SIGTERM')
-        await ended
-      }
-      assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')
+testnet('nodes connect, one stops and restarts, and all shut down together', async () => {
+  if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')
+  await inTempFolder(async (folder) => {
+    const args = ['testnet', '4', '--churn', '1s', '--capacity', '64MiB', '--json', '--home', folder]
+    const child = spawn(process.execPath, [COMMAND, ...args], {
+      env: cleanEnv(),
+      stdio: ['ignore', 'pipe', 'ignore']
     })
-  }
-)
+    const ended = once(child, 'exit')
+    try {
+      const away: number[] = []
+      for await (const line of createInterface({ input: child.stdout })) {
+        const said = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
+        if (said.event === 'ready' && said.nodes !== undefined)
+          assert.equal([said.nodes, said.met], [4, true])
+        if (said.event === 'churn') away.push(said.away ?? -1)
+        if (away.length === 2) break
+      }
+      assert.equal(away, [1, 0])
+      const peers = await cairn(['peers', '--home', folder, '--json'])
+      assert.is(peers.stdout.trim().split('\n').length, 4, peers.stderr)
+    } finally {
+      child.kill('SIGTERM')
+      await ended
+    }
+    assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')
+  })
+})
 
-testnet('it can end by itself, and says what each node took', async () => {
+testnet('--for ends the testnet and reports the cost per node', async () => {
   if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')
   await inTempFolder(async (folder) => {
     const args = ['testnet', '3', '--for', '2s', '--capacity', '64MiB', '--json', '--home', folder]

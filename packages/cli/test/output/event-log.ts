@@ -7,7 +7,7 @@ const tell = suite('tell')
 
 const member = { type: 'member', peer: 'p', name: 'iron-owl\u001b[1m', atMs: 0 } as const
 
-tell('members that come and go are told, doubts are not', () => {
+tell('nodes going online and offline are logged, suspicions are not', () => {
   const table: [string, string | undefined, string | undefined][] = [
     ['alive', undefined, 'iron-owl\\u{1b}[1m is online'],
     ['alive', 'dead', 'iron-owl\\u{1b}[1m is online'],
@@ -22,7 +22,7 @@ tell('members that come and go are told, doubts are not', () => {
   }
 })
 
-tell('repairs are told with what is left; information is for programs', () => {
+tell('repairs are logged with their backlog; info events are JSON only', () => {
   const repair = { type: 'repair', blocks: 18, bytes: 18_900_000, left: 1, atMs: 0 } as const
   assert.is(eventText(repair), 'fetched 18 blocks, 18.9 MB; 1 block to go')
   assert.is(eventText({ ...repair, blocks: 0 }), undefined)

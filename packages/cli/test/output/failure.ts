@@ -6,7 +6,7 @@ import { codeOfNode, describeFailure, EXIT, failureText } from '../../src/output
 const failure = suite('failure')
 const plain = { prose: (_style: string, text: string) => text }
 
-failure('an error says what, a code and what to try', () => {
+failure('an error has a message, a code and a hint', () => {
   const error = new CairnError('NO_PROVIDER', 'no member holds bafy…4e', { hint: 'cairn status bafy…4e' })
   assert.is(
     failureText(describeFailure(error), plain),
@@ -19,7 +19,7 @@ failure('the code stays apart from a long message, and further lines are indente
   assert.is(failureText(describeFailure(error), plain), `error: ${'x'.repeat(80)}  INTERNAL\n  the log`)
 })
 
-failure('nothing that a stranger wrote into an error reaches the terminal raw', () => {
+failure('control characters in an error are escaped', () => {
   const text = failureText(
     describeFailure(new CairnError('BAD_NAME', 'a\u001b[2Jb', { hint: 'c\u009bd' })),
     plain
@@ -27,7 +27,7 @@ failure('nothing that a stranger wrote into an error reaches the terminal raw', 
   assert.not.match(text, /[^\P{Cc}\n]/u)
 })
 
-failure('errors of the system keep their code and get an exit code that fits', () => {
+failure('system errors keep their code and map to an exit code', () => {
   const missing = Object.assign(new Error('ENOENT: no such file'), { code: 'ENOENT', syscall: 'stat' })
   assert.equal(
     [describeFailure(missing).code, describeFailure(missing).exit, describeFailure(missing).hint],
@@ -41,7 +41,7 @@ failure('errors of the system keep their code and get an exit code that fits', (
   assert.is(describeFailure(other).exit, 1)
 })
 
-failure('a timeout exits with 5, a defect with 1 and says that it is one', () => {
+failure('a timeout exits with 5; a bug exits with 1 and is labelled', () => {
   assert.is(describeFailure(new DOMException('t', 'TimeoutError')).exit, 5)
   const defect = describeFailure(new TypeError('x is not a function'))
   assert.equal([defect.code, defect.exit], ['INTERNAL', 1])
@@ -49,13 +49,13 @@ failure('a timeout exits with 5, a defect with 1 and says that it is one', () =>
   assert.is(describeFailure('a string').message, 'a string')
 })
 
-failure('an error of another copy of the package is known too', () => {
+failure('an error from another copy of the package is recognised', () => {
   const foreign = Object.assign(new Error('gone'), { name: 'CairnError', code: 'NOT_FOUND', hint: 'h' })
   const described = describeFailure(foreign)
   assert.equal([described.code, described.exit, described.hint], ['NOT_FOUND', 4, 'h'])
 })
 
-failure('who starts a node that fails exits with the code of the node', () => {
+failure('a failed start exits with the exit code of the node', () => {
   const { usage, unreachable, notFound, timeout, integrity, auth, quota, failure: plainly } = EXIT
   for (const exit of [plainly, usage, unreachable, notFound, timeout, integrity, auth, quota])
     assert.is(new CairnError(codeOfNode(exit), 'it ended').exit, exit)

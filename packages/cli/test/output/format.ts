@@ -31,7 +31,7 @@ format('sizes are decimal, with one digit after the point below 100', () => {
   for (const [bytes, text] of table) assert.is(size(bytes), text)
 })
 
-format('what is told to be typed names the same in a shell', () => {
+format('quoted arguments survive a shell', () => {
   const words = [
     'photos/a.jpg',
     'l\'\u00e9t\u00e9 \u00e0 la "mer"',

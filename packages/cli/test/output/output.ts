@@ -6,7 +6,7 @@ import { createOutput, type Streams } from '../../src/output/output.ts'
 
 const output = suite('output')
 
-output('in JSON, CIDs are text and signed bytes hexadecimal, however deep they lie', () => {
+output('JSON has CIDs as strings and bytes as hexadecimal, at any depth', () => {
   const stdout = new PassThrough()
   const streams = { stdin: new PassThrough(), stdout, stderr: new PassThrough() } as unknown as Streams
   const cid = cidOf(Uint8Array.of(1))

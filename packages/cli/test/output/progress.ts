@@ -14,7 +14,7 @@ progress('a bar is full only when all is done', () => {
   assert.is(bar(0, 0), '░░░░░░░░░░')
 })
 
-progress('put shows replicas of the whole, not of what has been sent', () => {
+progress('put averages replicas over all bytes, not only those sent', () => {
   const state = { hashed: 1.2e9, sent: 0.6e9, total: 1.2e9, replicas: 3, wanted: 3, perSecond: 100e6 }
   const all = 'hashing ██████████ 1.2 GB/1.2 GB'
   assert.is(putLine(state), `${all}   replicas █████░░░░░ 1.5/3 · 100 MB/s · ETA 6.0 s`)
@@ -52,7 +52,7 @@ function recorder(): { stream: NodeJS.WriteStream; written: string[] } {
   return { stream: stream as unknown as NodeJS.WriteStream, written }
 }
 
-progress('nothing is drawn where it is not wanted, and what is drawn is taken away', () => {
+progress('a disabled line draws nothing, and a drawn one is erased', () => {
   const off = recorder()
   const silent = liveLine(off.stream, false)
   silent.show(() => 'x')
@@ -67,7 +67,7 @@ progress('nothing is drawn where it is not wanted, and what is drawn is taken aw
   assert.equal(on.written, ['\r\u001b[2Kone', '\r\u001b[2K'])
 })
 
-progress('a wait is told from its begin, and taken away when it is over, or failed', async () => {
+progress('elapsed time is shown at once and erased on success or failure', async () => {
   const said: string[] = []
   const live = { isSeen: true, show: (line: () => string) => said.push(line()), clear: () => said.push('') }
   assert.is(await during(live, 'stopping', async () => 'done'), 'done')

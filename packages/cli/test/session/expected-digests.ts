@@ -8,7 +8,7 @@ import { inTempFolder } from '../support/run.ts'
 const expected = suite('--expect')
 const HEX = '2c8b08da5ce60398e1f19af0e5dccc744df274b826abe585eaba68c525434806'
 
-expected('a digest is taken as people paste it, whatever its file was called', async () => {
+expected('a pasted digest is accepted with any file name', async () => {
   const pastes = [
     HEX,
     ` SHA-256:${HEX.toUpperCase()}\n`,
@@ -20,7 +20,7 @@ expected('a digest is taken as people paste it, whatever its file was called', a
   for (const paste of pastes) assert.is(await expectedOf(paste, 'a.iso'), `sha256:${HEX}`, paste)
 })
 
-expected('several lines stay a list, and what is none is refused', async () => {
+expected('several lines are a checksum list, and other text is refused', async () => {
   const sums = `${HEX}  a\n${HEX}  b`
   assert.equal(await expectedOf(sums, 'some/photos'), { sums, name: 'photos' })
   for (const text of ['', 'photo', HEX.slice(1)])
@@ -30,7 +30,7 @@ expected('several lines stay a list, and what is none is refused', async () => {
     )
 })
 
-expected('of a file it is what is in it, and without the @ the error says how', () =>
+expected('@FILE reads a checksum file, and a missing @ gets a hint', () =>
   inTempFolder(async (folder) => {
     const file = join(folder, 'photos', 'SUMS')
     await mkdir(join(folder, 'photos'))

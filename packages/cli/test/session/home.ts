@@ -33,7 +33,7 @@ home('a node is named by URL or by HOST:PORT', () => {
   }
 })
 
-home('a running node is one whose process lives; a torn file is none', async () => {
+home('a node is running only if its process lives and its file is intact', async () => {
   await inTempFolder(async (folder) => {
     assert.is(await readRunning(folder), undefined)
     const running = { pid: process.pid, url: 'http://127.0.0.1:1', addresses: [] }
@@ -48,7 +48,7 @@ home('a running node is one whose process lives; a torn file is none', async () 
   })
 })
 
-home('a variable that is empty names no home', () => {
+home('an empty variable does not select a data directory', () => {
   const before = process.env.CAIRN_HOME
   process.env.CAIRN_HOME = ''
   try {
@@ -63,12 +63,12 @@ home('a variable that is empty names no home', () => {
   }
 })
 
-home('processes: this one lives, nobody does not', () => {
+home('isAlive distinguishes a live process from a missing one', () => {
   assert.ok(isAlive(process.pid))
   assert.not.ok(isAlive(NOBODY))
 })
 
-home('the homes of a cluster are in order of their numbers, and nothing else is one', async () => {
+home('cluster directories are sorted by number, and other entries ignored', async () => {
   await inTempFolder(async (folder) => {
     assert.equal(await clusterHomes(folder), [])
     for (const name of ['n10', 'n2', 'n1', 'n0', 'nx', 'n1.log', 'logs']) {
@@ -81,7 +81,7 @@ home('the homes of a cluster are in order of their numbers, and nothing else is 
   })
 })
 
-home('nodes that are named are taken as named; with none, the next step is told', async () => {
+home('named nodes are used as given; with none, the error has a hint', async () => {
   await inTempFolder(async (folder) => {
     assert.equal(
       (await findTargets(folder, ['127.0.0.1:1', 'http://127.0.0.1:2'])).map(({ url }) => url),

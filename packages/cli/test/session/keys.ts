@@ -9,7 +9,7 @@ import { inTempFolder } from '../support/run.ts'
 
 const keys = suite('keys of refs')
 
-keys('how far a name has come is known to the next command, by network and owner', () =>
+keys('the sequence number of a name persists per network and owner', () =>
   inTempFolder(async (home) => {
     const photos = { network: '5'.repeat(32), owner: 'me' as never, name: 'photos' }
     assert.is(await refMemory(home).recall(photos), undefined)
@@ -21,7 +21,7 @@ keys('how far a name has come is known to the next command, by network and owner
   })
 )
 
-keys('neither a key nor a secret is put into a folder with other things in it', () =>
+keys('keys are never written to a folder with unrelated files', () =>
   inTempFolder(async (folder) => {
     await writeFile(join(folder, 'letter.txt'), 'dear')
     for (const write of [() => writeSeed(folder, 'mine', newSeed()), () => ownSecret(folder)])

@@ -107,7 +107,7 @@ parse('counts stay within their limits', () => {
   refused(() => parseReplicas('0'), 'replicas')
 })
 
-parse('words are of a list', () => {
+parse('enumerated values accept only their listed words', () => {
   assert.is(parseAck('quorum'), 'quorum')
   refused(() => parseAck('most'), 'most')
   assert.is(parseHash('blake3'), 'blake3')
@@ -131,13 +131,13 @@ parse('a CID with a path, in the spellings in use', () => {
   refused(() => parseDagPath('/a'), '/a')
 })
 
-parse('a name is what a shell completes, without what makes it a path', () => {
+parse('a name is normalised from a shell-completed path', () => {
   for (const text of ['photos', './photos', 'photos/', './photos//']) assert.is(parseName(text), 'photos')
   assert.is(parseName('my photos/2024'), 'my photos/2024')
   refused(() => parseName('../photos'), '../photos')
 })
 
-parse('an invite is found in what was copied with it', () => {
+parse('an invite is extracted from pasted text', () => {
   const invite =
     '/ip4/192.0.2.1/tcp/4400/p2p/12D3KooWabc,/ip6/2001:db8::1/tcp/1/p2p/12D3KooWabc/cairn/AQab-_9'
   const [first, rest] = [invite.slice(0, 40), invite.slice(40)]
@@ -170,7 +170,7 @@ parse('an invite is found in what was copied with it', () => {
   )
 })
 
-parse('any size comes back from how it is written', () => {
+parse('every size round-trips through its text form', () => {
   fc.assert(
     fc.property(fc.nat(999_999), fc.constantFrom('en-US', 'de-DE', 'fr-FR', 'de-CH'), (tenths, locale) => {
       const number = (tenths / 10).toLocaleString(locale, { minimumFractionDigits: 1 })
@@ -180,7 +180,7 @@ parse('any size comes back from how it is written', () => {
   )
 })
 
-parse('files are served here as usual, at a port, or where others reach them', () => {
+parse('the file server takes true, a port or an address', () => {
   assert.equal(parseFilesAddress('true'), {})
   assert.equal(parseFilesAddress('7491'), { port: 7491 })
   assert.equal(parseFilesAddress('0.0.0.0'), { host: '0.0.0.0' })
@@ -189,7 +189,7 @@ parse('files are served here as usual, at a port, or where others reach them', (
   for (const bad of ['here', '99999', '0.0.0.0:', ':80']) refused(() => parseFilesAddress(bad), bad)
 })
 
-parse('the address of an interface is one that others can be told', () => {
+parse('the host must be an address that can be announced', () => {
   for (const good of ['127.0.0.2', '192.168.1.7', '::1', 'fd00::7']) assert.is(parseHost(good), good)
   for (const bad of ['', '0.0.0.0', '::', 'nas', '192.168.1.7:80', '[::1]'])
     refused(() => parseHost(bad), bad)

@@ -6,7 +6,7 @@ import { inTempFolder } from '../support/run.ts'
 
 const secrets = suite('secrets of a node')
 
-secrets('a node of a cluster has its own and that of the cluster, any other node its own alone', () =>
+secrets('a cluster node also uses the key of the cluster; other nodes only their own', () =>
   inTempFolder(async (home) => {
     const node = join(home, 'cluster', 'n2')
     const secretsNow = secretsOf(node)

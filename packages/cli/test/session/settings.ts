@@ -50,7 +50,7 @@ settings('every key is read into its field, with its unit', () => {
   })
 })
 
-settings('an unknown key is refused with the one that was meant', () => {
+settings('an unknown key is refused with a suggestion', () => {
   const error = refusal('replcas = 3')
   assert.match(error.message, /unknown key "replcas" in cairn.toml/)
   assert.match(String(error.hint), /did you mean "replicas"/)
@@ -80,11 +80,11 @@ settings('a value of the wrong kind is refused with its key', () => {
   }
 })
 
-settings('what is not TOML is refused with its line', () => {
+settings('invalid TOML is refused with its line', () => {
   assert.match(refusal('replicas = 2\nname nas').message, /not valid TOML at line 2/)
 })
 
-settings('a home without the file has no settings, one with it has them', async () => {
+settings('settings are read from the file, and are empty without one', async () => {
   const home = await mkdtemp(join(tmpdir(), 'cairn-settings-'))
   try {
     assert.equal(await readSettings(home), {})

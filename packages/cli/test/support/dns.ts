@@ -1,4 +1,4 @@
-/** A name server on loopback that knows some TXT records and nothing else. */
+/** A loopback DNS server that serves only the given TXT records. */
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-/** Runs the command as a person does: its own file, its own process, a home of its own. */
+/** Runs the CLI executable in a separate process with its own data directory. */
 import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,7 @@ export interface RunOptions {
   stdin?: string | Uint8Array
 }
 
-/** The command's environment: nothing of the tester's own settings, colours or nodes. */
+/** The CLI's environment, without the developer's own settings, colours or nodes. */
 export function cleanEnv(extra: Record<string, string> = {}): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([key]) => !/^(CAIRN_|NO_COLOR|FORCE_COLOR)/.test(key))
   return { ...Object.fromEntries(kept), ...extra }
@@ -40,7 +40,7 @@ export function cairn(args: readonly string[], { env = {}, stdin }: RunOptions =
   })
 }
 
-/** Gives a directory that is gone at the end, however that comes. */
+/** Provides a temporary directory and always removes it. */
 export async function inTempFolder(use: (path: string) => Promise<void>): Promise<void> {
   const path = await mkdtemp(join(tmpdir(), 'cairn-cli-'))
   try {

@@ -1,4 +1,4 @@
-/** One real node, a tree beside it, and the command in this process, where it takes no second to start. */
+/** Fixture: one real node, a sample tree, and the CLI run in-process to avoid its startup time. */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -50,7 +50,7 @@ export async function inProcess(args: readonly string[], token = ''): Promise<En
   return { exit: program.exit, stdout: stdout as string, stderr: stderr as string }
 }
 
-/** @param create another network than a private one of one copy */
+/** @param create the network; by default a private one with one replica */
 export async function inScope(
   use: (scope: Scope) => Promise<void>,
   create: NonNullable<Parameters<typeof createNode>[0]['create']> = { open: false, replicas: 1 }

@@ -1,5 +1,5 @@
 // limit: 240 s
-/** The command's checks against one real node, and against the tools of coreutils that people have. */
+/** Integrity commands against one real node, cross-checked with coreutils. */
 import { execFile } from 'node:child_process'
 import { appendFile, readFile, symlink, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -37,64 +37,58 @@ checks('sums prints what sha256sum, md5sum and cksum accept, of the files that g
   })
 })
 
-checks(
-  'sums of what was put without digests: those that the CIDs hold, the others when asked to',
-  async () => {
-    await inScope(async ({ folder, cairn, put }) => {
-      const cid = await put(join(folder, 'tree'), '--digests', 'none')
-      const some = await cairn('sums', cid)
-      assert.equal([some.exit, some.stdout.split('\n').length], [4, 5]) // all but the one of three blocks
-      assert.match(some.stderr, /1 digest is not stored/)
-      const all = await cairn('sums', cid, '-a', 'md5', '--compute')
-      assert.is(all.exit, 0)
-      await writeFile(join(folder, 'SUMS'), all.stdout)
-      await run('md5sum', ['-c', '--strict', join(folder, 'SUMS')], { cwd: join(folder, 'tree') })
-      const got = await cairn('get', cid, '-o', join(folder, 'got'), '--check')
-      assert.is(got.exit, 0)
-      assert.match(got.stderr, /5 files of 5 had no stored digests/)
-      assert.match((await cairn('stat', `${cid}/sub/big`)).stderr, /No digests are stored/)
-    })
-  }
-)
+checks('without stored digests, sums uses those in CIDs and computes others on request', async () => {
+  await inScope(async ({ folder, cairn, put }) => {
+    const cid = await put(join(folder, 'tree'), '--digests', 'none')
+    const some = await cairn('sums', cid)
+    assert.equal([some.exit, some.stdout.split('\n').length], [4, 5]) // all but the one of three blocks
+    assert.match(some.stderr, /1 digest is not stored/)
+    const all = await cairn('sums', cid, '-a', 'md5', '--compute')
+    assert.is(all.exit, 0)
+    await writeFile(join(folder, 'SUMS'), all.stdout)
+    await run('md5sum', ['-c', '--strict', join(folder, 'SUMS')], { cwd: join(folder, 'tree') })
+    const got = await cairn('get', cid, '-o', join(folder, 'got'), '--check')
+    assert.is(got.exit, 0)
+    assert.match(got.stderr, /5 files of 5 had no stored digests/)
+    assert.match((await cairn('stat', `${cid}/sub/big`)).stderr, /No digests are stored/)
+  })
+})
 
-checks(
-  'put expects what sha256sum wrote: it passes, and every difference is named with exit code 7',
-  async () => {
-    await inScope(async ({ folder, cairn, put }) => {
-      const tree = join(folder, 'tree')
-      const names = Object.keys(FILES)
-      const { stdout: sums } = await run('sha256sum', ['--', ...names], { cwd: tree })
-      await writeFile(join(tree, 'SHA256SUMS'), sums) // in the directory itself, as archives have it
-      const cid = await put(tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
-      const md5 = (await digestsOf([FILES['a.txt'] as Buffer])).md5 as string
-      await put(join(tree, 'a.txt'), '--expect', `md5:${md5}`, '--name', 'another')
-      await put(join(tree, 'a.txt'), '--expect', `@${join(tree, 'SHA256SUMS')}`, '--name', 'another')
-      await appendFile(join(tree, 'a.txt'), '!')
-      await unlink(join(tree, 'empty'))
-      await writeFile(join(tree, 'sub/more'), 'more')
-      const before = (await cairn('pin', 'ls', '--json')).stdout
-      const refused = await cairn('put', tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
-      assert.equal([refused.exit, refused.stdout], [7, ''])
-      assert.match(refused.stderr, /3 files are not what was expected.*DIGEST_MISMATCH/)
-      for (const line of [
-        /a\.txt: sha256 is \w+, expected ca978/,
-        /empty: listed, and not/,
-        /sub\/more: not listed/
-      ]) {
-        assert.match(refused.stderr, line)
-      }
-      const one = await cairn('put', join(tree, 'a.txt'), '--expect', `md5:${md5}`, '--json')
-      assert.equal(
-        [one.exit, (jsonLines(one.stdout)[0] as { error: { code: string } }).error.code],
-        [7, 'DIGEST_MISMATCH']
-      )
-      assert.is((await cairn('pin', 'ls', '--json')).stdout, before)
-      assert.match(before, new RegExp(cid))
-      assert.is((await cairn('put', tree, '--expect', 'crc:00')).exit, 2)
-      assert.is((await cairn('put', tree, '--expect', '@nowhere')).exit, 4)
-    })
-  }
-)
+checks('put --expect accepts sha256sum output, and lists every mismatch with exit code 7', async () => {
+  await inScope(async ({ folder, cairn, put }) => {
+    const tree = join(folder, 'tree')
+    const names = Object.keys(FILES)
+    const { stdout: sums } = await run('sha256sum', ['--', ...names], { cwd: tree })
+    await writeFile(join(tree, 'SHA256SUMS'), sums) // in the directory itself, as archives have it
+    const cid = await put(tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
+    const md5 = (await digestsOf([FILES['a.txt'] as Buffer])).md5 as string
+    await put(join(tree, 'a.txt'), '--expect', `md5:${md5}`, '--name', 'another')
+    await put(join(tree, 'a.txt'), '--expect', `@${join(tree, 'SHA256SUMS')}`, '--name', 'another')
+    await appendFile(join(tree, 'a.txt'), '!')
+    await unlink(join(tree, 'empty'))
+    await writeFile(join(tree, 'sub/more'), 'more')
+    const before = (await cairn('pin', 'ls', '--json')).stdout
+    const refused = await cairn('put', tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
+    assert.equal([refused.exit, refused.stdout], [7, ''])
+    assert.match(refused.stderr, /3 files are not what was expected.*DIGEST_MISMATCH/)
+    for (const line of [
+      /a\.txt: sha256 is \w+, expected ca978/,
+      /empty: listed, and not/,
+      /sub\/more: not listed/
+    ]) {
+      assert.match(refused.stderr, line)
+    }
+    const one = await cairn('put', join(tree, 'a.txt'), '--expect', `md5:${md5}`, '--json')
+    assert.equal(
+      [one.exit, (jsonLines(one.stdout)[0] as { error: { code: string } }).error.code],
+      [7, 'DIGEST_MISMATCH']
+    )
+    assert.is((await cairn('pin', 'ls', '--json')).stdout, before)
+    assert.match(before, new RegExp(cid))
+    assert.is((await cairn('put', tree, '--expect', 'crc:00')).exit, 2)
+    assert.is((await cairn('put', tree, '--expect', '@nowhere')).exit, 4)
+  })
+})
 
 checks('stat shows the four digests and the copies, find finds by any of them', async () => {
   await inScope(async ({ folder, cairn, put }) => {
@@ -118,7 +112,7 @@ checks('stat shows the four digests and the copies, find finds by any of them', 
   })
 })
 
-checks('verify compares a path with a CID: the same, or what differs with exit code 7', async () => {
+checks('verify reports a match, or the differences with exit code 7', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const tree = join(folder, 'tree')
     await symlink('a.txt', join(tree, 'link'))
@@ -144,9 +138,9 @@ checks('verify compares a path with a CID: the same, or what differs with exit c
   })
 })
 
-checks('get --check finds what the disk changed, and names it', async () => {
+checks('get --check reports files that changed on disk', async () => {
   await inScope(async ({ folder, cairn, put, node }) => {
-    // digests of other bytes, as if the disk had changed them after: the record is what it is checked by
+    // Store the digests of other bytes, to simulate later corruption on disk.
     const cid = await put(join(folder, 'tree', 'a.txt'), '--digests', 'none')
     const text = `# cairn-digests 1\n# ${cid} 1\nMD5 (a.txt) = ${'0'.repeat(32)}\n`
     await writeFile(join(folder, 'record'), text)

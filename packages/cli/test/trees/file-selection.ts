@@ -1,5 +1,5 @@
 // limit: 120 s
-/** What `put` and `get` make of the files that people have, against one real node. */
+/** `put` and `get` with unreadable, sparse and special files, against one real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFile, chmod, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
@@ -12,10 +12,10 @@ import { FILES, inScope } from '../support/scope.ts'
 
 const MIB = 1024 * 1024
 const taken = suite('taken')
-/** Files that say that they are empty, and are not: the only ones that root can't read. */
+/** Files that report a size of 0 but have content: the only ones that fail to read even as root. */
 const UNREADABLE = '/proc/sys/kernel/random'
 
-taken('what can not be read costs itself and exit code 10, or with --strict the put', async () => {
+taken('an unreadable file is skipped with exit code 10, or fails the put with --strict', async () => {
   if ((await readdir(UNREADABLE).catch(() => [])).length === 0)
     return console.log(`SKIPPED: no ${UNREADABLE}`)
   await inScope(async ({ cairn }) => {
@@ -38,7 +38,7 @@ taken('what can not be read costs itself and exit code 10, or with --strict the 
   })
 })
 
-taken('a sparse file takes no room for its holes, in the network or when it is back', async () => {
+taken('the holes of a sparse file take no space, stored or restored', async () => {
   await inScope(async ({ folder, cairn, put, node }) => {
     const [path, back] = [join(folder, 'disk.img'), join(folder, 'back.img')]
     await writeFile(path, 'start')
@@ -53,7 +53,7 @@ taken('a sparse file takes no room for its holes, in the network or when it is b
   })
 })
 
-taken('Ctrl-C in a put says that the same command goes on', async () => {
+taken('Ctrl-C during a put explains how to resume', async () => {
   await inScope(async ({ folder, url, node }) => {
     const args = [COMMAND, 'put', '-', '--home', join(folder, 'home'), '--node', url]
     const child = spawn(process.execPath, args, {
@@ -69,7 +69,7 @@ taken('Ctrl-C in a put says that the same command goes on', async () => {
   })
 })
 
-taken('modes come back with --preserve, and one line tells who put without it', async () => {
+taken('--preserve restores modes, and a put without it warns', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const tree = join(folder, 'tree')
     for (const name of ['a.txt', 'empty']) await chmod(join(tree, name), 0o700)
@@ -84,32 +84,29 @@ taken('modes come back with --preserve, and one line tells who put without it', 
   })
 })
 
-taken(
-  'a file goes into a directory that is there, a name comes back as itself, and so does an end',
-  async () => {
-    await inScope(async ({ folder, cairn, put }) => {
-      const cid = await put(join(folder, 'tree'), '--name', 'papers')
-      const into = join(folder, 'into')
-      await mkdir(into)
-      for (const what of [`${cid}/a.txt`, 'papers/sub/big']) {
-        const got = await cairn('get', what, '-o', into)
-        assert.is(got.exit, 0, got.stderr)
-      }
-      assert.equal(await readdir(into), ['a.txt', 'big'])
-      assert.is((await cairn('cat', 'papers/sub/big', '--range', '-4')).stdout, 'bigb')
-      const before = process.cwd()
-      process.chdir(into)
-      try {
-        assert.is((await cairn('get', 'papers')).exit, 0)
-        assert.equal(await readFile(join(into, 'papers/a.txt')), FILES['a.txt'])
-      } finally {
-        process.chdir(before)
-      }
-    })
-  }
-)
+taken('get writes into an existing directory, and restores by name and by range', async () => {
+  await inScope(async ({ folder, cairn, put }) => {
+    const cid = await put(join(folder, 'tree'), '--name', 'papers')
+    const into = join(folder, 'into')
+    await mkdir(into)
+    for (const what of [`${cid}/a.txt`, 'papers/sub/big']) {
+      const got = await cairn('get', what, '-o', into)
+      assert.is(got.exit, 0, got.stderr)
+    }
+    assert.equal(await readdir(into), ['a.txt', 'big'])
+    assert.is((await cairn('cat', 'papers/sub/big', '--range', '-4')).stdout, 'bigb')
+    const before = process.cwd()
+    process.chdir(into)
+    try {
+      assert.is((await cairn('get', 'papers')).exit, 0)
+      assert.equal(await readFile(join(into, 'papers/a.txt')), FILES['a.txt'])
+    } finally {
+      process.chdir(before)
+    }
+  })
+})
 
-taken('a list of checksums from Windows is one, and what is excluded is not in it', async () => {
+taken('a checksum file from Windows is accepted, and excluded files are not expected', async () => {
   await inScope(async ({ folder, put }) => {
     const lines = ['a.txt', 'sub/big'].map(async (path) => {
       const { sha256 = '' } = await digestsOf([FILES[path] as Buffer])

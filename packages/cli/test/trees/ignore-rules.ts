@@ -1,4 +1,4 @@
-/** Against git, which decides what such a file means. */
+/** Ignore rules, checked against git as the reference. */
 import { execFile } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -79,7 +79,7 @@ ignored('patterns of nested files mean what they mean to git', async () => {
   })
 })
 
-ignored('the command line goes before the files, which editors save as they like', async () => {
+ignored('the command line overrides ignore files in any encoding', async () => {
   await inTempFolder(async (folder) => {
     await write(folder, { 'a.log': '', 'b.txt': '', grün: '' })
     assert.equal(await taken(folder, ['*.log', '*.txt', '!b.txt']), ['b.txt', 'grün'])
@@ -91,7 +91,7 @@ ignored('the command line goes before the files, which editors save as they like
   })
 })
 
-ignored('a name is left out however its accents are composed', async () => {
+ignored('a name is ignored in any Unicode normalisation form', async () => {
   const [one, two] = ['\u00e9t\u00e9', 'e\u0301te\u0301']
   for (const [name, pattern] of [
     [one, two],
