@@ -49,7 +49,10 @@ async function share(session: Session, what: string, command: Command): Promise<
   if (files === undefined)
     out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')
   else if (/^http:\/\/(127\.|localhost|\[::1\])/.test(server))
-    out.note('Only this machine can open it. For others: cairn start --files 0.0.0.0:7490')
+    out.note(
+      'Only this machine can open it. For others, set files = "0.0.0.0:7490" in cairn.toml and restart.\n' +
+        'That also lets anyone who reaches the port read all unencrypted data.'
+    )
 }
 
 /** Replaces a wildcard host with an external address of this machine. */

@@ -42,6 +42,9 @@ export function selectFiles({
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   let modes = 0
+  let hardLinks = 0
+  let foreignOwners = 0
+  const uid = process.getuid?.()
   const onUnread = (path: string, { message }: Error): void => {
     if (unread.length < UNREAD_MAX)
       unread.push({ path, why: message.replace(`${path}: `, '').replace(`${path} `, '') })
@@ -56,6 +59,8 @@ export function selectFiles({
       },
       onRead(_path, stats) {
         if (hasModeOfItsOwn(stats)) modes++
+        if (stats.nlink > 1n) hardLinks++
+        if (uid !== undefined && stats.uid !== BigInt(uid)) foreignOwners++
       },
       ...(strict ? {} : { onUnread })
     },
@@ -66,6 +71,14 @@ export function selectFiles({
         out.note(
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
         )
+      }
+      if (preserve && hardLinks > 0) {
+        out.note(
+          `hard links are not stored: ${plural(hardLinks, 'file')} will be restored as separate copies`
+        )
+      }
+      if (preserve && foreignOwners > 0) {
+        out.note(`owners are not stored: ${plural(foreignOwners, 'file')} will belong to the restoring user`)
       }
       if (unread.length > 0) out.warn(unreadText(unread))
     }

@@ -2,7 +2,17 @@
 /** `put` and `get` with unreadable, sparse and special files, against one real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFile, chmod, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
+import {
+  appendFile,
+  chmod,
+  link,
+  mkdir,
+  readdir,
+  readFile,
+  stat,
+  truncate,
+  writeFile
+} from 'node:fs/promises'
 import { join } from 'node:path'
 import { digestsOf } from '@cairn/blocks'
 import { suite } from 'uvu'
@@ -116,6 +126,14 @@ taken('a checksum file from Windows is accepted, and excluded files are not expe
     await writeFile(sums, Buffer.from(`\ufeff\r\n${(await Promise.all(lines)).join('\r\n')}\r\n`, 'utf16le'))
     await writeFile(join(folder, 'tree/.cairnignore'), 'empty\r\nnew*\r\n')
     await put(join(folder, 'tree'), '--expect', `@${sums}`, '--exclude', 'back*')
+  })
+})
+
+taken('--preserve reports hard links, which it cannot store', async () => {
+  await inScope(async ({ cairn, folder }) => {
+    await link(join(folder, 'tree/a.txt'), join(folder, 'tree/same'))
+    const { stderr } = await cairn('put', join(folder, 'tree'), '--preserve')
+    assert.match(stderr, 'hard links are not stored: 2 files')
   })
 })
 
