@@ -119,6 +119,9 @@ importers:
       '@cairn/core':
         specifier: workspace:*
         version: link:../core
+      '@noble/curves':
+        specifier: 2.4.0
+        version: 2.4.0
       '@scure/bip39':
         specifier: 2.4.0
         version: 2.4.0

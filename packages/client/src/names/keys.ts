@@ -1,6 +1,7 @@
 /**
- * Keys that sign refs, kept by the application: Ed25519 (RFC 8032) by Web Crypto, so that browsers have them
- * too. A key's id is the libp2p peer id of its public half; the secret half never goes to a node.
+ * Keys that sign refs, kept by the application: Ed25519 (RFC 8032) by Web Crypto, or in JavaScript on pages
+ * served over plain HTTP, which have no `crypto.subtle`. A key's id is the libp2p peer id of its public
+ * half; the secret half never goes to a node.
  */
 import { CairnError, equalBytes, type PeerId, type RefRecord } from '@cairn/core'
 import { base58btc } from 'multiformats/bases/base58'
@@ -25,6 +26,7 @@ export type RefRank = Pick<RefRecord, 'epoch' | 'sequence'>
 
 const SEED_BYTES = 32
 const PUBLIC_BYTES = 32
+const SIGNATURE_BYTES = 64
 /** What stands before a seed in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = Uint8Array.from([48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 112, 4, 34, 4, 32])
 /** What stands before a public key in a peer id: an identity multihash of a protobuf that says Ed25519. */
@@ -39,19 +41,27 @@ export function newSeed(): Uint8Array {
 /** The key of a seed of 32 bytes. @throws RangeError */
 export async function refKey(seed: Uint8Array): Promise<RefKey> {
   if (seed.length !== SEED_BYTES) throw new RangeError(`a seed has ${SEED_BYTES} bytes, not ${seed.length}`)
-  const { secret, publicKey } = await halves(seed)
-  return {
-    id: peerIdOf(publicKey),
-    sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', secret, bytes as BufferSource))
-  }
+  const { sign, publicKey } = await keyPair(seed)
+  return { id: peerIdOf(publicKey), sign }
 }
 
-async function halves(seed: Uint8Array): Promise<{ secret: CryptoKey; publicKey: Uint8Array }> {
+/** Loaded only where Web Crypto is missing. */
+const fallback = async () => (await import('@noble/curves/ed25519.js')).ed25519
+
+async function keyPair(seed: Uint8Array): Promise<{ sign: RefKey['sign']; publicKey: Uint8Array }> {
+  if (crypto.subtle === undefined) {
+    const ed25519 = await fallback()
+    const secret = Uint8Array.from(seed)
+    return { sign: async (bytes) => ed25519.sign(bytes, secret), publicKey: ed25519.getPublicKey(secret) }
+  }
   const der = new Uint8Array([...PKCS8_PREFIX, ...seed])
   const secret = await crypto.subtle.importKey('pkcs8', der, 'Ed25519', true, ['sign'])
   const { x = '' } = await crypto.subtle.exportKey('jwk', secret)
   const text = atob(x.replaceAll('-', '+').replaceAll('_', '/'))
-  return { secret, publicKey: Uint8Array.from(text, (char) => char.charCodeAt(0)) }
+  return {
+    sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', secret, bytes as BufferSource)),
+    publicKey: Uint8Array.from(text, (char) => char.charCodeAt(0))
+  }
 }
 
 function peerIdOf(publicKey: Uint8Array): PeerId {
@@ -60,7 +70,7 @@ function peerIdOf(publicKey: Uint8Array): PeerId {
 
 /** The key as libp2p writes one: any libp2p tool reads it. */
 export async function exportKey(seed: Uint8Array): Promise<Uint8Array> {
-  const { publicKey } = await halves(seed)
+  const { publicKey } = await keyPair(seed)
   return new Uint8Array([...SECRET_PREFIX, ...seed, ...publicKey])
 }
 
@@ -82,6 +92,11 @@ const imported = new Map<PeerId, Promise<CryptoKey | undefined>>()
 
 /** Whether a signature is an owner's or a voter's. */
 export async function verifies(peer: PeerId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
+  if (crypto.subtle === undefined) {
+    const publicKey = publicOf(peer)
+    if (publicKey === undefined || signature.length !== SIGNATURE_BYTES) return false
+    return (await fallback()).verify(signature, bytes, publicKey, { zip215: false })
+  }
   const key = imported.get(peer) ?? importKeyOf(peer)
   imported.set(peer, key)
   if (imported.size > IMPORTED_MAX) imported.delete(imported.keys().next().value as PeerId)
