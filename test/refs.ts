@@ -155,10 +155,7 @@ refs(
       assert.is((await client.refs.get('site', { latest: true })).metadata.round, round)
       await met(left)
       const renewed = await client.refs.set('site', 'same', { ifSequence: sequence++ })
-      assert.not(
-        renewed.electorate.some(({ peer }) => peer === victim.id),
-        'the dead vote no more'
-      )
+      assert.is(renewed.electorate.length, 5, 'a dead voter stays while no other node can replace it')
     }
   })
 )

@@ -122,6 +122,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-kept':
     case 'ref-tidied':
     case 'ref-clock':
+    case 'ref-forget-nodes':
       return onRefEvent(core.refs, refScene(core, dataMs), event)
     case 'mirror':
     case 'mirror-hold':

@@ -24,6 +24,7 @@ import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { placeMember, vacancyDeadline, vacatePlaces } from './placement/holders.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
+import { updateRoster } from './refs/roster.ts'
 import { livingCarriers } from './refs/table.ts'
 import { type Missing, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
@@ -87,6 +88,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   if (core.placed !== ownMember(core.membership)) {
     core.placed = ownMember(core.membership)
     placeMember(core.holders, core.placed, dataMs)
+    if (core.refs.roster !== undefined) updateRoster(core.refs.roster, core.placed)
   }
   if (core.rounds !== undefined) {
     const { vouched } = core.rounds.seats
@@ -157,6 +159,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (member.id === core.self) return []
   if (core.rounds !== undefined) meetMember(core.rounds, member, dataMs)
   placeMember(core.holders, member, dataMs)
+  if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
   const audit = auditMember(core.auditing, member.id, isLiving(member.state))
   if (isLiving(member.state)) {
     if (core.lives.get(member.id) !== member.incarnation) reconcileRestart(core.reconciler, member.id)

@@ -12,6 +12,7 @@ import { createMirrorDirectory } from './mirrors/discovery.ts'
 import { createMirrors } from './mirrors/mirrors.ts'
 import { createHolders, placeMember } from './placement/holders.ts'
 import { createRefs } from './refs/refs.ts'
+import { updateRoster } from './refs/roster.ts'
 import { createSurveys } from './safety/survey.ts'
 import { seatingFor } from './seats/rounds.ts'
 import { createRounds } from './seats/state.ts'
@@ -46,6 +47,10 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   placeMember(holders, placed, nowMs)
   const reconciler = createReconciler(id, config, crypto.sha256, nowMs)
   const { tokens } = reconciler.listings
+  const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
+  const hasRoster = !isPublic && options.refs?.shared !== undefined
+  const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
+  if (refs.roster !== undefined) updateRoster(refs.roster, placed)
   return {
     self: id,
     config,
@@ -56,11 +61,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     reconciler,
     surveys: createSurveys(id, tokens),
     freeing: createGc(id, life, config),
-    refs: createRefs(
-      options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] },
-      { self: id, crypto, replicas: config.replicas },
-      nowMs
-    ),
+    refs,
     auditing: createAuditing(
       { self: id, network, crypto, random, tokens, intervalMs: config.auditIntervalMs },
       nowMs

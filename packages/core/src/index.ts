@@ -79,6 +79,7 @@ export {
 export * from './placement/placement.ts'
 export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
+export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions } from './refs/refs.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
@@ -97,6 +98,8 @@ export {
 export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { doubtOf, isPlaced } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
+export { noQuorum, refFailure } from './refs/rules/errors.ts'
+export { RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
 export * from './refs/rules/name.ts'
 export {
   adoptedUploads,
@@ -131,8 +134,7 @@ export {
   type RefNews,
   type RefResult,
   type RefStep,
-  type RefWriter,
-  refFailure
+  type RefWriter
 } from './refs/rules/writer.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export { checkRefState, joinStates, livingSlotCarriers, recordsInState } from './refs/table.ts'

@@ -1,4 +1,5 @@
 /** Read-only views that each core module gets of the others, so that modules need not import each other. */
+
 import type { PeerId } from './base/block.ts'
 import { isLiving } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
@@ -7,6 +8,7 @@ import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorScene } from './mirrors/mirrors.ts'
 import { livingMembers } from './placement/holders.ts'
+import { restoreRoster, withRoster } from './refs/roster.ts'
 import type { RefScene } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
 import { atRiskPlaces, type Tally, tally } from './safety/replica-count.ts'
@@ -104,10 +106,11 @@ export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | un
 
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
-  { rounds, self }: Core,
+  { rounds, self, refs }: Core,
   action: CoreAction & { type: 'keep' },
   nowMs: number
 ): CoreAction {
+  if (refs.roster !== undefined) return { ...action, members: withRoster(refs.roster, self, action.members) }
   if (rounds === undefined) return action
   const seats = new Map(keptSeats(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
   const away = new Map(absences(rounds.lapses.leases, nowMs).map((one) => [one.id, one]))
@@ -120,10 +123,11 @@ export function withSeats(
 
 /** Restores the persisted seats, and returns the members to dial. */
 export function restorePersisted(
-  { rounds, self }: Core,
+  { rounds, self, refs: { roster } }: Core,
   { members }: CoreEvent & { type: 'remember' },
   nowMs: number
 ): KeptMember[] {
+  if (roster !== undefined) restoreRoster(roster, members, roster.nodes.get(self)?.weight ?? 1)
   if (rounds === undefined) return [...members]
   const seats = members.map(({ id, knownMs = 0, range }) => ({ id, knownMs, range }))
   const away = members.flatMap(({ id, awayMs, tookPartMs = 0 }) => {

@@ -36,6 +36,7 @@ import { sealerOf } from './home/seal.ts'
 import { clientInside } from './in-process/client.ts'
 import { nameBrought } from './names/inline-create.ts'
 import { createPins, type Pins } from './names/pins.ts'
+import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/refs.ts'
 import { usageOf } from './names/usage.ts'
 import { knownPeers } from './shell/known-peers.ts'
@@ -177,7 +178,7 @@ function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
 function refsFace(shell: Shell): CairnNode['refs'] {
   const { refs } = shell
   return {
-    get: refs.get,
+    get: (ref, options) => readConfirmingAbsence(shell, ref, options),
     async set(name, asked, owner = shell.id, { onProgress, brought } = {}) {
       refuseCid(name, asked)
       const by = signerOf(shell, owner)

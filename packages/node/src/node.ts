@@ -197,6 +197,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
   serveForget(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)
+  shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members })
   shell.dispatch({ type: 'join', addresses })
   await takePart(shell, ending)

@@ -57,8 +57,8 @@ export async function readOf(
     return await read(scene, { owner, name }, options)
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND') || shared === undefined || shared === owner) throw error
-    return await read(scene, { owner: shared, name }, options).catch(() => {
-      throw error
+    return await read(scene, { owner: shared, name }, options).catch((second: unknown) => {
+      throw CairnError.is(second, 'NOT_FOUND') ? error : second
     })
   }
 }

@@ -20,6 +20,9 @@ export interface KeptMember {
   /** The same of one that is offline: for how long it took part, and for how long it has been offline, ms. */
   tookPartMs?: number | undefined
   awayMs?: number | undefined
+  /** In a private network: its placement weight and zone, which decide the first voters of names. */
+  weight?: number | undefined
+  zone?: string | undefined
 }
 
 export type MembershipAction =

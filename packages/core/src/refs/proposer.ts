@@ -2,8 +2,10 @@
  * Updates that callers here have begun. They are sent until a majority of each group has voted, or no longer
  * can, and are on disk here before their callers are told. Also renews refs of which a voter is gone.
  */
+
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
+import { needsReconfiguration } from './configuration.ts'
 import type { RefMessage } from './messages.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, recordsOf, writeEntry } from './rules/entry.ts'
@@ -145,8 +147,9 @@ function tellCarriers(refs: Refs, { holders }: RefScene, id: string, but?: PeerI
 /** Refs that need new voters because more members could vote, and that this member is responsible for. */
 export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] {
   const { table, updates, settled } = refs
-  const versions = { table: table.version, view: holders.version }
-  if (settled?.table === versions.table && settled.view === versions.view) return []
+  const versions = { table: table.version, view: holders.version, roster: refs.roster?.version ?? 0 }
+  const isSameView = settled?.view === versions.view && settled.roster === versions.roster
+  if (isSameView && settled.table === versions.table) return []
   const busy = new Set([...updates.values()].map(({ record }) => record.id))
   const actions: RefAction[] = []
   let isSettled = busy.size === 0
@@ -169,13 +172,19 @@ export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] 
   return actions
 }
 
-function isDue({ table, upkeep }: Refs, holders: Holders, record: RefRecord): boolean {
+function isDue({ table, upkeep, roster }: Refs, holders: Holders, record: RefRecord): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
   if (root === undefined || (owner !== table.self && owner !== upkeep.shared)) return false
   const isPin = owner !== table.self && metadata.some(({ key }) => key === PIN_MARK)
   // There may be thousands of pins. None is renewed for a restart, or if that would begin its lifetime again.
   if (isPin && lifetimeMs > 0) return false
-  if (standsAlone(record) !== undefined || !mayHaveMoreVoters(holders, record, isPin)) return false
+  if (standsAlone(record) !== undefined) return false
+  // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
+  const isNeeded =
+    roster === undefined || lifetimeMs > 0 || metadata.some(({ key }) => key === PIN_MARK)
+      ? mayHaveMoreVoters(holders, record, isPin)
+      : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
+  if (!isNeeded) return false
   return owner === table.self || livingSlotCarriers(table, holders, id)[0] === table.self
 }
 
@@ -198,7 +207,9 @@ export function onUpdateKept(
   if (update === undefined) return []
   refs.updates.delete(request)
   refs.mine.delete(id)
-  const reason = update.early ? `${failed}; the change may still come about` : failed
+  const reason = update.early
+    ? `${failed}; the outcome is unknown, and the update may still take effect`
+    : failed
   return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
 }
 

@@ -3,14 +3,17 @@
  * while. Reading the latest record, or drafting the next one, takes a majority of the voters: as many as make
  * one are asked, the nearest first, and all others as soon as one of them is late.
  */
+
 import type { PeerId } from '../base/block.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { type Holders, livingMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
+import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import type { RefMessage } from './messages.ts'
 import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { majorityOf, refId } from './rules/record.ts'
+import type { QuorumCount } from './rules/errors.ts'
+import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
 import { askAgainAt, LOOK_AGAIN_MS, PATIENCE_MS } from './rules/update.ts'
 import { type QuorumRead, type RefAction, type RefEvent, type RefScene, type Refs, take } from './state.ts'
 import {
@@ -79,8 +82,18 @@ export function draft(refs: Refs, scene: RefScene, event: RefEvent & { type: 're
 
 function drafted(refs: Refs, { holders }: RefScene, entry: RefEntry, want: RefWant): Draft {
   const { network, replicas } = refs.table
-  const before = entry.best?.record.electorate
-  const electorate = (copies: number) => electorateOf(holders, entry.id, copies, before)
+  const { roster } = refs
+  const { id, best, rivals } = entry
+  const before = best?.record.electorate
+  const isPin = (want.metadata ?? best?.record.metadata ?? []).some(({ key }) => key === PIN_MARK)
+  const electorate = (copies: number): PeerId[] => {
+    if (roster === undefined || isPin || want.anew === true) return electorateOf(holders, id, copies, before)
+    const most = Math.max(copies, replicas)
+    if (want.recover === true) return nextConfiguration({ holders, roster }, id, most, [])
+    const current = before ?? rivals[0]?.record.electorate
+    if (current === undefined) return firstConfiguration(roster, id, most)
+    return nextConfiguration({ holders, roster }, id, most, current)
+  }
   return draftRef(entry, want, { network, replicas, electorate })
 }
 
@@ -113,7 +126,8 @@ function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const should = livingCarriers(refs.table, holders, id)
   if (isAbsent(refs, open)) {
     const living = new Set(livingMembers(holders))
-    should.push(...firstVoters(refs.table, holders, id).filter((peer) => living.has(peer)))
+    const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
+    should.push(...first.filter((peer) => living.has(peer) && peer !== refs.table.self))
   }
   const others = [...new Set(should)].filter((peer) => !asked.has(peer))
   const next = fewest(refs, scene, open, others) ?? others
@@ -196,8 +210,32 @@ export function onTold(
 }
 
 /** Whether this asks for the latest of a ref of which nothing is known. */
-function isAbsent({ table }: Refs, { id, latest, want }: QuorumRead): boolean {
-  return latest && want === undefined && knownRef(table, id)?.entry.best === undefined
+function isAbsent({ table, roster }: Refs, { id, latest, want }: QuorumRead): boolean {
+  const isExempt = want !== undefined && (roster === undefined || want.anew === true || want.recover === true)
+  return latest && !isExempt && knownRef(table, id)?.entry.best === undefined
+}
+
+/** The voters on the name's first record, online or not. Undefined in a public network. */
+function rosterVoters({ roster, table }: Refs, id: string): readonly PeerId[] | undefined {
+  return roster && firstConfiguration(roster, id, table.replicas)
+}
+
+/** Whether too few nodes of the slot are silent to have committed a first record with max(3, N) voters. */
+function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, { id, heard }: QuorumRead): boolean {
+  const voters = firstVoters(table, holders, id)
+  const silent = voters.filter((peer) => !heard.has(peer)).length
+  return silent < majorityOf(voters.slice(0, copiesOf(table, undefined)))
+}
+
+/**
+ * Online voters and all voters of a name as this node sees them, for error messages. For an unknown name
+ * these are the voters on its first record.
+ */
+export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
+  const known = knownRef(refs.table, id)?.entry.best?.record.electorate
+  const voters = known ?? rosterVoters(refs, id) ?? slotCarriers(refs.table, holders, id)
+  const online = voters.filter((peer) => holders.standing.get(peer)?.living === true).length
+  return { online, voters: voters.length, isKnown: known !== undefined }
 }
 
 /**
@@ -207,11 +245,12 @@ function isAbsent({ table }: Refs, { id, latest, want }: QuorumRead): boolean {
  */
 function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   const { id, heard } = open
-  const { holders, apart } = scene
   if (isAbsent(refs, open)) {
-    const voters = firstVoters(refs.table, holders, id)
-    const silent = voters.filter((peer) => !heard.has(peer)).length
-    return !apart && silent < majorityOf(voters.slice(0, copiesOf(refs.table, undefined)))
+    if (scene.apart) return false
+    const voters = rosterVoters(refs, id)
+    if (voters === undefined) return excludesSmallQuorum(refs, scene, open)
+    const answered = voters.filter((peer) => peer === refs.table.self || heard.has(peer))
+    return answered.length >= majorityOf(voters)
   }
   const group = votersNow(refs, scene, id)
   return group.filter((peer) => heard.has(peer)).length >= majorityOf(group)
@@ -219,12 +258,14 @@ function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
 
 function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, asked, heard } = open
-  if (mayWait && scene.young && isAbsent(refs, open)) return []
+  if (mayWait && scene.young && open.want === undefined && isAbsent(refs, open)) return []
   const quorum = isQuorum(refs, scene, open)
   const all = [...asked.keys()].every((peer) => heard.has(peer))
   const held = knownRef(refs.table, id)
   const found = held?.entry.best !== undefined && [...asked.keys()].some((peer) => heard.has(peer))
-  const isEnough = latest ? quorum : found && !mayBeBehind(held)
+  // Version 0.1.0 gave names fewer voters, so a bare majority does not cut short the wait for online nodes.
+  const isSure = quorum && (!isAbsent(refs, open) || excludesSmallQuorum(refs, scene, open))
+  const isEnough = latest ? isSure : found && !mayBeBehind(held)
   if (mayWait && !all && !isEnough) return []
   if (mayWait && isSplit(refs, open)) {
     const more = open.widenAtMs === undefined ? [] : widen(refs, scene, open)

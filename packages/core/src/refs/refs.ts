@@ -19,6 +19,7 @@ import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick
 import type { RefMessage } from './messages.ts'
 import { advance, onRefused, onUpdateKept, onVote, propose, renewals } from './proposer.ts'
 import { draft, gatherTick, onTold, read } from './quorum-read.ts'
+import { createNodeRoster, removeFromRoster } from './roster.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
 import { type KnownRef, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
@@ -54,6 +55,8 @@ export interface RefOptions {
   lost?: readonly string[]
   /** The key that all members share, if there is one. It ends the claims of all refs, and owns the pins. */
   shared?: PeerId | undefined
+  /** Whether this is a private network, whose nodes stay on a roster until they leave or are forgotten. */
+  hasRoster?: boolean
 }
 
 export function createRefs(
@@ -65,6 +68,7 @@ export function createRefs(
     table: createRefTable({ ...table, network: options.network }),
     spread: createAntiEntropy(nowMs),
     upkeep: createRefGc(options.shared, nowMs),
+    roster: options.hasRoster === true ? createNodeRoster() : undefined,
     boot: options.boot,
     start: options.start,
     startedMs: nowMs,
@@ -109,6 +113,12 @@ export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAct
       return kept(refs, scene, event)
     case 'ref-tidied':
       onTidied(refs.upkeep, event, scene.nowMs)
+      return []
+    case 'ref-forget-nodes':
+      for (const id of event.ids) {
+        const isOnline = scene.holders.standing.get(id)?.living === true
+        if (refs.roster !== undefined && !isOnline) removeFromRoster(refs.roster, id)
+      }
       return []
     case 'ref-clock':
       setClock(refs.upkeep, event.atMs, scene.nowMs)

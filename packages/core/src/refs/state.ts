@@ -11,9 +11,10 @@ import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
 import type { RefGc, Tidied, UpkeepAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
+import type { NodeRoster } from './roster.ts'
 import type { Proposal } from './rules/ballot.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
-import type { KnownRef, RefEntry, RefEntryBytes } from './rules/entry.ts'
+import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import type { Proof } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
@@ -53,6 +54,8 @@ export type RefEvent =
   | ({ type: 'ref-tidied' } & Tidied)
   /** The time of day, said every now and then. */
   | { type: 'ref-clock'; atMs: number }
+  /** An operator has declared these nodes lost for good. Names stop waiting for them. */
+  | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
 
 export type RefAction =
   | SpreadAction
@@ -108,6 +111,8 @@ export interface Waiting {
 
 export interface Refs {
   readonly table: RefTable
+  /** Undefined in a public network, where nodes come and go without notice. */
+  readonly roster: NodeRoster | undefined
   readonly spread: AntiEntropy
   readonly upkeep: RefGc
   /** The number of this start. The next one has a higher one. */
@@ -133,7 +138,7 @@ export interface Refs {
   /** Refs whose voters could not be replaced yet, when the next try is, and how long to wait after it. */
   readonly renewals: Map<string, { atMs: number; waitMs: number }>
   /** In these versions of the table and of the holders no ref was to be renewed. */
-  settled: { table: number; view: number } | undefined
+  settled: { table: number; view: number; roster: number } | undefined
 }
 
 /** What a step needs to know besides the refs. */
@@ -192,7 +197,7 @@ export function take(refs: Refs, scene: RefScene, id: string, told: RefEntryByte
   if (told.records.length === 0) return []
   const { table } = refs
   const held = holdRef(table, id, false)
-  return takeRecords(refs, scene, held, readTold(table, told))
+  return takeRecords(refs, scene, held, readPeerEntry(refs, told))
 }
 
 /** Takes records, and has them written to disk. */
@@ -230,7 +235,7 @@ export function takeUnasked(
   after: AfterKept | undefined
 ): RefAction[] {
   const { table } = refs
-  const records = readTold(table, told)
+  const records = readPeerEntry(refs, told)
   const id = records[0]?.record.id
   if (id === undefined) return []
   const known = knownRef(table, id) ?? holdRef(table, id, false)
@@ -241,4 +246,10 @@ export function takeUnasked(
   if (after !== undefined) return [...taken, ...keep(refs, held, after)]
   if (!wasCarried) keepSoon(refs, scene, held)
   return taken
+}
+
+/** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */
+function readPeerEntry({ table, roster }: Refs, entry: RefEntryBytes): KnownRef[] {
+  const records = readTold(table, entry)
+  return roster === undefined ? records : markForks(records)
 }

@@ -16,6 +16,7 @@ import {
   emptyEntry,
   entryDigest,
   type KnownRef,
+  markForks,
   mergeEntry,
   type RefEntry,
   type RefEntryBytes,
@@ -89,7 +90,7 @@ export function loadRef(table: RefTable, bytes: Uint8Array): void {
 
 function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'>): HeldRef {
   const state = decode(refStateCodec, bytes)
-  const records = readEntry(state.entry, table.network, table.crypto)
+  const records = markForks(readEntry(state.entry, table.network, table.crypto))
   const [first] = records
   if (state.version !== REF_STATE_VERSION || first === undefined) {
     throw new CairnError('BAD_MESSAGE', 'refused ref: its file holds no record')

@@ -50,13 +50,16 @@ export function serveForget(shell: Shell): void {
 
 async function forgetHere(shell: Shell, member: Member): Promise<void> {
   await shell.home.forgotten.add(member)
+  shell.dispatch({ type: 'ref-forget-nodes', ids: [member.id] })
 }
 
-function allNodes({ core: { membership }, nameOf }: Shell): Member[] {
+function allNodes({ core: { membership, refs }, nameOf }: Shell): Member[] {
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
-  const remembered = missedMembers(membership)
-    .filter(({ id }) => !membership.table.known.has(id))
-    .map(({ id, addresses }): Member => ({ ...unknown, id, addresses, name: nameOf(id), state: 'dead' }))
+  // The roster also has nodes that membership has expired. Names wait for them until they are forgotten.
+  const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
+  const remembered = [...new Set([...missed.keys(), ...(refs.roster?.nodes.keys() ?? [])])]
+    .filter((id) => id !== membership.self && !membership.table.known.has(id))
+    .map((id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' }))
   return [...members(membership), ...remembered]
 }

@@ -119,7 +119,7 @@ export function titleOf(name: string): string {
 
 function remedy({ name, problem }: RefProblem): string {
   const argument = refNameArgument(name)
-  return problem === 'fork' ? `cairn ref log ${argument}` : `cairn ref recover ${argument} --yes`
+  return problem === 'fork' ? `cairn ref resolve ${argument}` : `cairn ref recover ${argument} --yes`
 }
 
 /** `no quorum for photos, the S3 keys; unresolved fork in backups` */

@@ -14,6 +14,7 @@ export interface Forgotten {
   add(member: ForgottenMember): Promise<void>
   /** Call when a node is online again, so that its next failure is reported. */
   remove(id: Member['id']): Promise<void>
+  ids(): Member['id'][]
   has(member: Pick<Member, 'id' | 'state'>): boolean
 }
 
@@ -37,6 +38,7 @@ export function createForgotten(
   return {
     add: ({ id, incarnation }) => update(id, [{ id, incarnation }]),
     remove: async (id) => (isListed(id) ? update(id, []) : undefined),
+    ids: () => members.map(({ id }) => id),
     has: ({ id, state }) => (state === 'dead' || state === 'left') && isListed(id)
   }
 }

@@ -66,7 +66,9 @@ const membersFile = z.object({
       knownMs: z.number().optional(),
       range: z.string().optional(),
       tookPartMs: z.number().optional(),
-      awayMs: z.number().optional()
+      awayMs: z.number().optional(),
+      weight: z.number().optional(),
+      zone: z.string().optional()
     })
   )
 })
@@ -123,6 +125,9 @@ export interface KeptMember {
   /** For a member that is away: how long it took part, and how long it has been away, ms. */
   tookPartMs?: number | undefined
   awayMs?: number | undefined
+  /** For a node of a private network: its placement weight and zone. */
+  weight?: number | undefined
+  zone?: string | undefined
 }
 
 /** What whoever serves a node over HTTP writes down, so that commands find it. */

@@ -10,8 +10,10 @@ import {
   checkRefName,
   fromRefName,
   newRefWriter,
+  noQuorum,
   onRefWriter,
   type PeerId,
+  quorumCount,
   type RefAction,
   type RefEvent,
   type RefRecord,
@@ -166,7 +168,7 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
   const own = ref.owner === state.shell().id
   for (let splits = 0, isDecided = false; ; ) {
     const { entry, quorum, begun } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
-    if (latest && !quorum) throw unheard(ref.name)
+    if (latest && !quorum) throw unreadable(state.shell(), ref)
     const [one, more] = begun
     // What was begun after a decision was not acknowledged before this read.
     if (one === undefined || isDecided) return entry.best && viewOf(state.shell(), entry, quorum)
@@ -203,7 +205,7 @@ async function setRef(state: State, name: string, { asked, by, means }: Change):
   if (result.type === 'acknowledged') return updateOf(shell, result)
   if (result.type !== 'too-few') throw refFailure(name, result, rootText)
   const silent = result.silent.map((peer) => shell.nameOf(peer as PeerId))
-  throw refFailure(name, { ...result, silent }, rootText)
+  throw refFailure(name, { ...result, silent }, rootText, votersOnline(shell, want))
 }
 
 async function proposeRef(
@@ -295,7 +297,10 @@ async function letGo(
   record: RefRecord,
   { expired, onProgress }: { expired: boolean; onProgress?: RefMeans['onProgress'] }
 ): Promise<void> {
-  for (const one of toLetGo(nameClaimer(shell()), record, expired)) await ending.end(one, onProgress)
+  const forks = shell()
+    .core.refs.table.carried.get(record.id)
+    ?.entry.forks.map((fork) => fork.record)
+  for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) await ending.end(one, onProgress)
 }
 
 async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Promise<void> {
@@ -346,17 +351,24 @@ export function wantOf(owner: PeerId, name: string, asked: RefAsked): RefWant {
 }
 
 function split(name: string): CairnError {
-  return new CairnError('TOO_FEW_REPLICAS', `several changes of ${fromRefName(name)} were begun at once`, {
-    hint: 'without --latest the last that was acknowledged is told'
-  })
-}
-
-function unheard(name: string): CairnError {
   return new CairnError(
     'TOO_FEW_REPLICAS',
-    `too few of those who vote on ${fromRefName(name)} can be reached`,
+    `concurrent updates of ${fromRefName(name)} are not resolved yet`,
     {
-      hint: 'without --latest the last that is known is told'
+      hint: 'retry; a read without --latest returns the last acknowledged state'
     }
+  )
+}
+
+function votersOnline({ core, crypto }: Shell, ref: RefName) {
+  return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
+}
+
+function unreadable(shell: Shell, ref: RefName): CairnError {
+  const count = votersOnline(shell, ref)
+  return noQuorum(
+    ref.name,
+    count.isKnown ? 'its latest state is unknown' : 'cannot tell whether it exists',
+    count
   )
 }

@@ -54,11 +54,22 @@ export interface RefChaos {
   readonly worst: boolean
 }
 
-export function startRefChaos(seed: number, bug?: RefBug, worst = false): RefChaos {
+/** @param voters at most; the planted bugs and the worst case are built to defeat a majority of three */
+export function startRefChaos(
+  seed: number,
+  bug?: RefBug,
+  worst = false,
+  voters: 3 | 5 = worst || bug !== undefined ? 3 : 5
+): RefChaos {
   const random = seeded(seed * 104_729 + 7)
   const nodes = 4 + pick(random, 4)
   const link = pick(random, 2) === 0 ? LAN : LOSSY
-  const cluster = simulateCluster({ seed, nodes, link, config: { repairDelayMs: 3_000 } })
+  const cluster = simulateCluster({
+    seed,
+    nodes,
+    link,
+    config: { repairDelayMs: 3_000, replicas: (voters + 1) / 2 }
+  })
   const maps = { ops: [], signed: new Map(), acknowledged: new Set<string>(), misjudged: [], log: [] }
   const chaos: RefChaos = { cluster, random, ...maps, bug, worst, restored: false, write: setOne }
   cluster.refs.keepsLate = bug === 'keeps-late'

@@ -5,6 +5,7 @@
 
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { leases } from '../experiments/leases.ts'
+import { minorityCreation, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
 
 export interface Mutant {
@@ -23,14 +24,31 @@ export interface Mutant {
 }
 
 /** Each plays one seed, and gives what was broken. */
-export const EXPERIMENTS = { slander: byzantineGossip, leases, swarm: surviveSwarm } satisfies Record<
-  string,
-  (seed: number) => string | undefined
->
+export const EXPERIMENTS = {
+  slander: byzantineGossip,
+  leases,
+  swarm: surviveSwarm,
+  minorityCreation,
+  twoVotersLost
+} satisfies Record<string, (seed: number) => string | undefined>
 
 const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'dead nodes leave the roster',
+    experiment: 'minorityCreation',
+    file: 'core/src/refs/roster.ts',
+    find: "if (state === 'left') removeFromRoster",
+    put: "if (state === 'left' || state === 'dead') removeFromRoster"
+  },
+  {
+    name: 'a name has only N voters',
+    experiment: 'twoVotersLost',
+    file: 'core/src/refs/configuration.ts',
+    find: 'Math.min(most, 2 * replicas - 1)',
+    put: 'Math.min(most, replicas)'
+  },
   {
     name: 'a receipt before the sync',
     seed: 6,

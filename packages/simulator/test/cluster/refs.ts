@@ -104,8 +104,8 @@ refs(
   }
 )
 
-refs('with one of three voters gone updates go on, and the next electorate is whole', () => {
-  const cluster = five()
+refs('with one voter dead updates go on, and another node replaces it', () => {
+  const cluster = together(6)
   assert.is(set(cluster, 0, 1).type, 'acknowledged')
   const [first] = get(cluster, 0)
     .by.map((id) => Number(id.slice(5)))
@@ -148,6 +148,10 @@ const TEN = [...Array(10).keys()]
 /** Long enough for one alone to find all others dead, and to give their places away. */
 const CUT_OFF_MS = 90_000
 
+function forgetOthers(cluster: Cluster, node: number): void {
+  feed(cluster, node, { type: 'ref-forget-nodes', ids: TEN.filter((other) => other !== node).map(peerOf) })
+}
+
 refs(
   'an owner that is cut off goes on from what it acknowledged, and renews its voters when one dies',
   () => {
@@ -184,7 +188,7 @@ refs(
 )
 
 refs(
-  'a name begun anew by a member that was cut off is a fork, which all show, and that member follows',
+  'a name created again by a node that forgot all others is a fork, which every node keeps showing',
   () => {
     const cluster = together(TEN.length)
     for (let n = 1; n <= 3; n++) assert.is(set(cluster, 0, n).type, 'acknowledged')
@@ -193,6 +197,8 @@ refs(
     const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.carried.has(id)) as number
     partition(cluster.network, [[apart]])
     runTo(cluster, cluster.nowMs + CUT_OFF_MS)
+    assert.is(set(cluster, apart, 9).type, 'too-few')
+    forgetOthers(cluster, apart)
     assert.is(set(cluster, apart, 9).type, 'acknowledged', 'as the first of its name')
     heal(cluster.network)
     runTo(cluster, cluster.nowMs + 30_000)
@@ -203,7 +209,7 @@ refs(
     assert.is(set(cluster, apart, 4).type, 'acknowledged')
     assert.is(get(cluster, 0, true).sequence, 4)
     for (let n = 5; n <= 20; n++) set(cluster, 0, n)
-    assert.equal(get(cluster, 0).forks, [], 'while the record tells of that time')
+    assert.equal(get(cluster, 0).forks, [toHex(root(9))], 'beyond the history of the record')
   }
 )
 
@@ -215,7 +221,7 @@ refs('a member that was cut off while a name went on for long follows it too', (
   const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.carried.has(id)) as number
   partition(cluster.network, [[apart]])
   runTo(cluster, cluster.nowMs + CUT_OFF_MS)
-  assert.is(set(cluster, apart, 99).type, 'acknowledged')
+  assert.is(set(cluster, apart, 99).type, 'too-few')
   heal(cluster.network)
   runTo(cluster, cluster.nowMs + 30_000)
   assert.is(get(cluster, apart).sequence, 20)

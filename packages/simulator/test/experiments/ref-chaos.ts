@@ -91,7 +91,7 @@ checker('the checker finds a planted bug: forgets-votes', () => {
  * once, and only one of them comes back. Few random schedules have all of that.
  */
 function forgotten(bug?: RefBug): string[] {
-  const chaos = startRefChaos(1, bug)
+  const chaos = startRefChaos(1, bug, false, 3)
   const { cluster } = chaos
   cluster.network.link = LAN
   let acknowledged = 0

@@ -118,19 +118,25 @@ export function toGiveUp(
   const now = claimSequence(best)
   const left = noted.filter(({ root, sequence }) => sequence > now || isIn(kept, root))
   const roots = noted.filter((one) => !left.includes(one)).map(({ root }) => root)
-  const isOver = left.every(({ sequence }) => sequence <= now)
-  return { ends: { ...endOf(best), roots, except: keptTrees(best, by) }, left, isOver }
+  const isOver = forks.length === 0 && left.every(({ sequence }) => sequence <= now)
+  return { ends: { ...endOf(best), roots, except: kept }, left, isOver }
 }
 
 /** The claims that end because an acknowledged record does not keep their blocks. */
-export function toLetGo(by: NameClaimer, record: RefRecord, expired: boolean): TreeClaims[] {
+export function toLetGo(
+  by: NameClaimer,
+  record: RefRecord,
+  expired: boolean,
+  forks: readonly RefRecord[] = []
+): TreeClaims[] {
   const { roots: past, kept } = toEnd(record, expired)
   const digests = digestRoots(record, by, expired)
   const roots = [...past, ...digests.rest]
   const { uploads, past: before, holds } = adoptedUploads(record, by.id)
   const isGone = record.root === undefined || expired
   const adopted = isGone ? endsOfUploads([...uploads, ...before], record, roots) : []
-  return holds ? [...adopted, { ...endOf(record), roots, except: [...kept, ...digests.kept] }] : adopted
+  const except = [...kept, ...digests.kept, ...forks.flatMap((fork) => keptTrees(fork, by))]
+  return holds ? [...adopted, { ...endOf(record), roots, except }] : adopted
 }
 
 /** Claims that a pin took over from uploads, and has since replaced by claims of its own. */

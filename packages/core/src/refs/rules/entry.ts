@@ -3,10 +3,12 @@
  * acknowledged ones that the latest did not follow (forks). Two entries merge into the same one in whatever
  * order.
  */
+
 import type { PeerId } from '../../base/block.ts'
 import { equalBytes, toHex, toUtf8 } from '../../base/bytes.ts'
 import { bytes, type Decoded, list, struct } from '../../base/codec.ts'
 import type { Crypto } from '../../base/crypto.ts'
+import { isResolvedFork } from './forks.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
 import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
 
@@ -31,6 +33,8 @@ export type RefEntryBytes = Decoded<typeof refEntryCodec>
 export interface KnownRef {
   readonly record: RefRecord
   readonly receipts: Map<PeerId, RefReceipt>
+  /** Set once the record was found to be a fork, because the bounded history soon cannot show it any more. */
+  forked?: boolean
 }
 
 export interface RefEntry {
@@ -101,11 +105,12 @@ export function writeEntry(entry: RefEntry, room = ENTRY_BYTES_MAX): RefEntryByt
 export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: string): boolean {
   const before = entryText(entry)
   const byHash = new Map(recordsOf(entry).map((one) => [one.record.hash, one]))
-  for (const { record, receipts } of more) {
+  for (const { record, receipts, forked } of more) {
     if (record.id !== entry.id) continue
     const known = byHash.get(record.hash)
     if (known === undefined) byHash.set(record.hash, { record, receipts: new Map(receipts) })
     else for (const [voter, vote] of receipts) if (!known.receipts.has(voter)) known.receipts.set(voter, vote)
+    if (forked === true) (byHash.get(record.hash) as KnownRef).forked = true
   }
   arrange(entry, [...byHash.values()], spared)
   return entryText(entry) !== before
@@ -132,6 +137,10 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | und
   entry.rivals = [...open].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
   entry.forks = acknowledged.filter((one) => best !== undefined && isFork(one, best)).slice(0, FORKS_MAX)
+  for (const one of acknowledged) {
+    if (entry.forks.includes(one)) one.forked = true
+    else if (one.forked === true) one.forked = false
+  }
 }
 
 /**
@@ -139,13 +148,14 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | und
  * acknowledged it later than that recovery; or the history of `best` has another root in its place. The
  * history does not name records that a rival had already settled: they share one sequence.
  */
-function isFork({ record }: KnownRef, { record: best }: KnownRef): boolean {
-  if (record.hash === best.hash) return false
+function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef): boolean {
+  if (record.hash === best.hash || isResolvedFork(best, record)) return false
   if (record.sequence >= (record.epoch === best.epoch ? best.sequence : best.since)) return true
   const line = best.history.filter(({ sequence }) => sequence === record.sequence)
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
   const isWhole = new Set(later).size === later.length
-  return isWhole && line.length > 0 && !line.some(({ root }) => root?.join() === record.root?.join())
+  if (line.some(({ root }) => root?.join() === record.root?.join())) return false
+  return forked || (isWhole && line.length > 0)
 }
 
 function byHash(a: KnownRef, b: KnownRef): number {
@@ -163,4 +173,12 @@ function entryText(entry: RefEntry): string {
     ({ record, receipts }) => `${record.hash} ${[...receipts.keys()].sort()}`
   )
   return lines.sort().join('\n')
+}
+
+/** Marks the forks in a whole entry as `writeEntry` orders it: each acknowledged record after the first. */
+export function markForks(records: readonly KnownRef[]): KnownRef[] {
+  const [best] = records
+  if (best === undefined || !knownAcknowledged(best)) return [...records]
+  const isBehind = (one: KnownRef) => one !== best && compareRefs(one.record, best.record) <= 0
+  return records.map((one) => (isBehind(one) && knownAcknowledged(one) ? { ...one, forked: true } : one))
 }

@@ -3,7 +3,9 @@
  * mirror's own member votes on it, so that it needs nobody else. Its metadata says, through every later
  * update, which ref it came from, and until its owner shares it, that only one member votes on it.
  */
+
 import type { PeerId } from '../../base/block.ts'
+import { RESOLVED_FORKS } from './forks.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
 import { keptRoots } from './retention.ts'
 
@@ -55,6 +57,8 @@ export function metadataAfter(
   { metadata, share = false }: { metadata?: RefMetadata | undefined; share?: boolean }
 ): RefMetadata {
   const kept = before.filter(({ key }) => isKept(key) && !(share && key === ALONE))
-  const rest = (metadata ?? before).filter(({ key }) => !isKept(key))
+  const resolved = [...(metadata ?? []), ...before].find(({ key }) => key === RESOLVED_FORKS)
+  if (resolved !== undefined) kept.push(resolved)
+  const rest = (metadata ?? before).filter(({ key }) => !isKept(key) && key !== RESOLVED_FORKS)
   return [...rest.slice(0, METADATA_MAX - kept.length), ...kept]
 }

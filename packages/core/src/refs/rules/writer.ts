@@ -5,11 +5,9 @@
  * next step.
  */
 
-import { CairnError } from '../../base/errors.ts'
 import { pick, type Random } from '../../base/random.ts'
 import type { Draft, RefWant } from './draft.ts'
 import type { KnownRef } from './entry.ts'
-import { fromRefName, refNameArgument } from './name.ts'
 import type { RefReceipt } from './receipt.ts'
 import type { RefBody, RefRecord } from './record.ts'
 import type { UpdateOutcome } from './update.ts'
@@ -157,50 +155,4 @@ function isSame(record: RefRecord, want: RefWant): boolean {
 
 function split(writer: RefWriter, rivals: RefRecord[]): RefStep {
   return writer.want.settle === true ? again(writer, true) : end({ type: 'conflict', rivals })
-}
-
-/** The error for an update of the name in a record. `said` turns a root into text. */
-export function refFailure(
-  written: string,
-  result: Exclude<RefResult, { type: 'acknowledged' }>,
-  said: (root: Uint8Array) => string
-): CairnError {
-  const name = fromRefName(written)
-  const argument = refNameArgument(written)
-  const told = ({ root }: RefRecord) => (root === undefined ? 'its removal' : said(root))
-  switch (result.type) {
-    case 'conflict': {
-      const each = result.rivals.map((one) => `${told(one)} as ${one.sequence} (${one.hash.slice(0, 12)})`)
-      return new CairnError(
-        'REF_CONFLICT',
-        `several changes of ${name} were begun at once, and none is acknowledged: ${each.join(', ')}`,
-        {
-          hint: `cairn ref get ${argument} shows them; cairn ref set --settle puts yours in their place`
-        }
-      )
-    }
-    case 'moved': {
-      const { best } = result
-      const now = best === undefined ? 'there is none' : `it is ${best.sequence}: ${told(best)}`
-      const hint = `cairn ref get ${argument}, and decide again`
-      return new CairnError('REF_STALE', `${name} is not what was expected: ${now}`, { hint })
-    }
-    case 'too-few': {
-      const begun = result.record === undefined ? '' : '; the change may still come about when they are back'
-      const who = result.silent.length === 0 ? '' : ` (no answer from ${result.silent.join(', ')})`
-      return new CairnError(
-        'TOO_FEW_REPLICAS',
-        `too few of the members that vote on ${name} have answered${who}${begun}`,
-        {
-          hint: `again when they are back, or, if they never will be: cairn ref recover ${argument}`
-        }
-      )
-    }
-    case 'absent':
-      return new CairnError('NOT_FOUND', `there is no name ${name}`, {
-        hint: 'cairn ref ls shows those there are'
-      })
-    case 'failed':
-      return new CairnError('BUSY', `${name} was not updated: ${result.reason}`, { hint: 'try again' })
-  }
 }

@@ -49,6 +49,7 @@ claims('a record of digests is kept as long as the root that it was put with', (
   const second = after(first, 2, metadata({ digests: 'C B A' }))
   assert.is(hex(toHold(by, second, first, [])?.roots ?? []), '02 01 43 42')
   assert.equal(about(toLetGo(by, second, false)), ['ref 41 but 02 01 43 42'])
+  assert.equal(about(toLetGo(by, second, false, [after(first, 4)])), ['ref 41 but 02 01 43 42 04 01'])
   assert.equal(about(toLetGo(by, second, true)), ['ref 02 01 43 42 41 but '])
 })
 
@@ -58,7 +59,7 @@ claims('what was claimed for an update that lost ends; what may still win, or is
   const noted = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const begun = { root: root(6), sequence: best.sequence + 1, replicas: 3 }
   const { ends, left, isOver } = toGiveUp(by, { best, forks: [fork] }, [...noted, begun])
-  assert.equal(about([ends]), ['ref 01 05 but 03 02'])
+  assert.equal(about([ends]), ['ref 01 05 but 03 02 04 02'])
   assert.is(hex(left.map((one) => one.root)), '03 04 06')
   assert.is(isOver, false)
   assert.is(toGiveUp(by, { best, forks: [] }, noted).isOver, true)

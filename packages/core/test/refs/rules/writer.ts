@@ -1,13 +1,8 @@
 import { type RefWant, votersAfter } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import {
-  newRefWriter,
-  onRefWriter,
-  type RefNews,
-  type RefStep,
-  refFailure
-} from '../../../src/refs/rules/writer.ts'
+import { refFailure } from '../../../src/refs/rules/errors.ts'
+import { newRefWriter, onRefWriter, type RefNews, type RefStep } from '../../../src/refs/rules/writer.ts'
 import { OWNER, record, voted } from '../../support/refs.ts'
 
 const writers = suite('writers')
@@ -129,7 +124,10 @@ writers('each round waits longer, by chance: else the same writers would meet ag
 
 writers('an error has the name as people type it, and its hint is a command that works', () => {
   const error = refFailure('my%20web%2Fsite', { type: 'too-few', record: undefined, silent: [] }, String)
-  assert.match(error.message, /vote on my web\/site have/)
+  assert.match(error.message, /no quorum for my web\/site: nothing was changed/)
+  const count = { online: 1, voters: 3, isKnown: true }
+  const counted = refFailure('a', { type: 'too-few', record: undefined, silent: [] }, String, count)
+  assert.is(counted.message, 'no quorum for a (1 of 3 voters online, 2 needed): nothing was changed')
   assert.match(error.shellHint ?? '', /cairn ref recover 'my web\/site'$/)
   assert.match(error.hint ?? '', /client\.refs\.set\('my web\/site', 'same'/)
 })

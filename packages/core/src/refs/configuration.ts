@@ -1,0 +1,63 @@
+/**
+ * Voter configurations of names in a private network: max(3, 2N - 1) voters, so that a name survives the same
+ * N - 1 losses as its blocks. An offline voter is replaced when another node can take its place, and is
+ * never dropped unless it has left or was forgotten. Pins and public networks use `electorateOf` instead.
+ */
+import type { PeerId } from '../base/block.ts'
+import type { Holders } from '../placement/holders.ts'
+import { type NodeRoster, rosterOrder } from './roster.ts'
+import { ELECTORATE_MAX, ELECTORATE_MIN, majorityOf, type RefRecord, refSlot } from './rules/record.ts'
+
+interface View {
+  holders: Holders
+  roster: NodeRoster
+}
+
+const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.living === true
+
+/**
+ * Size of a configuration. It is odd where possible, because an even one needs one more vote and tolerates no
+ * more failures. Clients that sign for themselves refuse fewer than max(3, N) voters.
+ */
+export function voterCount(replicas: number, nodes: number): number {
+  const most = Math.min(ELECTORATE_MAX, nodes)
+  const wanted = Math.min(most, 2 * replicas - 1)
+  const odd = wanted % 2 === 1 ? wanted : wanted - 1
+  return Math.max(odd, Math.min(most, Math.max(ELECTORATE_MIN, replicas)))
+}
+
+/** The voters on a name's first record. They depend on the roster alone, not on which nodes are online. */
+export function firstConfiguration(roster: NodeRoster, id: string, replicas: number): PeerId[] {
+  return rosterOrder(roster, refSlot(id)).slice(0, voterCount(replicas, roster.nodes.size))
+}
+
+/** The configuration after `current`: online nodes in preference order, then its offline voters. */
+export function nextConfiguration(
+  { holders, roster }: View,
+  id: string,
+  replicas: number,
+  current: readonly PeerId[]
+): PeerId[] {
+  const offline = current.filter((peer) => !isOnline(holders, peer) && !roster.removed.has(peer))
+  const unlisted = offline.filter((peer) => !roster.nodes.has(peer))
+  const count = voterCount(replicas, roster.nodes.size + unlisted.length)
+  const order = rosterOrder(roster, refSlot(id))
+  const online = order.filter((peer) => isOnline(holders, peer))
+  const voters = [...online, ...offline].slice(0, count)
+  if (voters.length === count || voters.length % 2 === 1) return voters
+  // One more voter leaves the majority as it is, and counts once it is back.
+  return [...voters, ...order.filter((peer) => !voters.includes(peer)).slice(0, 1)]
+}
+
+/** Whether the next configuration would have more voters online, or a smaller majority after a removal. */
+export function needsReconfiguration(
+  view: View,
+  { id, electorate }: Pick<RefRecord, 'id' | 'electorate'>,
+  replicas: number
+): boolean {
+  const online = (voters: readonly PeerId[]) => voters.filter((peer) => isOnline(view.holders, peer)).length
+  const now = online(electorate)
+  if (now === electorate.length && now >= voterCount(replicas, view.roster.nodes.size)) return false
+  const next = nextConfiguration(view, id, replicas, electorate)
+  return online(next) > now || (next.length > 0 && majorityOf(next) < majorityOf(electorate))
+}

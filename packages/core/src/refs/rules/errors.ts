@@ -1,0 +1,71 @@
+/** User-facing errors of failed name operations. Each states whether the name was changed. */
+import { CairnError } from '../../base/errors.ts'
+import { fromRefName, refNameArgument } from './name.ts'
+import type { RefRecord } from './record.ts'
+import type { RefResult } from './writer.ts'
+
+export interface QuorumCount {
+  /** Voters that gossip reports as online. One that has just failed is still counted. */
+  readonly online: number
+  readonly voters: number
+  /** False if this node has no record of the name, and so cannot tell whether it exists. */
+  readonly isKnown: boolean
+}
+
+/** The error for a missing quorum. `outcome` completes the sentence, such as "nothing was changed". */
+export function noQuorum(written: string, outcome: string, count?: QuorumCount): CairnError {
+  const online = count === undefined ? '' : ` (${countText(count)})`
+  const remedy =
+    count?.isKnown === false
+      ? 'cairn forget NODE for each of them'
+      : `cairn ref recover ${refNameArgument(written)}`
+  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(written)}${online}: ${outcome}`, {
+    hint: `retry when more nodes are online; if they are lost for good, run ${remedy}`
+  })
+}
+
+function countText({ online, voters }: QuorumCount): string {
+  const needed = Math.floor(voters / 2) + 1
+  const text = `${online} of ${voters} voters online, ${needed} needed`
+  return online < needed ? text : `${text}, but too few answered in time`
+}
+
+/** The error for a failed update. `written` is the name as records spell it; `rootText` formats a root. */
+export function refFailure(
+  written: string,
+  result: Exclude<RefResult, { type: 'acknowledged' }>,
+  rootText: (root: Uint8Array) => string,
+  count?: QuorumCount
+): CairnError {
+  const name = fromRefName(written)
+  const argument = refNameArgument(written)
+  const target = ({ root }: RefRecord) => (root === undefined ? 'its removal' : rootText(root))
+  switch (result.type) {
+    case 'conflict': {
+      const each = result.rivals.map((one) => `${target(one)} as ${one.sequence} (${one.hash.slice(0, 12)})`)
+      return new CairnError(
+        'REF_CONFLICT',
+        `concurrent updates of ${name} conflict, and none is acknowledged: ${each.join(', ')}`,
+        { hint: `cairn ref get ${argument} shows them; cairn ref set --settle replaces them with yours` }
+      )
+    }
+    case 'moved': {
+      const { best } = result
+      const now = best === undefined ? 'there is none' : `it is ${best.sequence}: ${target(best)}`
+      const hint = `cairn ref get ${argument}, and decide again`
+      return new CairnError('REF_STALE', `${name} is not what was expected: ${now}`, { hint })
+    }
+    case 'too-few': {
+      const silent = result.silent.length === 0 ? '' : `no answer from ${result.silent.join(', ')}; `
+      const outcome =
+        result.record === undefined
+          ? 'nothing was changed'
+          : 'the outcome is unknown, and the update may still take effect'
+      return noQuorum(written, `${silent}${outcome}`, count)
+    }
+    case 'absent':
+      return new CairnError('NOT_FOUND', `there is no name ${name}`, { hint: 'cairn ref ls lists all names' })
+    case 'failed':
+      return new CairnError('BUSY', `${name} was not updated: ${result.reason}`, { hint: 'try again' })
+  }
+}

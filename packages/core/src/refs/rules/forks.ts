@@ -1,0 +1,26 @@
+/**
+ * Fork resolution. A fork stays in a name's entry, and its blocks stay stored, until a later record lists it
+ * in its metadata as resolved. Every record after that one inherits the list.
+ */
+import type { RefRecord } from './record.ts'
+
+/** Metadata key: hash prefixes of the resolved forks, the latest first, separated by spaces. */
+export const RESOLVED_FORKS = 'resolved-forks'
+const PREFIX_CHARS = 16
+/** As many prefixes as fit a metadata value. */
+const RESOLVED_MAX = 30
+
+export function isResolvedFork({ metadata }: Pick<RefRecord, 'metadata'>, fork: { hash: string }): boolean {
+  const resolved = metadata.find(({ key }) => key === RESOLVED_FORKS)?.value
+  return resolved?.includes(fork.hash.slice(0, PREFIX_CHARS)) === true
+}
+
+/** The metadata of a record that resolves these forks in favour of the current state. */
+export function resolvingForks(
+  metadata: Readonly<Record<string, string>>,
+  forks: readonly { hash: string }[]
+): Record<string, string> {
+  const earlier = metadata[RESOLVED_FORKS]?.split(' ') ?? []
+  const all = [...forks.map(({ hash }) => hash.slice(0, PREFIX_CHARS)), ...earlier]
+  return { ...metadata, [RESOLVED_FORKS]: all.slice(0, RESOLVED_MAX).join(' ') }
+}

@@ -1,0 +1,23 @@
+/** Reads of a name for API callers. "No such name" is only answered when a quorum confirms it. */
+import type { RefView } from '../api/refs.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { RefName } from '../shell/subsystems.ts'
+import { parseCid } from './trees.ts'
+
+/**
+ * A plain read that finds no name of the network while nodes are offline is repeated as a quorum read. Pins,
+ * whose names begin with their CID, need no quorum.
+ * @throws CairnError TOO_FEW_REPLICAS if the name may exist on the offline nodes
+ */
+export async function readConfirmingAbsence(
+  { refs, core, claimer }: Pick<Shell, 'refs' | 'core' | 'claimer'>,
+  ref: RefName,
+  options: { latest?: boolean } = {}
+): Promise<RefView | undefined> {
+  const found = await refs.get(ref, options)
+  if (found !== undefined || options.latest === true || ref.owner !== claimer.id) return found
+  const isPin = parseCid(ref.name.split('~')[0] as string) !== undefined
+  const roster = [...(core.refs.roster?.nodes.keys() ?? [])]
+  const isAnyOffline = roster.some((id) => core.holders.standing.get(id)?.living !== true)
+  return isAnyOffline && !isPin ? await refs.get(ref, { latest: true }) : undefined
+}
