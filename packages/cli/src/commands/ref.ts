@@ -1,7 +1,7 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, given, resolvingForks } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, plural, quoted, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -66,6 +66,12 @@ export function addRef(root: Command, program: Program): void {
     )
     .option('--yes', 'accept the risk of a fork')
     .action(act(program, recoverRef))
+  ref
+    .command('resolve')
+    .argument('<NAME>')
+    .summary('keep the current state of a forked name and discard its forks')
+    .description('To keep a fork instead, first point the name to its CID with cairn ref set.')
+    .action(act(program, resolveForks))
   addRefHistory(ref, program)
 }
 
@@ -172,4 +178,16 @@ async function recoverRef(
   out.result(found, () => refLine(found))
   out.note(acknowledgedBy(found.receipts))
   out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
+}
+
+async function resolveForks({ out, signal, ...session }: Session, name: string): Promise<void> {
+  const { refs } = await session.client()
+  const { forks, metadata, root, sequence } = await refs.get(name, { latest: true, signal })
+  if (forks.length === 0) {
+    throw new CairnError('BAD_REQUEST', `${name} has no fork`, { hint: 'cairn status lists forked names' })
+  }
+  const options = { metadata: resolvingForks(metadata, forks), ifSequence: sequence, signal }
+  const resolved = await (root === undefined ? refs.rm(name, options) : refs.set(name, 'same', options))
+  out.result(resolved, () => refLine(resolved))
+  for (const fork of forks) out.note(`discarded: ${refLine(fork)}`)
 }
