@@ -60,6 +60,8 @@ function allNodes({ core: { membership, refs }, nameOf }: Shell): Member[] {
   const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
   const remembered = [...new Set([...missed.keys(), ...(refs.roster?.nodes.keys() ?? [])])]
     .filter((id) => id !== membership.self && !membership.table.known.has(id))
-    .map((id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' }))
+    .map(
+      (id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' })
+    )
   return [...members(membership), ...remembered]
 }
