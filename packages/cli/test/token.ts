@@ -12,7 +12,7 @@ token('a token is printed once, listed with its rights, and removed', async () =
     assert.is(made.exit, 0, made.stderr)
     const text = made.stdout.trim()
     assert.match(text, /^cairn_[\w-]{43}$/)
-    assert.match(made.stderr, new RegExp(`on ${node.name} alone`))
+    assert.match(made.stderr, new RegExp(`on ${node.name} only`))
     assert.equal(node.access.tokens.find(text)?.may, ['read', 'name:a,b', 'put'])
     const kept = await readFile(join(folder, 'home', 'access.json'), 'utf8')
     assert.not.match(kept, text.slice(6), 'only its hash is kept')

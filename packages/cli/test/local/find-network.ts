@@ -119,7 +119,7 @@ find('an invalid peers file is refused with the reason', () => {
     ['members = []', 'names no members'],
     ['network = "12"\nmembers = ["x"]', '32 hexadecimal digits'],
     ['public = true\nmembers = ["x"]', 'needs its id'],
-    [`members = [${'"x",'.repeat(65)}]`, '64 are enough']
+    [`members = [${'"x",'.repeat(65)}]`, 'the limit is 64']
   ]
   for (const [toml, why] of cases)
     assert.throws(() => parsePeers(toml, 'f.toml'), new RegExp(`^f.toml.*${why}`), toml)
