@@ -10,6 +10,8 @@ export {
   type KeyRingOptions,
   keyRingOf
 } from './s3/access-keys.ts'
+export { S3_OPERATIONS, type S3Operation } from './s3/operations.ts'
+export { type RefusedS3Operation, S3_REFUSED_OPERATIONS } from './s3/refused-operations.ts'
 export { S3_PORT, S3_REGION, type ServeS3Options, type ServingS3, serveS3 } from './s3/serve.ts'
 export { type S3OfNodeOptions, serveS3OfNode } from './s3/serve-node.ts'
 export type { Access, Keys } from './s3/signature-v4.ts'

@@ -75,6 +75,7 @@ export function nodeFlags(command: Command): Command {
       collect
     )
     .option('--s3', 'also serve the S3 API')
+    .option('--s3-domain <HOST>', 'S3 host name; BUCKET.HOST addresses a bucket (repeatable)', collect)
     .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
     .addOption(
       settable(
@@ -116,7 +117,7 @@ export function nodeFlags(command: Command): Command {
 
 export const PLANNED = [
   ...(['listen', 'port', 'host', 'freeReads', 'files', 'origin', 'bulkPort'] as const),
-  ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3', 's3Port', 'encrypt'] as const)
+  ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3', 's3Port', 's3Domain', 'encrypt'] as const)
 ]
 
 /** The options that apply to every start, not only the first. */

@@ -12,6 +12,8 @@ export interface S3Plan {
   host?: string
   /** 7480 by default, or any free port if that is taken. */
   port?: number
+  /** Host names for virtual-hosted addressing. */
+  domains?: readonly string[]
   /** Whether buckets that its clients make are encrypted. */
   encrypt?: boolean
 }
@@ -24,8 +26,8 @@ export interface RunningS3 extends ServingS3 {
 
 export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   const { keyRingOf, S3_PORT, S3_REGION, serveS3OfNode } = await import('@cairn/gateway')
-  const { host, port, encrypt = false } = plan
-  const at = { encrypt, ...(host === undefined ? {} : { host }) }
+  const { host, port, encrypt = false, domains = [] } = plan
+  const at = { encrypt, domains, ...(host === undefined ? {} : { host }) }
   const serving = await serveS3OfNode(node, { ...at, port: port ?? S3_PORT }).catch((error: unknown) => {
     if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
     return serveS3OfNode(node, { ...at, port: 0 })

@@ -90,6 +90,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     example: 'true'
   },
   s3: { type: 'boolean', without: 'false', about: 'Serve the S3 API', example: 'true' },
+  s3Domain: {
+    type: 'list of origins',
+    without: 'only BUCKET.localhost',
+    about: 'Host names of the S3 API; BUCKET.HOST addresses a bucket',
+    example: '["s3.example.org"]'
+  },
   s3Port: { type: 'port', without: '7480, or any free port', about: 'Port of the S3 API', example: '7480' },
   bulkPort: {
     type: 'port',

@@ -41,6 +41,7 @@ export interface Settings {
   mdns?: boolean
   s3?: boolean
   s3Port?: number
+  s3Domain?: string[]
   repairDelay?: number
   /** Recipients of alerts. */
   notifyUrl?: string
@@ -118,6 +119,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   name: text,
   mdns: flag,
   s3: flag,
+  s3Domain: texts(),
   s3Port: whole('a port', { least: 0, most: 65_535 }),
   repairDelay: worded('a duration such as "15s"', parseDuration),
   notifyUrl: {

@@ -1,4 +1,4 @@
-/** What a URL names: bucket, key and query, and how S3 writes them when it signs. Path style alone. */
+/** What a URL names: bucket, key and query, and how S3 writes them when it signs. */
 import { S3Error } from './errors.ts'
 
 /** The longest key, bytes of UTF-8. S3's own limit. */
@@ -11,18 +11,29 @@ export interface Address {
   bucket: string
   /** Empty if the bucket itself is asked. */
   key: string
+  /** Present if the Host header names the bucket. */
+  hostBucket?: string
   query: readonly (readonly [name: string, value: string])[]
 }
 
-/** @throws S3Error InvalidURI, KeyTooLongError */
-export function parseAddress(url: string): Address {
+/** Whether S3's naming rules allow a new bucket of this name. */
+export function isBucketName(name: string): boolean {
+  return /^(?!xn--)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?!.*(\.\.|\.-|-\.))[a-z0-9.-]{1,61}[a-z0-9]$/.test(name)
+}
+
+/**
+ * @param hostBucket the bucket of a virtual-hosted request, whose whole path is the key
+ * @throws S3Error InvalidURI, KeyTooLongError
+ */
+export function parseAddress(url: string, hostBucket?: string): Address {
   const mark = url.indexOf('?')
   const rawPath = mark < 0 ? url : url.slice(0, mark)
   const rawQuery = mark < 0 ? '' : url.slice(mark + 1)
   if (!rawPath.startsWith('/'))
     throw new S3Error('InvalidURI', 'The URL has no path that begins with a slash.')
-  const slash = rawPath.indexOf('/', 1)
-  const bucket = unescapeBucketName(decode(slash < 0 ? rawPath.slice(1) : rawPath.slice(1, slash)))
+  const slash = hostBucket === undefined ? rawPath.indexOf('/', 1) : 0
+  const bucket =
+    hostBucket ?? unescapeBucketName(decode(slash < 0 ? rawPath.slice(1) : rawPath.slice(1, slash)))
   const key = slash < 0 ? '' : decode(rawPath.slice(slash + 1))
   if (Buffer.byteLength(key) > KEY_BYTES_MAX)
     throw new S3Error('KeyTooLongError', `A key has up to ${KEY_BYTES_MAX} bytes.`)
@@ -32,7 +43,7 @@ export function parseAddress(url: string): Address {
     const [name, value] = at < 0 ? [part, ''] : [part.slice(0, at), part.slice(at + 1)]
     return [[decode(name.replaceAll('+', ' ')), decode(value.replaceAll('+', ' '))]]
   })
-  return { path: decode(rawPath), bucket, key, query }
+  return { path: decode(rawPath), bucket, key, query, ...(hostBucket === undefined ? {} : { hostBucket }) }
 }
 
 /** A name may have slashes, and no client lets a bucket have them: to clients they are `%2F`. */

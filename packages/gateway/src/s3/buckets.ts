@@ -1,13 +1,12 @@
 /** Buckets as a whole: listed, made, found and removed. */
 import { given } from '@cairn/core'
-import { escapeBucketName } from './address.ts'
+import { escapeBucketName, isBucketName } from './address.ts'
 import { isHidden, opens } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
-import { refuseUnknown } from './metadata.ts'
 import { queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
-import { element, readXml } from './xml.ts'
+import { element, readXml, type XmlElement } from './xml.ts'
 
 export async function listBuckets(asked: S3Request): Promise<void> {
   const { s3, signed } = asked
@@ -44,20 +43,27 @@ function pageOf<T extends { name: string }>(
 /** A new one is named as S3 wants it, so that every client can reach it. */
 export async function createBucket(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
-  refuseUnknown(req.headers)
-  if (!/^(?!xn--)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?!.*(\.\.|\.-|-\.))[a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket))
+  if (!isBucketName(bucket))
     throw new S3Error(
       'InvalidBucketName',
       'The name of a bucket has 3 to 63 lower-case letters, digits, and inside dots and hyphens.',
       { BucketName: bucket }
     )
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
-  if (body.length > 0 && readXml(body).name !== 'CreateBucketConfiguration')
-    throw new S3Error('MalformedXML', 'The body is no CreateBucketConfiguration.')
+  if (body.length > 0) checkConfiguration(readXml(body))
   // once more is no error, as in AWS's first region
   await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
   res.setHeader('location', `/${bucket}`)
   sendEmpty(asked, 200)
+}
+
+/** Any region is accepted, because every node serves every bucket. */
+function checkConfiguration({ name, children }: XmlElement): void {
+  if (name !== 'CreateBucketConfiguration')
+    throw new S3Error('MalformedXML', 'The body is not a CreateBucketConfiguration.')
+  const other = children.find((child) => child.name !== 'LocationConstraint' && child.children.length > 0)
+  if (other !== undefined)
+    throw new S3Error('NotImplemented', `Cairn does not support ${other.name} in CreateBucket.`)
 }
 
 export async function headBucket(asked: S3Request): Promise<void> {

@@ -86,6 +86,8 @@ export class S3Error extends Error {
 
 /** Whatever is not here went wrong inside, and is told as that. */
 const OF_CAIRN: Partial<Record<ErrorCode, S3Code>> = {
+  BAD_REQUEST: 'InvalidRequest',
+  FORBIDDEN: 'AccessDenied',
   BAD_BLOCK: 'DamagedCopies',
   BAD_DAG: 'DamagedCopies',
   BAD_NAME: 'InvalidBucketName',

@@ -16,9 +16,8 @@ const UNKNOWN_TYPE = 'binary/octet-stream'
 
 export type ObjectMetadata = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
 
-/** @throws S3Error for what would be promised by these headers and is not there */
+/** @throws S3Error MetadataTooLarge */
 export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
-  refuseUnknown(headers)
   const kept: Record<string, string> = {}
   for (const name of STORED_HEADERS) {
     const value = textOf(headers, name)
@@ -80,6 +79,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'x-amz-acl': ['private', 'bucket-owner-full-control', 'bucket-owner-read'],
   'x-amz-storage-class': ['STANDARD'],
   'x-amz-tagging': [''],
+  'x-amz-object-ownership': [],
   'x-amz-object-lock-legal-hold': ['OFF'],
   'x-amz-bucket-object-lock-enabled': ['false', 'False']
 }
@@ -102,7 +102,7 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
     if (name === 'x-amz-storage-class')
       throw new S3Error('InvalidStorageClass', 'All objects are kept alike here: the class is STANDARD.')
     if (allowed !== undefined || MISSING.some((each) => name.startsWith(each)))
-      throw new S3Error('NotImplemented', `${name}: ${value} asks for what is not there.`, { Header: name })
+      throw new S3Error('NotImplemented', `Cairn does not support ${name}: ${value}.`, { Header: name })
   }
 }
 

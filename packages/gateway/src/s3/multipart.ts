@@ -14,6 +14,8 @@ import {
   checksumHeader,
   checksumType,
   combineChecksums,
+  type Expected,
+  expectedChecksum,
   parseAlgorithm,
   verifyChecksum
 } from './checksums.ts'
@@ -165,18 +167,21 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
   const named = readParts(readXml(await readWhole(openBody(req, res, signed, { ofParts: true }))))
   const etag = etagOf(named)
-  const upload = await findUpload(s3.buckets, bucket, uploadOf(asked)).catch(async (error: unknown) => {
-    const object = await completed(asked, etag)
-    if (object !== undefined) return object
-    throw error
-  })
-  // asked again, since the answer was lost: the object is what this would make
-  const done = upload.key === key ? upload : await complete(asked, { upload, named, etag })
+  const done = await findUpload(s3.buckets, bucket, uploadOf(asked))
+    .then((upload) => complete(asked, { upload, named, etag }))
+    .catch(async (error: unknown) => {
+      // A retry, or an overlapping request, finds the upload or its parts gone and the object in place.
+      if (!(error instanceof S3Error && ['NoSuchUpload', 'InvalidPart'].includes(error.code))) throw error
+      const object = await completed(asked, etag)
+      if (object === undefined) throw error
+      checkSize(asked, object.size)
+      return object
+    })
   const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
     element(checksumElement(name), value)
   )
   sendXml(asked, 'CompleteMultipartUploadResult', [
-    element('Location', `http://${req.headers.host ?? ''}/${encodeURI(`${bucket}/${key}`)}`),
+    element('Location', `http://${req.headers.host ?? ''}${encodeURI(asked.path)}`),
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('ETag', `"${etag}"`),
@@ -185,7 +190,10 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
 }
 
 /** The object, if it was made of these parts. */
-async function completed({ s3, bucket, key }: S3Request, etag: string): Promise<StoredObject | undefined> {
+async function completed(asked: S3Request, etag: string): Promise<StoredObject | undefined> {
+  const { s3, bucket, key } = asked
+  if ((await s3.buckets.get(bucket, uploadKey(key, uploadOf(asked).id.slice(0, 32)))) !== undefined)
+    return undefined
   const object = await s3.buckets.get(bucket, key)
   return object?.etag === etag ? object : undefined
 }
@@ -202,6 +210,10 @@ async function complete(asked: S3Request, { upload, named, etag }: Completing): 
   const kept = new Map<number, UploadedPart>()
   for await (const part of partsOf(s3.buckets, bucket, id)) kept.set(part.number, part)
   const parts = choose(named, kept)
+  checkSize(
+    asked,
+    parts.reduce((sum, { size }) => sum + size, 0)
+  )
   const sums = wholeSum(asked, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, ...headers } = upload.headers ?? {}
@@ -222,6 +234,16 @@ async function complete(asked: S3Request, { upload, named, etag }: Completing): 
     }
     return object
   })
+}
+
+/** @throws S3Error InvalidRequest */
+function checkSize(request: S3Request, size: number): void {
+  const expected = headerOf(request, 'x-amz-mp-object-size')
+  if (expected === undefined || expected === String(size)) return
+  throw new S3Error(
+    'InvalidRequest',
+    `The parts have ${size} bytes, but x-amz-mp-object-size is ${expected}.`
+  )
 }
 
 function withoutGaps({
@@ -290,16 +312,31 @@ function wholeSum(
   upload: StoredObject,
   parts: readonly UploadedPart[]
 ): Record<string, string> {
-  const asks = algorithmOf(upload)
+  const sent = expectedChecksum(asked.req.headers)
+  const sentType = headerOf(asked, TYPE)
+  const asks =
+    algorithmOf(upload) ?? (sent && { algorithm: sent.algorithm, type: impliedType(sent, sentType) })
   if (asks === undefined) return {}
+  if ((sent?.algorithm ?? asks.algorithm) !== asks.algorithm || (sentType ?? asks.type) !== asks.type)
+    throw new S3Error(
+      'InvalidRequest',
+      `The upload was created with a ${asks.type} ${asks.algorithm} checksum.`
+    )
   const { algorithm, type } = asks
   const name = checksumHeader(algorithm)
   const sums = parts.map(({ size, headers }) => ({ size, checksum: headers?.[name] }))
   const sum = combineChecksums(algorithm, type, sums)
-  if (sum === undefined) return {}
+  if (sum === undefined)
+    throw new S3Error('InvalidRequest', `Cannot verify ${name}: name its algorithm in CreateMultipartUpload.`)
   const expected = headerOf(asked, name)
   // MinIO's Go client leaves out the number of parts behind it
   const said = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
   if (expected !== undefined) verifyChecksum(algorithm, expected, said)
   return { [name]: sum, [TYPE]: type, ...writePartChecksums(sums.map(({ checksum }) => checksum ?? '')) }
+}
+
+/** The type of a checksum whose upload named no algorithm. A composite one ends with the number of parts. */
+function impliedType({ algorithm, value }: Expected, type: string | undefined): ChecksumType {
+  const isWhole = algorithm.startsWith('crc') && !value?.includes('-')
+  return checksumType(algorithm, type ?? (isWhole ? 'FULL_OBJECT' : 'COMPOSITE'))
 }

@@ -1,12 +1,13 @@
 /** Objects one by one: put, got, copied and removed. */
+import { given } from '@cairn/core'
 import type { StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendBytes } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
 import { decode, unescapeBucketName } from './address.ts'
 import { mayOpen } from './authorization.ts'
-import { type Body, openBody } from './body.ts'
-import { type Algorithm, checksumHeader } from './checksums.ts'
+import { type Body, openBody, openChecksums } from './body.ts'
+import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
@@ -19,7 +20,7 @@ import {
   queryOf,
   type S3Request,
   sendEmpty,
-  sendXml,
+  sendSlowXml,
   withStoredFile
 } from './request.ts'
 import { element } from './xml.ts'
@@ -158,26 +159,57 @@ export async function copyObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, signal } = asked
   const source = await copySource(asked)
   const replace = directive(asked)
-  if (!replace && source.bucket === bucket && source.object.key === key)
+  if (
+    !replace &&
+    !('x-amz-checksum-algorithm' in req.headers) &&
+    source.bucket === bucket &&
+    source.object.key === key
+  )
     throw new S3Error(
       'InvalidRequest',
       'To copy an object to itself changes nothing, unless x-amz-metadata-directive is REPLACE.'
     )
   const { cid, size, etag, type, headers = {}, metadata = {} } = source.object
-  const own = metadataOf(req.headers)
-  const sums = checksumHeaders(source.object)
-  const facts = replace
-    ? { ...own, headers: { ...own.headers, ...sums } }
-    : { ...(type === undefined ? {} : { type }), headers, metadata }
-  const modifiedMs = s3.now()
-  await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
-    const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
-    await changeOne(s3.buckets, bucket, { key, object, ...conditionOf(asked.req.headers) })
+  const own = replace ? metadataOf(req.headers) : { ...given({ type }), headers, metadata }
+  const requested = headerOf(asked, 'x-amz-checksum-algorithm')
+  const algorithm = requested === undefined ? undefined : parseAlgorithm(requested)
+  await sendSlowXml(asked, 'CopyObjectResult', async () => {
+    const checksums = await checksumOfCopy(asked, source.object, algorithm)
+    const isStale = (name: string): boolean =>
+      algorithm !== undefined && /^x-amz-(checksum-|mp-sums)/.test(name)
+    const others = Object.entries(own.headers ?? {}).filter(([name]) => !isStale(name))
+    const facts = { ...own, headers: { ...Object.fromEntries(others), ...checksums } }
+    const modifiedMs = s3.now()
+    await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
+      const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
+      await changeOne(s3.buckets, bucket, { key, object, ...conditionOf(req.headers) })
+    })
+    return [
+      element('ETag', `"${etag}"`),
+      element('LastModified', new Date(modifiedMs).toISOString()),
+      ...Object.entries(checksums).map(([name, value]) => element(checksumElement(name), value))
+    ]
   })
-  sendXml(asked, 'CopyObjectResult', [
-    element('ETag', `"${etag}"`),
-    element('LastModified', new Date(modifiedMs).toISOString())
-  ])
+}
+
+/** The source's checksum headers, or those of the requested algorithm, for which the source is read. */
+async function checksumOfCopy(
+  { s3, signal }: S3Request,
+  source: StoredObject,
+  algorithm: Algorithm | undefined
+): Promise<Record<string, string>> {
+  const stored = checksumHeaders(source)
+  if (algorithm === undefined) return stored
+  const name = checksumHeader(algorithm)
+  if (name in stored && stored['x-amz-checksum-type'] === 'FULL_OBJECT') return stored
+  const sums = openChecksums([algorithm])
+  try {
+    for await (const bytes of s3.files.get(source.cid, { signal, readAhead: 1 })) await sums.add(bytes)
+  } catch (error) {
+    sums.giveUp()
+    throw error
+  }
+  return checksumHeaders({ headers: { [name]: base64Of((await sums.end()).of(algorithm)) } })
 }
 
 function directive(asked: S3Request): boolean {

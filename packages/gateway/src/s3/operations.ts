@@ -1,12 +1,10 @@
 /**
- * Which operation a request asks for. The first row that fits is taken; what fits none is not there, and told
- * so.
+ * Table of the S3 operations: route, accepted query parameters and headers, and implementation. Every
+ * operation of the AWS SDK is either here or in `refused-operations.ts`; `routing.ts` matches requests.
  */
-
 import { getObjectAttributes } from './attributes.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
-import { S3Error } from './errors.ts'
 import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'
 import {
   abortMultipartUpload,
@@ -17,88 +15,161 @@ import {
 } from './multipart.ts'
 import { listMultipartUploads, listParts } from './multipart-listing.ts'
 import { copyObject, getObject, putObject } from './objects.ts'
-import { headerOf, queryOf, type S3Request } from './request.ts'
-import {
-  getBucketSetting,
-  getObjectAcl,
-  getObjectTagging,
-  isSetting,
-  putAcl,
-  SUBRESOURCES
-} from './settings.ts'
+import type { S3Request } from './request.ts'
+import { getBucketSetting, getObjectAcl, getObjectTagging, putAcl } from './settings.ts'
 
-export interface Operation {
-  method: string
-  on: 'service' | 'bucket' | 'object'
-  /** What the query must have. A request with another subresource is another operation. */
-  query?: string
-  /** What the headers must have. */
-  header?: string
-  /** Whether a key that only reads may not do it. */
-  writes?: true
-  /** Whether it moves bytes of objects. Only so many such operations go on at once. */
-  bulk?: true
-  run: (asked: S3Request) => Promise<void>
+export interface S3Operation {
+  /** The name in AWS's API reference. */
+  name: string
+  /** Method, path and selecting query parameter, such as `PUT /bucket/key?uploadId`. */
+  route: string
+  /** A header that must be present for this row to match. */
+  selector?: string
+  /** Further query parameters that the operation accepts. */
+  query?: readonly string[]
+  /** The `x-amz-` headers that it acts on, without that prefix. A final `*` matches any ending. */
+  headers?: readonly string[]
+  run: (request: S3Request) => Promise<void>
 }
 
+const LIST = ['prefix', 'delimiter', 'encoding-type']
+const VERSION = ['versionId']
+const READ = {
+  query: [
+    ...VERSION,
+    'partNumber',
+    ...[
+      'cache-control',
+      'content-disposition',
+      'content-encoding',
+      'content-language',
+      'content-type',
+      'expires'
+    ].map((name) => `response-${name}`)
+  ],
+  headers: ['checksum-mode']
+}
+const NEW_OBJECT = ['acl', 'checksum-*', 'meta-*', 'storage-class', 'tagging']
 const COPY = 'x-amz-copy-source'
+const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner']
 
-const OPERATIONS: readonly Operation[] = [
-  { method: 'GET', on: 'service', run: listBuckets },
-  { method: 'GET', on: 'bucket', query: 'location', run: getBucketLocation },
-  { method: 'GET', on: 'bucket', query: 'versions', run: listObjectVersions },
-  { method: 'GET', on: 'bucket', query: 'uploads', run: listMultipartUploads },
-  { method: 'GET', on: 'bucket', query: 'list-type', run: listObjectsV2 },
-  { method: 'GET', on: 'bucket', run: listObjects },
-  { method: 'HEAD', on: 'bucket', run: headBucket },
-  { method: 'PUT', on: 'bucket', query: 'acl', writes: true, run: putAcl },
-  { method: 'PUT', on: 'bucket', writes: true, run: createBucket },
-  { method: 'DELETE', on: 'bucket', writes: true, run: deleteBucket },
-  { method: 'POST', on: 'bucket', query: 'delete', writes: true, run: deleteObjects },
-  { method: 'GET', on: 'object', query: 'uploadId', run: listParts },
-  { method: 'GET', on: 'object', query: 'acl', run: getObjectAcl },
-  { method: 'GET', on: 'object', query: 'tagging', run: getObjectTagging },
-  { method: 'GET', on: 'object', query: 'attributes', run: getObjectAttributes },
-  { method: 'GET', on: 'object', bulk: true, run: getObject },
-  { method: 'HEAD', on: 'object', run: getObject },
+/** Settings that cannot be changed. Reading one returns its default, or S3's error for "not set". */
+const FIXED_SETTINGS = {
+  GetBucketAccelerateConfiguration: 'accelerate',
+  GetBucketAcl: 'acl',
+  GetBucketCors: 'cors',
+  GetBucketEncryption: 'encryption',
+  GetBucketLifecycleConfiguration: 'lifecycle',
+  GetBucketLogging: 'logging',
+  GetBucketNotificationConfiguration: 'notification',
+  GetBucketOwnershipControls: 'ownershipControls',
+  GetBucketPolicy: 'policy',
+  GetBucketReplication: 'replication',
+  GetBucketRequestPayment: 'requestPayment',
+  GetBucketTagging: 'tagging',
+  GetBucketVersioning: 'versioning',
+  GetBucketWebsite: 'website',
+  GetObjectLockConfiguration: 'object-lock',
+  GetPublicAccessBlock: 'publicAccessBlock'
+}
+
+/** Among rows with the same route, those with a selector come first. */
+export const S3_OPERATIONS: readonly S3Operation[] = [
   {
-    method: 'PUT',
-    on: 'object',
-    query: 'uploadId',
-    header: COPY,
-    writes: true,
-    bulk: true,
+    name: 'ListBuckets',
+    route: 'GET /',
+    query: ['prefix', 'max-buckets', 'continuation-token'],
+    run: listBuckets
+  },
+  { name: 'CreateBucket', route: 'PUT /bucket', headers: ['acl', 'object-ownership'], run: createBucket },
+  { name: 'HeadBucket', route: 'HEAD /bucket', run: headBucket },
+  { name: 'DeleteBucket', route: 'DELETE /bucket', run: deleteBucket },
+  { name: 'GetBucketLocation', route: 'GET /bucket?location', run: getBucketLocation },
+  { name: 'PutBucketAcl', route: 'PUT /bucket?acl', headers: ['acl'], run: putAcl },
+  ...Object.entries(FIXED_SETTINGS).map(([name, setting]) => ({
+    name,
+    route: `GET /bucket?${setting}`,
+    run: (request: S3Request) => getBucketSetting(request, setting)
+  })),
+  { name: 'ListObjects', route: 'GET /bucket', query: [...LIST, 'marker', 'max-keys'], run: listObjects },
+  {
+    name: 'ListObjectsV2',
+    route: 'GET /bucket?list-type',
+    query: [...LIST, 'max-keys', 'continuation-token', 'fetch-owner', 'start-after'],
+    run: listObjectsV2
+  },
+  {
+    name: 'ListObjectVersions',
+    route: 'GET /bucket?versions',
+    query: [...LIST, 'max-keys', 'key-marker', 'version-id-marker'],
+    run: listObjectVersions
+  },
+  { name: 'GetObject', route: 'GET /bucket/key', ...READ, run: getObject },
+  { name: 'HeadObject', route: 'HEAD /bucket/key', ...READ, run: getObject },
+  {
+    name: 'GetObjectAttributes',
+    route: 'GET /bucket/key?attributes',
+    query: VERSION,
+    headers: ['object-attributes', 'max-parts', 'part-number-marker'],
+    run: getObjectAttributes
+  },
+  {
+    name: 'CopyObject',
+    route: 'PUT /bucket/key',
+    selector: COPY,
+    headers: [...NEW_OBJECT, ...SOURCE, 'metadata-directive', 'tagging-directive'],
+    run: copyObject
+  },
+  { name: 'PutObject', route: 'PUT /bucket/key', headers: NEW_OBJECT, run: putObject },
+  {
+    name: 'DeleteObject',
+    route: 'DELETE /bucket/key',
+    query: VERSION,
+    headers: ['if-match-size', 'if-match-last-modified-time'],
+    run: deleteObject
+  },
+  { name: 'DeleteObjects', route: 'POST /bucket?delete', run: deleteObjects },
+  { name: 'GetObjectAcl', route: 'GET /bucket/key?acl', query: VERSION, run: getObjectAcl },
+  { name: 'PutObjectAcl', route: 'PUT /bucket/key?acl', query: VERSION, headers: ['acl'], run: putAcl },
+  { name: 'GetObjectTagging', route: 'GET /bucket/key?tagging', query: VERSION, run: getObjectTagging },
+  {
+    name: 'CreateMultipartUpload',
+    route: 'POST /bucket/key?uploads',
+    headers: NEW_OBJECT,
+    run: createMultipartUpload
+  },
+  {
+    name: 'UploadPartCopy',
+    route: 'PUT /bucket/key?uploadId',
+    selector: COPY,
+    query: ['partNumber'],
+    headers: [...SOURCE, 'copy-source-range'],
     run: uploadPartCopy
   },
-  { method: 'PUT', on: 'object', query: 'uploadId', writes: true, bulk: true, run: uploadPart },
-  { method: 'PUT', on: 'object', query: 'acl', writes: true, run: putAcl },
-  { method: 'PUT', on: 'object', header: COPY, writes: true, run: copyObject },
-  { method: 'PUT', on: 'object', writes: true, bulk: true, run: putObject },
-  { method: 'POST', on: 'object', query: 'uploads', writes: true, run: createMultipartUpload },
-  { method: 'POST', on: 'object', query: 'uploadId', writes: true, run: completeMultipartUpload },
-  { method: 'DELETE', on: 'object', query: 'uploadId', writes: true, run: abortMultipartUpload },
-  { method: 'DELETE', on: 'object', writes: true, run: deleteObject }
-]
-
-/** @throws S3Error NotImplemented, NoSuchVersion, MethodNotAllowed */
-export function operationOf(asked: S3Request): Operation {
-  const method = asked.req.method ?? ''
-  const on = asked.bucket === '' ? 'service' : asked.key === '' ? 'bucket' : 'object'
-  const subresource = asked.query.find(([name]) => SUBRESOURCES.has(name))?.[0]
-  const found = OPERATIONS.find((each) => {
-    if (each.method !== method || each.on !== on) return false
-    if (each.header !== undefined && headerOf(asked, each.header) === undefined) return false
-    if (subresource !== undefined) return each.query === subresource
-    return each.query === undefined || queryOf(asked, each.query) !== undefined
-  })
-  if (found !== undefined) {
-    const version = queryOf(asked, 'versionId')
-    if (version === undefined || version === 'null') return found
-    throw new S3Error('NoSuchVersion', 'Objects have one version here, null.')
+  {
+    name: 'UploadPart',
+    route: 'PUT /bucket/key?uploadId',
+    query: ['partNumber'],
+    headers: ['checksum-*'],
+    run: uploadPart
+  },
+  {
+    name: 'CompleteMultipartUpload',
+    route: 'POST /bucket/key?uploadId',
+    headers: ['checksum-*', 'mp-object-size'],
+    run: completeMultipartUpload
+  },
+  { name: 'AbortMultipartUpload', route: 'DELETE /bucket/key?uploadId', run: abortMultipartUpload },
+  {
+    name: 'ListParts',
+    route: 'GET /bucket/key?uploadId',
+    query: ['max-parts', 'part-number-marker'],
+    run: listParts
+  },
+  {
+    name: 'ListMultipartUploads',
+    route: 'GET /bucket?uploads',
+    query: [...LIST, 'max-uploads', 'key-marker', 'upload-id-marker'],
+    run: listMultipartUploads
   }
-  if (method === 'GET' && on === 'bucket' && subresource !== undefined && isSetting(subresource))
-    return { method, on, run: () => getBucketSetting(asked, subresource) }
-  if (subresource !== undefined || ['GET', 'PUT', 'POST', 'DELETE', 'HEAD'].includes(method))
-    throw new S3Error('NotImplemented', `${method} of ${subresource ?? `this ${on}`} is not there.`)
-  throw new S3Error('MethodNotAllowed', `S3 knows no ${method}.`)
-}
+]

@@ -5,9 +5,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, StoredFile, StoredObject } from '@cairn/node'
 import { type Address, queryValue } from './address.ts'
-import { S3Error } from './errors.ts'
+import { S3Error, toS3Error } from './errors.ts'
 import { headerText, type Signed } from './signature-v4.ts'
-import { documentOf } from './xml.ts'
+import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
 
 export interface S3Backend {
   files: Files
@@ -16,6 +16,9 @@ export interface S3Backend {
   now: () => number
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
+  onBug: (error: unknown) => void
+  /** Interval of the keep-alive bytes of a slow copy, ms. */
+  heartbeatMs: number
   /** Lets go of what an upload kept, because a name keeps it now, or nobody wants it. Does not wait. */
   release(file: StoredFile): void
 }
@@ -46,6 +49,33 @@ export function sendXml(
   const body = Buffer.from(documentOf(name, ...contents))
   res.writeHead(status, { 'content-type': 'application/xml', 'content-length': body.length })
   res.end(body)
+}
+
+/**
+ * Sends the result of work that may outlast a client's read timeout. As on AWS, a slow response starts with
+ * 200 and white space, and ends with the result or with an Error element, for which the SDKs check.
+ */
+export async function sendSlowXml(
+  request: S3Request,
+  name: string,
+  work: () => Promise<Xml[]>
+): Promise<void> {
+  const { res, s3 } = request
+  const heartbeat = setInterval(() => {
+    if (res.headersSent) res.write(' ')
+    else res.writeHead(200, { 'content-type': 'application/xml' }).write(XML_DECLARATION)
+  }, s3.heartbeatMs)
+  try {
+    const contents = await work()
+    if (res.headersSent) res.end(documentOf(name, ...contents).slice(XML_DECLARATION.length))
+    else sendXml(request, name, contents)
+  } catch (cause) {
+    if (!res.headersSent) throw cause
+    const { code, message } = toS3Error(cause, s3.onBug)
+    res.end(element('Error', element('Code', code), element('Message', message)).xml)
+  } finally {
+    clearInterval(heartbeat)
+  }
 }
 
 export function sendEmpty({ res }: S3Request, status: number): void {

@@ -4,18 +4,21 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { CairnError } from '@cairn/core'
 import type { Buckets, Files, StoredFile } from '@cairn/node'
 import { type Budget, createBudget } from '../http/budget.ts'
+import { hostName } from '../http/host.ts'
 import { createHttpServer, listen } from '../http/listen.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { checkOwner, mayOpen } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
-import { operationOf } from './operations.ts'
 import type { S3Backend, S3Request } from './request.ts'
+import { isWrite, operationOf } from './routing.ts'
 import { isOldUrl, verifyV2 } from './signature-v2.ts'
 import { type Keys, verifyV4 } from './signature-v4.ts'
+import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
 /** How many objects come or go at once. The next wait for their turn. */
@@ -34,6 +37,9 @@ const SILENT_MS = 300_000
 /** How many files are let go of in the background. With more, the next request waits for one. */
 const RELEASING_MAX = 256
 
+/** Default for `heartbeatMs`. Well below botocore's read timeout of 60 s. */
+const HEARTBEAT_MS = 10_000
+
 const REQUEST_ID = 'x-amz-request-id'
 export const S3_PORT = 7_480
 export const S3_REGION = 'cairn'
@@ -48,6 +54,10 @@ export interface ServeS3Options {
   port?: number
   /** The region that clients are told. Any that they sign for will do. */
   region?: string
+  /** Host names of this endpoint. `BUCKET.DOMAIN` addresses a bucket, as `BUCKET.localhost` always does. */
+  domains?: readonly string[]
+  /** After how long a slow copy starts its response and sends keep-alive bytes, ms. */
+  heartbeatMs?: number
   /** Ms since 1970. */
   now?: () => number
   /** Whether buckets that clients make are encrypted. By default only in a network for strangers. */
@@ -64,18 +74,20 @@ export interface ServingS3 {
 interface Parts {
   s3: S3Backend
   keys: Keys
+  hosts: Hosts
   transfers: Budget
 }
 
 /** Serves S3 until closed. @throws PORT_IN_USE, BAD_CONFIG */
 export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const { files, buckets, keys, host = '127.0.0.1', port = S3_PORT, region = S3_REGION } = options
-  const { now = Date.now, encrypt } = options
+  const { now = Date.now, encrypt, heartbeatMs = HEARTBEAT_MS } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const releases = createReleases(onBug)
   const parts: Parts = {
-    s3: { files, buckets, region, now, encrypt, release: releases.release },
+    s3: { files, buckets, region, now, encrypt, onBug, heartbeatMs, release: releases.release },
     keys,
+    hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
     transfers: createBudget(TRANSFERS_MAX)
   }
   const server = createHttpServer({
@@ -115,24 +127,26 @@ function nextRequestId(): string {
 }
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  const { s3, keys, transfers } = parts
-  const address = parseAddress(req.url ?? '/')
+  const { s3, keys, hosts, transfers } = parts
   const { method = 'GET', headers } = req
+  const signal = disconnectSignal(res)
+  const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   if (method === 'OPTIONS') throw noCors(headers.origin)
-  const request = { ...address, method, headers }
+  const request = { ...address, method, headers, lines: req.headersDistinct }
   const signed = await (isOldUrl(request) ? verifyV2 : verifyV4)(request, keys, s3.now())
+  if (address.hostBucket === undefined) await refuseAmbiguous(headers.host, address, hosts)
   takeHeadersOfUrl(req, address)
-  const asked: S3Request = { ...address, s3, req, res, signed, signal: disconnectSignal(res) }
-  const operation = operationOf(asked)
+  const asked: S3Request = { ...address, s3, req, res, signed, signal }
+  const operation = operationOf(request)
   if (asked.bucket !== '') mayOpen(signed.access, asked.bucket)
   checkOwner(headers)
-  if (operation.writes && signed.access.readOnly)
+  if (isWrite(method) && signed.access.readOnly)
     throw new S3Error('AccessDenied', 'This key is for reading only.')
-  if (operation.writes && asked.bucket !== '') {
+  if (isWrite(method) && asked.bucket !== '') {
     const files = await s3.buckets.encrypted(asked.bucket)
     if (files !== undefined) asked.s3 = { ...s3, files }
   }
-  if (!operation.bulk) return operation.run(asked)
+  if (!/^(GetObject|PutObject|UploadPart)/.test(operation.name)) return operation.run(asked)
   if (transfers.waiting() >= WAITING_MAX)
     throw new S3Error('SlowDown', `${TRANSFERS_MAX} transfers are under way and ${WAITING_MAX} wait.`)
   const leave = await transfers.take(1, asked.signal)
@@ -140,6 +154,28 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     await operation.run(asked)
   } finally {
     leave()
+  }
+}
+
+const SIGNING = /^x-amz-(algorithm|credential|date|expires|signature|signedheaders)$/
+
+/** Accepts a URL or a wildcard too. @throws BAD_CONFIG */
+function domainOf(text: string): string {
+  const domain = hostName(text.trim().replace(/^(https?:\/\/)?(\*?\.)?|\/$/g, ''))
+  if (domain !== undefined) return domain
+  throw new CairnError('BAD_CONFIG', `${JSON.stringify(text)} is not a host name`, {
+    hint: 'write it like this: --s3-domain s3.example.org'
+  })
+}
+
+/** Uses the local state. Without a quorum an unknown name counts as absent, or no host name would work. */
+async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
+  try {
+    await buckets.get(name, name, { known: true })
+    return true
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    return error.code === 'WRONG_SECRET'
   }
 }
 
@@ -156,7 +192,7 @@ function noCors(origin: string | undefined): S3Error {
 function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): void {
   for (const [given, value] of query) {
     const name = given.toLowerCase()
-    if (name.startsWith('x-amz-checksum-') || !name.startsWith('x-amz-')) continue
+    if (name.startsWith('x-amz-checksum-') || !name.startsWith('x-amz-') || SIGNING.test(name)) continue
     headers[name] ??= Buffer.from(value).toString('latin1')
   }
 }

@@ -7,7 +7,6 @@ import { openBody, readWhole } from './body.ts'
 import { bucketExists } from './buckets.ts'
 import { type S3Code, S3Error } from './errors.ts'
 import { owner } from './listing.ts'
-import { refuseUnknown } from './metadata.ts'
 import { objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
 
@@ -30,31 +29,6 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   'object-lock': { code: 'ObjectLockConfigurationNotFoundError' },
   publicAccessBlock: { code: 'NoSuchPublicAccessBlockConfiguration' },
   ownershipControls: { code: 'OwnershipControlsNotFoundError' }
-}
-
-/** Names in a query that ask for something else than the bucket or the object itself. */
-export const SUBRESOURCES: ReadonlySet<string> = new Set([
-  ...Object.keys(SETTINGS),
-  'analytics',
-  'attributes',
-  'inventory',
-  'intelligent-tiering',
-  'legal-hold',
-  'location',
-  'metrics',
-  'policyStatus',
-  'renameObject',
-  'restore',
-  'retention',
-  'select',
-  'torrent',
-  'uploadId',
-  'uploads',
-  'versions'
-])
-
-export function isSetting(name: string): boolean {
-  return Object.hasOwn(SETTINGS, name)
 }
 
 function grant(): Xml {
@@ -87,7 +61,6 @@ export async function getObjectTagging(asked: S3Request): Promise<void> {
 /** Whoever wants it private has it so. */
 export async function putAcl(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
-  refuseUnknown(req.headers)
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
   if (body.length > 0 && !isPrivate(readXml(body)))
     throw new S3Error(

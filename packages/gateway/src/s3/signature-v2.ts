@@ -12,6 +12,7 @@ import {
   type Keys,
   type Signable,
   type Signed,
+  signedValue,
   UNSIGNED
 } from './signature-v4.ts'
 
@@ -64,7 +65,7 @@ function noPieces(): never {
 function stringToSign(request: Signable, expires: string): string {
   const all = new Map<string, string>()
   for (const [name, value] of [...request.query].reverse()) all.set(name.toLowerCase(), value)
-  for (const [name, value] of Object.entries(request.headers)) all.set(name, `${value}`)
+  for (const name of Object.keys(request.headers)) all.set(name, signedValue(request, name))
   const amz = [...all].filter(([name]) => name.startsWith('x-amz-')).sort(([a], [b]) => (a < b ? -1 : 1))
   const query = request.query
     .filter(([name]) => SIGNED.has(name))
@@ -75,7 +76,9 @@ function stringToSign(request: Signable, expires: string): string {
     all.get('content-md5') ?? '',
     all.get('content-type') ?? '',
     expires,
-    ...amz.map(([name, value]) => `${name}:${value.trim()}`),
-    encode(request.path, '/') + (query.length === 0 ? '' : `?${query.join('&')}`)
+    ...amz.map(([name, value]) => `${name}:${value}`),
+    (request.hostBucket === undefined ? '' : `/${request.hostBucket}`) +
+      encode(request.path, '/') +
+      (query.length === 0 ? '' : `?${query.join('&')}`)
   ].join('\n')
 }

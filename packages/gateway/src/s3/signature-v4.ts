@@ -31,6 +31,8 @@ export interface Keys {
 export interface Signable extends Address {
   method: string
   headers: IncomingHttpHeaders
+  /** Each header's separate lines. `headers` joins them with a comma and a space, signers with a comma. */
+  lines?: Readonly<Record<string, readonly string[] | undefined>>
 }
 
 /** A request that its signature bears out. */
@@ -254,9 +256,7 @@ function canonicalRequest(request: Signable, { signedHeaders, payload, presigned
     .map(([name, value]) => `${encode(name)}=${encode(value)}`)
     .sort(byBytes)
   const headers = signedHeaders.map((name) => {
-    const value = request.headers[name] ?? ''
-    const text = Array.isArray(value) ? value.join(',') : value
-    return `${name}:${text.trim().replace(/ +/g, ' ')}\n`
+    return `${name}:${signedValue(request, name).replace(/ +/g, ' ')}\n`
   })
   return [
     request.method,
@@ -266,6 +266,12 @@ function canonicalRequest(request: Signable, { signedHeaders, payload, presigned
     signedHeaders.join(';'),
     payload
   ].join('\n')
+}
+
+/** A header's value as it is signed. Only spaces and tabs are trimmed: the byte A0 may end a UTF-8 letter. */
+export function signedValue({ headers, lines }: Signable, name: string): string {
+  const values = lines?.[name] ?? [headers[name] ?? ''].flat()
+  return values.map((value) => value.replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, '')).join(',')
 }
 
 /** By name, then by value: `=` would stand behind a digit that goes on. */

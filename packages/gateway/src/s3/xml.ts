@@ -31,17 +31,19 @@ export function maybe(name: string, content: Content | undefined): Xml | undefin
   return content === undefined ? undefined : element(name, content)
 }
 
-const HEAD = '<?xml version="1.0" encoding="UTF-8"?>\n'
+export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
 /** A whole answer in S3's namespace. */
 export function documentOf(name: string, ...contents: readonly (Content | undefined)[]): string {
   const { xml } = element(name, ...contents)
-  return `${HEAD}<${name} xmlns="http://s3.amazonaws.com/doc/2006-03-01/"${xml.slice(name.length + 1)}`
+  return XML_DECLARATION.concat(
+    `<${name} xmlns="http://s3.amazonaws.com/doc/2006-03-01/"${xml.slice(name.length + 1)}`
+  )
 }
 
 /** An error is in no namespace: botocore finds its code in no other. */
 export function errorDocument(...contents: readonly Content[]): string {
-  return HEAD + element('Error', ...contents).xml
+  return XML_DECLARATION + element('Error', ...contents).xml
 }
 
 const NAMED: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }

@@ -54,6 +54,8 @@ export interface GetFileOptions {
    * This spares fresh memory for each block.
    */
   reuse?: boolean
+  /** How many blocks are fetched ahead of the reader. 16 by default. */
+  readAhead?: number
 }
 
 export interface Files {

@@ -138,9 +138,9 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
       const release = blocks.length === 0 ? async () => {} : await keep(blocks, options)
       return { cid: root.cid, size: root.size, md5: new Uint8Array(), release }
     },
-    get: (cid, { range, signal, reuse = false } = {}) =>
+    get: (cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) =>
       readFile(cid, (of) => plainBlock(of, signal), {
-        readAhead: READ_AHEAD_BLOCKS,
+        readAhead,
         done: reuse ? blockBuffers.give : undefined,
         ...(range === undefined ? {} : { offset: range.start, length: range.end - range.start + 1 })
       })

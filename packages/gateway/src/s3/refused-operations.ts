@@ -1,0 +1,150 @@
+/** S3 operations that Cairn refuses with NotImplemented, grouped by the alternative that the error names. */
+
+export interface RefusedS3Operation {
+  name: string
+  /** As in `S3Operation`. */
+  route: string
+  alternative: string
+}
+
+const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, string>> }[] = [
+  {
+    alternative: 'Add CORS headers in a reverse proxy.',
+    routes: { DeleteBucketCors: 'DELETE /bucket?cors', PutBucketCors: 'PUT /bucket?cors' }
+  },
+  {
+    alternative: 'Control access with restricted keys: `cairn s3 keys add --help`.',
+    routes: {
+      CreateSession: 'GET /bucket?session',
+      DeleteBucketOwnershipControls: 'DELETE /bucket?ownershipControls',
+      DeleteBucketPolicy: 'DELETE /bucket?policy',
+      DeletePublicAccessBlock: 'DELETE /bucket?publicAccessBlock',
+      GetBucketAbac: 'GET /bucket?abac',
+      GetBucketPolicyStatus: 'GET /bucket?policyStatus',
+      PutBucketAbac: 'PUT /bucket?abac',
+      PutBucketOwnershipControls: 'PUT /bucket?ownershipControls',
+      PutBucketPolicy: 'PUT /bucket?policy',
+      PutPublicAccessBlock: 'PUT /bucket?publicAccessBlock'
+    }
+  },
+  {
+    alternative: 'Delete old objects with a scheduled job.',
+    routes: {
+      DeleteBucketLifecycle: 'DELETE /bucket?lifecycle',
+      PutBucketLifecycleConfiguration: 'PUT /bucket?lifecycle'
+    }
+  },
+  {
+    alternative: 'Use x-amz-meta-* metadata.',
+    routes: {
+      DeleteBucketTagging: 'DELETE /bucket?tagging',
+      DeleteObjectAnnotation: 'DELETE /bucket/key?annotation',
+      DeleteObjectTagging: 'DELETE /bucket/key?tagging',
+      GetObjectAnnotation: 'GET /bucket/key?annotation',
+      ListObjectAnnotations: 'GET /bucket/key?annotation',
+      PutBucketTagging: 'PUT /bucket?tagging',
+      PutObjectAnnotation: 'PUT /bucket/key?annotation',
+      PutObjectTagging: 'PUT /bucket/key?tagging'
+    }
+  },
+  {
+    alternative: 'Use an encrypted bucket: `cairn s3 bucket NAME --encrypt`.',
+    routes: {
+      DeleteBucketEncryption: 'DELETE /bucket?encryption',
+      PutBucketEncryption: 'PUT /bucket?encryption',
+      UpdateObjectEncryption: 'PUT /bucket/key?encryption'
+    }
+  },
+  {
+    alternative: 'Keep earlier states with `cairn backup`.',
+    routes: {
+      GetObjectLegalHold: 'GET /bucket/key?legal-hold',
+      GetObjectRetention: 'GET /bucket/key?retention',
+      PutBucketVersioning: 'PUT /bucket?versioning',
+      PutObjectLegalHold: 'PUT /bucket/key?legal-hold',
+      PutObjectLockConfiguration: 'PUT /bucket?object-lock',
+      PutObjectRetention: 'PUT /bucket/key?retention'
+    }
+  },
+  {
+    alternative: 'Every object is already replicated; for an extra copy use `cairn mirror`.',
+    routes: {
+      DeleteBucketReplication: 'DELETE /bucket?replication',
+      PutBucketReplication: 'PUT /bucket?replication'
+    }
+  },
+  {
+    alternative: 'Serve files with `cairn start --files`.',
+    routes: { DeleteBucketWebsite: 'DELETE /bucket?website', PutBucketWebsite: 'PUT /bucket?website' }
+  },
+  {
+    alternative: 'List the objects with ListObjectsV2.',
+    routes: {
+      CreateBucketMetadataConfiguration: 'POST /bucket?metadataConfiguration',
+      CreateBucketMetadataTableConfiguration: 'POST /bucket?metadataTable',
+      DeleteBucketInventoryConfiguration: 'DELETE /bucket?inventory',
+      DeleteBucketMetadataConfiguration: 'DELETE /bucket?metadataConfiguration',
+      DeleteBucketMetadataTableConfiguration: 'DELETE /bucket?metadataTable',
+      GetBucketInventoryConfiguration: 'GET /bucket?inventory',
+      GetBucketMetadataConfiguration: 'GET /bucket?metadataConfiguration',
+      GetBucketMetadataTableConfiguration: 'GET /bucket?metadataTable',
+      ListBucketInventoryConfigurations: 'GET /bucket?inventory',
+      PutBucketInventoryConfiguration: 'PUT /bucket?inventory',
+      PutBucketNotificationConfiguration: 'PUT /bucket?notification',
+      UpdateBucketMetadataAnnotationTableConfiguration: 'PUT /bucket?metadataAnnotationTable',
+      UpdateBucketMetadataInventoryTableConfiguration: 'PUT /bucket?metadataInventoryTable',
+      UpdateBucketMetadataJournalTableConfiguration: 'PUT /bucket?metadataJournalTable'
+    }
+  },
+  {
+    alternative: "Read the node's Prometheus metrics at /metrics.",
+    routes: {
+      DeleteBucketAnalyticsConfiguration: 'DELETE /bucket?analytics',
+      DeleteBucketMetricsConfiguration: 'DELETE /bucket?metrics',
+      GetBucketAnalyticsConfiguration: 'GET /bucket?analytics',
+      GetBucketMetricsConfiguration: 'GET /bucket?metrics',
+      ListBucketAnalyticsConfigurations: 'GET /bucket?analytics',
+      ListBucketMetricsConfigurations: 'GET /bucket?metrics',
+      PutBucketAnalyticsConfiguration: 'PUT /bucket?analytics',
+      PutBucketLogging: 'PUT /bucket?logging',
+      PutBucketMetricsConfiguration: 'PUT /bucket?metrics'
+    }
+  },
+  {
+    alternative: 'There is one storage class, and every object is always readable.',
+    routes: {
+      DeleteBucketIntelligentTieringConfiguration: 'DELETE /bucket?intelligent-tiering',
+      GetBucketIntelligentTieringConfiguration: 'GET /bucket?intelligent-tiering',
+      ListBucketIntelligentTieringConfigurations: 'GET /bucket?intelligent-tiering',
+      PutBucketIntelligentTieringConfiguration: 'PUT /bucket?intelligent-tiering',
+      RestoreObject: 'POST /bucket/key?restore'
+    }
+  },
+  {
+    alternative: 'Use CopyObject, which copies no data, and then DeleteObject.',
+    routes: { RenameObject: 'PUT /bucket/key?renameObject' }
+  },
+  {
+    alternative: 'Use GetObject.',
+    routes: {
+      GetObjectTorrent: 'GET /bucket/key?torrent',
+      SelectObjectContent: 'POST /bucket/key?select',
+      WriteGetObjectResponse: 'POST /bucket'
+    }
+  },
+  {
+    alternative: 'Use ListBuckets.',
+    routes: { ListDirectoryBuckets: 'GET /' }
+  },
+  {
+    alternative: 'This feature is specific to AWS; leave it off.',
+    routes: {
+      PutBucketAccelerateConfiguration: 'PUT /bucket?accelerate',
+      PutBucketRequestPayment: 'PUT /bucket?requestPayment'
+    }
+  }
+]
+
+export const S3_REFUSED_OPERATIONS: readonly RefusedS3Operation[] = GROUPS.flatMap(
+  ({ alternative, routes }) => Object.entries(routes).map(([name, route]) => ({ name, route, alternative }))
+)

@@ -1,0 +1,95 @@
+/**
+ * Request routing by the operation tables. A write with a query parameter or an `x-amz-` header that the
+ * tables do not list is refused, so a future operation is never taken for PutObject or a delete.
+ */
+import { type Address, queryValue } from './address.ts'
+import { S3Error } from './errors.ts'
+import { refuseUnknown } from './metadata.ts'
+import { S3_OPERATIONS, type S3Operation } from './operations.ts'
+import { S3_REFUSED_OPERATIONS } from './refused-operations.ts'
+import type { Signable } from './signature-v4.ts'
+
+const ROWS = [...S3_OPERATIONS, ...S3_REFUSED_OPERATIONS]
+const BY_ROUTE = Map.groupBy(ROWS, ({ route }) => route)
+const SUBRESOURCES = new Set(ROWS.flatMap(({ route }) => route.split('?').slice(1)))
+
+/** Parameters of any request: signatures, headers moved into a presigned URL, and `x-` names for logs. */
+const COMMON_QUERY = /^(x-.*|AWSAccessKeyId|Signature|Expires|cache-control|content-.*)$/i
+/** Headers of signing and transport, and those that concern only features that are always off. */
+const COMMON_HEADERS = [
+  'api-version',
+  'bucket-object-lock-enabled',
+  'bypass-governance-retention',
+  'content-sha256',
+  'date',
+  'decoded-content-length',
+  'expected-bucket-owner',
+  'object-annotation-directive',
+  'object-lock-legal-hold',
+  'request-payer',
+  'sdk-checksum-algorithm',
+  'security-token',
+  'te',
+  'trailer',
+  'user-agent'
+]
+/** Clients repeat one operation's headers on others, so a header of any operation is accepted. */
+const HEADERS = [...COMMON_HEADERS, ...S3_OPERATIONS.flatMap(({ headers = [] }) => headers)]
+const KNOWN_HEADER = new RegExp(`^x-amz-(${HEADERS.join('|').replaceAll('*', '.*')})$`)
+
+export const isWrite = (method: string): boolean => method !== 'GET' && method !== 'HEAD'
+
+/** @throws S3Error NotImplemented, InvalidRequest, NoSuchVersion, MethodNotAllowed */
+export function operationOf(request: Signable): S3Operation {
+  const route = routeOf(request)
+  const rows = BY_ROUTE.get(route) ?? []
+  const refused = rows.find((row) => 'alternative' in row && row.name === queryValue(request, 'x-id'))
+  const row = refused ?? rows.find((each) => !('selector' in each) || `${each.selector}` in request.headers)
+  if (row === undefined) {
+    if (/^(GET|PUT|POST|DELETE|HEAD) /.test(route))
+      throw new S3Error('NotImplemented', `No S3 operation matches ${route}.`)
+    throw new S3Error('MethodNotAllowed', `S3 has no ${request.method} method.`)
+  }
+  if ('alternative' in row)
+    throw new S3Error('NotImplemented', `Cairn does not support ${row.name}. ${row.alternative}`)
+  checkQuery(request, row)
+  if (isWrite(request.method)) checkHeaders(request)
+  if ((queryValue(request, 'versionId') ?? 'null') === 'null') return row
+  throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
+}
+
+function routeOf({ method, bucket, key, query }: Signable): string {
+  const path = bucket === '' ? '/' : key === '' ? '/bucket' : '/bucket/key'
+  const subresource = query.find(([name]) => SUBRESOURCES.has(name))?.[0]
+  return `${method} ${path}${subresource === undefined ? '' : `?${subresource}`}`
+}
+
+/** Reads ignore unknown parameters, such as cache busters, unless one has the form of a subresource. */
+function checkQuery({ method, headers, query }: Signable, operation: S3Operation): void {
+  const isRefused = ([name, value]: Address['query'][number]): boolean => {
+    if (operation.route.endsWith(`?${name}`) || operation.query?.includes(name)) return false
+    if (COMMON_QUERY.test(name) || (name === 'versionId' && value === 'null')) return false
+    if (isWrite(method)) return true
+    // An object listing without a bucket: the client put the bucket into a host name that is not configured.
+    if (operation.route === 'GET /') return /^(delimiter|encoding-type|marker|max-keys)$/.test(name)
+    return (
+      value === '' &&
+      headers.authorization !== undefined &&
+      /^[a-z][a-z-]*$/i.test(name) &&
+      !LISTING.test(name)
+    )
+  }
+  const [name] = query.find(isRefused) ?? []
+  if (name !== undefined)
+    throw new S3Error('NotImplemented', `${operation.name} does not accept the query parameter "${name}".`)
+}
+
+/** Parameters that clients send empty with any kind of listing. */
+const LISTING = /^(prefix|delimiter|marker|encoding-type|start-after|continuation-token)$/
+
+function checkHeaders({ headers }: Signable): void {
+  refuseUnknown(headers)
+  const name = Object.keys(headers).find((each) => each.startsWith('x-amz-') && !KNOWN_HEADER.test(each))
+  if (name !== undefined)
+    throw new S3Error('NotImplemented', `Cairn does not support the header ${name}.`, { Header: name })
+}
