@@ -1,6 +1,6 @@
 /**
- * Names of encrypted content, which members keep and can't read. Who has the secret finds one by what it is
- * called, and reads in every list what it was. A name stays hidden or readable, as it was first made.
+ * Encrypted names, which nodes store but cannot read. A client with the encryption key looks them up and
+ * lists them in plain text. A name stays encrypted or plain, as it was created.
  */
 import { hideName, openLabel, openName } from '@cairn/blocks'
 import { CairnError, fromRefName, toRefName } from '@cairn/core'
@@ -12,14 +12,14 @@ import { readingBy } from './refs.ts'
 
 export interface Named {
   name: string
-  /** What members call it, if the name is hidden from them. */
+  /** The encrypted form that nodes see, if the name is hidden. */
   hiddenAs?: string
   /** `pin` for a pin. Its name is a label, which is hidden in another way. */
   kind?: string
   root?: CID | undefined
 }
 
-/** Gives names as their owner reads them. What has no hidden name stays as it is. */
+/** Decrypts a name for its owner. A plain name is unchanged. */
 export type Shown = <T extends Named>(named: T) => Promise<T>
 
 export function shownWith(secrets: readonly Uint8Array[]): Shown {
@@ -42,7 +42,7 @@ async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise
   return name === named.name ? undefined : { ...named, name }
 }
 
-/** The same refs, hidden names among them. */
+/** Wraps the refs API so that it also finds encrypted names. */
 export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[]): BringingRefs {
   const { bring: _, ...refs } = all
   const [first] = secrets

@@ -11,7 +11,8 @@ export interface RefKey {
   readonly id: PeerId
   sign(bytes: Uint8Array): Promise<Uint8Array>
   /**
-   * Remembers how far the key's names have come, for the owner's next client. Else a node may begin one anew.
+   * Persists the highest record seen of each name, so that a node cannot roll one back for the owner's next
+   * client.
    */
   readonly memory?: RefMemory
 }
@@ -27,11 +28,11 @@ export type RefRank = Pick<RefRecord, 'epoch' | 'sequence'>
 const SEED_BYTES = 32
 const PUBLIC_BYTES = 32
 const SIGNATURE_BYTES = 64
-/** What stands before a seed in PKCS #8 (RFC 8410). */
+/** Prefix of a seed in PKCS #8 (RFC 8410). */
 const PKCS8_PREFIX = Uint8Array.from([48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 112, 4, 34, 4, 32])
-/** What stands before a public key in a peer id: an identity multihash of a protobuf that says Ed25519. */
+/** Prefix of a public key in a peer id: an identity multihash of an Ed25519 protobuf. */
 const ID_PREFIX = Uint8Array.from([0, 36, 8, 1, 18, 32])
-/** What stands before the two halves in libp2p's protobuf of a secret key. */
+/** Prefix of the key pair in libp2p's protobuf of a secret key. */
 const SECRET_PREFIX = Uint8Array.from([8, 1, 18, 64])
 
 export function newSeed(): Uint8Array {
@@ -84,13 +85,11 @@ export async function importKey(bytes: Uint8Array): Promise<Uint8Array> {
   })
 }
 
-/**
- * How many public keys are kept ready for the next signature. A thousand names have few owners and voters.
- */
+/** Cached public keys. A thousand names have few owners and voters. */
 const IMPORTED_MAX = 256
 const imported = new Map<PeerId, Promise<CryptoKey | undefined>>()
 
-/** Whether a signature is an owner's or a voter's. */
+/** Verifies the signature of an owner or a voter. */
 export async function verifies(peer: PeerId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
   if (crypto.subtle === undefined) {
     const publicKey = publicOf(peer)

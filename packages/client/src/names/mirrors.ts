@@ -1,6 +1,6 @@
 /**
- * Read replicas of names on the first node: added, looked at and removed. A name of somebody else's is found
- * by its owner, or by itself where only one has it.
+ * Client API for mirrors (read replicas of names) on the first node. Another owner's name is given as
+ * `owner/name`, or alone if it is unique.
  */
 import { type Mirror, type Promoted, parseCid } from '@cairn/blocks'
 import {
@@ -25,7 +25,7 @@ import { toReceipts, toRef } from './ref-read.ts'
 import type { Refs, RefWithReceipts } from './ref-types.ts'
 import { signBody } from './ref-write.ts'
 
-/** How often `waitFor` looks, ms. */
+/** Polling interval of `waitFor`, ms. */
 const LOOK_MS = 250
 
 export interface MirrorOptions {
@@ -64,7 +64,7 @@ export interface Mirrors {
 
 type Json = Record<string, unknown>
 
-/** Who asks: their key, and the names that they can read. */
+/** The caller's key, and the names that it can read. */
 export interface By {
   key: RefKey | undefined
   shown: Shown
@@ -168,7 +168,7 @@ async function promote(
   return { ref: { ...toRef(made), receipts: toReceipts(outcome.receipts) }, from }
 }
 
-/** Its voters were heard, and told of no root: whoever waits for one would wait for ever. */
+/** The error for a mirrored name that has no root, for which `waitFor` would wait for ever. */
 function noRoot({ owner, name, primary }: Mirror): CairnError {
   const why = primary === undefined ? `there is no ${owner}/${name}` : `${name} was removed`
   return new CairnError('NOT_FOUND', why, {
@@ -183,7 +183,7 @@ function splitRef(ref: string): { owner: string | undefined; name: string } {
   return { owner, name: toRefName(ref.slice(slash + 1)) }
 }
 
-/** One's own name goes before somebody else's. */
+/** The caller's own name takes precedence over another owner's. */
 async function ownerOf(
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
   ref: string,

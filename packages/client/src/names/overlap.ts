@@ -1,6 +1,6 @@
 /**
- * How much of one tree is in another. Where both have the same subtree nothing below it is read, and nothing
- * is once half has been found: an update that changes little costs the directories above what changed.
+ * Overlap of two trees, in bytes. Shared subtrees are not read, and the walk stops at half, so a small update
+ * only reads the directories above its changes.
  */
 import { CODECS, linksOf, readNode } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'

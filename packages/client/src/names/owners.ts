@@ -1,7 +1,7 @@
 /**
- * Whose name is meant where none is said. In a private network a new name belongs to all members, so that any
- * node reads and updates it. Names that belong to one node are older, and go on as they are: the asked node's
- * own comes first, and one that only another node has is found, too.
+ * Resolution of a name's owner when none is given. In a private network new names belong to the shared key,
+ * so any node reads and updates them. Older names of a single node still work: the first node's own takes
+ * precedence, and one that only another node has is found too.
  */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
@@ -13,14 +13,14 @@ interface ReadOptions {
   signal?: AbortSignal | undefined
 }
 
-/** The first node's key and the network's, as far as there are any. The first that has the name is meant. */
+/** The candidate owners in order of precedence: the first node's key, then the network's. */
 export async function ownersByName(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId[]> {
   const { owner } = await networkFacts(scene, signal)
   try {
     const own = await firstId(scene, signal)
     return owner === undefined ? [own] : [own, owner]
   } catch (error) {
-    // The names of a node that is away are its own affair; those of the network any other node tells.
+    // An offline node's own names are skipped; any other node serves those of the network.
     if (owner === undefined || !CairnError.is(error, 'UNREACHABLE')) throw error
     return [owner]
   }
@@ -46,7 +46,7 @@ export async function readByName(scene: Scene, name: string, options: ReadOption
   return removed // its record says that it was
 }
 
-/** By an owner that was said: a member's names are its own, and those of the network that it is in. */
+/** Reads a name of a given owner, and falls back to the network's name. */
 export async function readOf(
   scene: Scene,
   { owner, name }: { owner: PeerId; name: string },
@@ -63,7 +63,7 @@ export async function readOf(
   }
 }
 
-/** Who signs an update of the name: `self` is the first node. */
+/** The signer of an update. `self` is the first node. */
 export async function ownerToSet(
   scene: Scene,
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Pins: what is kept until somebody removes it, or its time is over. In an open network each node knows its
- * own alone, and all are asked; what refs keep can be looked through with them.
+ * Client API for pins: content retained until it is removed or expires. In an open network each node knows
+ * only its own pins, so all nodes are asked.
  */
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -15,7 +15,7 @@ import { recordsKept, rootsKept } from './retained-blocks.ts'
 
 export interface PinOptions {
   name?: string
-  /** Hides the pin's name from members. By default where they can not read the content either. */
+  /** Encrypts the pin's label. The default for encrypted content. */
   hide?: boolean
   replicas?: number
   /** How long it is kept, ms. 0 is for ever. */
@@ -23,7 +23,7 @@ export interface PinOptions {
   signal?: AbortSignal | undefined
 }
 
-/** A pin as its owner reads it; `hiddenAs` is what members know of its name, where that is hidden. */
+/** A pin with its label decrypted. `hiddenAs` is the encrypted form that nodes see. */
 export type OpenedPin = Pin & { hiddenAs?: string }
 
 export interface Pins {

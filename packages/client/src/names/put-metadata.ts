@@ -1,4 +1,4 @@
-/** What lists say of a name: how large its content is, and when it was put. Its record says so itself. */
+/** Size, time and writer of a put, stored in the name's record so that listings need no block reads. */
 import { METADATA_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Ref } from './ref-types.ts'

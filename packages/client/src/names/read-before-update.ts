@@ -1,11 +1,11 @@
 /**
- * A name that is to be set, as it is now. One that only another node has is not meant, so the whole network
- * is not searched for it: that would make each new name cost as much as all others together.
+ * Read of a name before updating it. Ignores names that only another node owns, to avoid a cluster-wide
+ * search for every new name.
  */
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { RefState, Refs } from './ref-types.ts'
 
-/** Undefined where there never was one. `root` is undefined where it was removed. */
+/** Undefined if the name never existed. `root` is undefined if it was removed. */
 export async function nameNow(
   refs: Pick<Refs, 'get' | 'owners'>,
   name: string,
@@ -14,7 +14,7 @@ export async function nameNow(
   let removed: RefState | undefined
   for (const owner of await refs.owners(signal)) {
     const found = await undefinedIfNotFound(refs.get(name, { owner, signal }))
-    if (found === undefined) break // asked for one owner's, a client looks for that of the network, too
+    if (found === undefined) break // a read with an owner has already tried the network's name
     if (found.root !== undefined) return found
     removed ??= found
   }

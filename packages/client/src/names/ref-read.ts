@@ -1,6 +1,6 @@
 /**
- * Reading refs from nodes that may lie: what is told is made of the record as its owner signed it and of the
- * receipts of a majority of its voters, and is never older than what was seen before.
+ * Verified, monotonic reads of refs from untrusted nodes. A result is built from the owner's signed record
+ * and a majority of receipts, and is never older than one that this client has seen.
  */
 import { cidOf } from '@cairn/blocks'
 import {
@@ -30,7 +30,7 @@ const SEEN_MAX = 10_000
 
 export type Json = Record<string, unknown>
 
-/** What a client knows of nodes and refs. */
+/** A client's state for refs. */
 export interface Scene {
   nodes: Nodes
   key: RefKey | undefined
@@ -96,7 +96,7 @@ export async function read(
       return found
     })
   const found = await ask(latest)
-  // A node that lags behind what this client saw is asked to ask the others; then others are asked.
+  // A node that is behind this client is asked for a quorum read; after that, other nodes are tried.
   const now = isBehind(found) ? await ask(true) : found
   if (now === undefined) throw await noRef(scene, { owner, name }, signal)
   await note(scene, { owner, name }, now)
@@ -136,26 +136,29 @@ export async function note(
 
 export const sha256 = (bytes: Uint8Array): Uint8Array => cidOf(bytes).multihash.digest
 
-/** What a node said, if it can be read and its signatures bear it out. @throws BAD_MESSAGE */
+/** Parses and verifies a node's answer. @throws BAD_MESSAGE */
 export async function understood<T>(node: NodeAt, read: () => Promise<T>): Promise<T> {
   try {
     return await read()
   } catch (cause) {
     const why = isError(cause) ? cause.message : String(cause)
-    throw new CairnError('BAD_MESSAGE', `${node.url} said of a ref what is not so: ${why}`, {
+    throw new CairnError('BAD_MESSAGE', `could not verify the name that ${node.url} returned: ${why}`, {
       cause,
-      hint: 'it lies, or is broken: use another node'
+      hint: 'the node is faulty or dishonest: use another node'
     })
   }
 }
 
-/** Reads what others signed, then looks at all signatures: here each takes a promise. @throws BAD_MESSAGE */
+/**
+ * Runs a synchronous parser, then verifies all its signatures, which Web Crypto does asynchronously. @throws
+ * BAD_MESSAGE
+ */
 export async function signed<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>) => T): Promise<T> {
   const checks: Promise<boolean>[] = []
   const verify = (...check: Parameters<typeof verifies>): boolean => checks.push(verifies(...check)) > 0
   const value = read({ sha256, verify })
   if ((await Promise.all(checks)).every((good) => good)) return value
-  throw new CairnError('BAD_MESSAGE', 'a signature that is not its own')
+  throw new CairnError('BAD_MESSAGE', 'invalid signature')
 }
 
 /** A record that its owner signed, of this ref. @throws BAD_MESSAGE, WRONG_NETWORK */
@@ -165,7 +168,7 @@ export async function recordOf(hex: unknown, { network, owner, name }: NetworkNa
   throw new CairnError('BAD_MESSAGE', `a record of another ref than ${name}`)
 }
 
-/** Receipts of a majority of those who vote on the record. @throws BAD_MESSAGE */
+/** Verifies that the receipts commit the record. @throws BAD_MESSAGE */
 export async function receiptsOf(
   hexes: readonly unknown[],
   record: RefRecord,
@@ -198,7 +201,7 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
   }
 }
 
-/** All that the members carry, or what of it has this owner or name: each as its owner signed it. */
+/** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
   scene: Scene,
   wanted: { owner?: PeerId | undefined; name?: string },
@@ -224,11 +227,11 @@ export async function list(
 
 export function behind(node: NodeAt, name: string): CairnError {
   return new CairnError('TOO_FEW_REPLICAS', `${node.url} knows of no ${name} as late as was seen`, {
-    hint: 'the members that have the later one are away: try again when they are back'
+    hint: 'the nodes with the later state are offline: retry when they are back'
   })
 }
 
-/** With a key of one's own a name is that key's: who meant the node's is told how that is called. */
+/** The NOT_FOUND error. For a client with its own key, the hint shows how to address the node's name. */
 async function noRef(
   scene: Scene,
   { owner, name }: { owner: PeerId; name: string },

@@ -1,4 +1,4 @@
-/** Updating refs with a key that nodes have: by the first node with its own, by any with the network's. */
+/** Ref updates that a node signs: the first node with its own key, or any node with the network's. */
 import { CairnError, given, type PeerId, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
@@ -14,9 +14,9 @@ export async function setByNode(scene: Scene, { name, root, options }: Own): Pro
 }
 
 /**
- * A new name of the network with what it is to keep, in one request. A node of an older version, and one that
- * has the name already, refuse that before they store anything; what is lost on the way may have been done,
- * and does no harm when it is set again.
+ * Creates a name of the network with its content inlined, in one request. An older node, or one that has the
+ * name, refuses before storing anything. After a lost answer the name may exist, and setting it again does no
+ * harm.
  */
 export async function setBrought(
   scene: Scene,
@@ -24,7 +24,7 @@ export async function setBrought(
   { name, options, brought }: Omit<Own, 'root'> & { brought: Brought }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
   const [node] = scene.nodes.ranked()
-  // What the first node has of its own goes before what is the network's: only that node knows.
+  // The first node's own names take precedence over the network's, and only that node knows them.
   if (node === undefined || node !== scene.nodes.all[0] || scene.olderNodes.has(node)) return undefined
   if (scene.seen.has(`${owner} ${name}`)) return undefined // it is no new name
   const call = callOf(owner, { name, root: brought.root, options })
@@ -52,7 +52,7 @@ export async function setByNetwork(
     try {
       return await scene.nodes.json(node, call)
     } catch (error) {
-      // The node that was lost may have made the update: then its condition does not hold any more.
+      // The failed node may have committed the update, which would then fail its own condition.
       if (isRepeated && CairnError.is(error, 'REF_STALE')) {
         const now = await read(scene, { owner, name }, { latest: true, signal: options.signal })
         if (

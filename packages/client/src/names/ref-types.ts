@@ -1,4 +1,4 @@
-/** Refs as an application sees them. */
+/** Public types of the client's refs API. */
 import type { PeerId, RefTerms, RefWant } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { List } from '../nodes/list.ts'
@@ -13,7 +13,7 @@ export interface RefReceiptInfo {
 }
 
 export interface Ref extends RefTerms {
-  /** What members call it, if its name is hidden from them. */
+  /** The encrypted form that nodes see, if the name is hidden. */
   hiddenAs?: string
   /** Undefined once the ref is removed. */
   root: CID | undefined
@@ -28,13 +28,13 @@ export interface RefWithReceipts extends Ref {
 }
 
 export interface RefState extends RefWithReceipts {
-  /** Refs that were begun after it and that no majority acknowledged. */
+  /** Later proposals that are not committed. */
   rivals: Ref[]
-  /** Refs that were acknowledged, too, and are not on its line. */
+  /** Committed records that this one does not descend from, until they are resolved. */
   forks: Ref[]
 }
 
-/** Earlier content of a name, of which little is left. */
+/** Earlier content of a name that an update mostly discarded. */
 export interface Replaced {
   root: CID
   sequence: number
@@ -59,14 +59,14 @@ export interface RefOptions {
 export interface RefSetOptions
   extends Pick<RefWant, 'replicas' | 'lifetimeMs' | 'keep' | 'ifSequence' | 'settle' | 'recover' | 'share'> {
   metadata?: Record<string, string>
-  /** Hides a new name from members, as a put does that encrypts. An existing name stays as it is. */
+  /** Encrypts a new name, as an encrypted put does. An existing name stays as it is. */
   hide?: boolean
   /** Updates only if the ref points to this now. */
   ifMatch?: CID | string
   signal?: AbortSignal | undefined
 }
 
-/** A small tree that comes with the name that is to keep it. */
+/** A small tree inlined in the request that creates its name. */
 export interface Brought {
   root: CID
   /** A CAR of all its blocks, and of what the metadata names. */
@@ -77,8 +77,8 @@ export interface Brought {
 /** Names that can be made together with what they keep. */
 export interface BringingRefs extends Refs {
   /**
-   * Makes a new name and stores what comes along, in a single request. Undefined if that did not come about,
-   * for whatever reason. Then the ordinary way tells why.
+   * Creates a name and stores its inlined tree in one request. Undefined after any failure; the ordinary path
+   * then reports the cause.
    */
   bring?(
     name: string,
@@ -111,13 +111,13 @@ export interface Refs {
     options?: RefSetOptions
   ): Promise<RefWithReceipts & { replaced?: Replaced }>
   rm(name: string, options?: RefSetOptions): Promise<RefWithReceipts>
-  /** Those that a name without an owner can mean; with `all`, everybody's. */
+  /** The names of the default owners or, with `all`, of every owner. */
   list(options?: RefOptions & { all?: boolean; name?: string }): List<Ref>
-  /** The ref now, and again with each change, until the signal. */
+  /** Yields the current state and then each change, until aborted. */
   watch(name: string, options?: RefOptions): AsyncGenerator<RefState, void>
   /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. */
   resolve(where: string, signal?: AbortSignal): Promise<Resolved>
-  /** Whose a name can be that is given without an owner: the first of them that has it is meant. */
+  /** The candidate owners of a name given without one, in order of precedence. */
   owners(signal?: AbortSignal): Promise<PeerId[]>
   /** The key that signs for this client: its own, or the first node's. */
   owner(signal?: AbortSignal): Promise<PeerId>

@@ -1,7 +1,6 @@
 /**
- * Updating refs with the application's own key, by way of whichever node answers. What a node drafts is
- * signed only if it follows what was acknowledged and says what was asked; what it says of the vote is
- * believed only with the receipts.
+ * Ref updates signed with the application's own key, through any node. A draft is signed only if it follows
+ * the committed record and matches the request, and a commit is believed only with its receipts.
  */
 import {
   CairnError,
@@ -51,10 +50,10 @@ import {
 import { askedOf, type Own } from './ref-set.ts'
 import type { RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
-/** How often an update goes to another node because the one before was lost. */
+/** Failovers to another node per update. */
 const CHANGES_MAX = 8
 const CHANGE_MS = 250
-/** A node that has just started knows its fellows after this long, ms. As a join takes, with room. */
+/** Time for a restarted node to learn its peers, ms: a join, with a margin. */
 const UNBORNE_MS = 5_000
 
 /** Signs an update here. Any node carries it, and if that one is lost, another carries the same bytes. */
@@ -93,7 +92,7 @@ interface By {
   /** The last failure of each node. */
   failures: Map<NodeAt, CairnError>
   tries: number
-  /** When a draft first named voters that another node did not bear out. */
+  /** When a draft first named voters that another node did not confirm. */
   unborneMs?: number
 }
 
@@ -132,7 +131,7 @@ async function take(
     const json = (await post(`${path}/propose`, { record: toHex(step.record.bytes) })) as Json
     const outcome = await understood(node, () => toOutcome(json, step.record, network))
     by.voters = json.receipts
-    // What voters refuse may have been drafted by one that lies, or that knows less: the next is another's.
+    // A refused draft may come from a dishonest or stale node, so another node makes the next.
     if (outcome.type === 'refused') scene.nodes.avoid(node)
     return onRefWriter(writer, { type: 'updated', outcome })
   } catch (error) {
@@ -216,24 +215,24 @@ async function checkDraft(
   const { scene, network, signal } = by
   const refused = (why: string): CairnError =>
     new CairnError('BAD_MESSAGE', `${from.url} drafted what must not be signed: ${why}`, {
-      hint: 'it lies, or is broken: use another node'
+      hint: 'the node is faulty or dishonest: use another node'
     })
   const why = doubtOf(body, { want, chain, network, sha256 })
   if (why !== undefined) throw refused(why)
   const seen = await seenOf(scene, want)
   // It may be honest, and have started while those that know more were away.
   if (seen !== undefined && compareRefs(body, seen) <= 0) throw behind(from, want.name)
-  // The next voters, and N of a first record, another node must know for what they are.
+  // Another node must confirm the next voters, and a first record's N.
   const others = scene.nodes.ranked().filter((node) => node !== from)
   const ask = <T>(path: string, read: (json: unknown) => T) =>
     firstTold(others, async (node) => read(await scene.nodes.json(node, { path, signal })))
   const voters = body.electorate.length
   const members = await ask('/v1/peers', (json) => votersAmong(toPeers(json), voters))
   if (members !== undefined && !isPlaced(body, members, sha256)) {
-    // A lie, or one of the two has just started and knows few: soon both know the same.
+    // Either a lie, or one of the two nodes has just started and will soon know the same peers.
     by.unborneMs ??= performance.now()
-    throw new CairnError('TOO_FEW_REPLICAS', `${from.url} names voters that no other node bears out`, {
-      hint: 'if a node has just started: again in a moment; if it stays so one of them lies: use others'
+    throw new CairnError('TOO_FEW_REPLICAS', `${from.url} proposed voters that no other node confirms`, {
+      hint: 'retry if a node has just started; if this persists, a node is faulty or dishonest: use others'
     })
   }
   if (body.predecessors.length > 0 || want.replicas !== undefined) return

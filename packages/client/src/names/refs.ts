@@ -1,6 +1,6 @@
 /**
- * Names that live, for applications: read from any node and verified here, set with the key of a node or with
- * one of the application's own; and what `name/path` leads to.
+ * Client API for names: verified reads from any node, updates with a node's key or the application's own, and
+ * resolution of `name/path`.
  */
 import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -16,7 +16,7 @@ import type { BringingRefs, RefSetOptions, RefState, Refs, Resolved } from './re
 
 export type * from './ref-types.ts'
 
-/** How often `watch` looks, ms. */
+/** Polling interval of `watch`, ms. */
 const WATCH_MS = 500
 /** The most words in one name, with slashes between them. */
 const NAME_WORDS_MAX = 8
@@ -64,7 +64,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
   }
 }
 
-/** What follows from reading one name. */
+/** `watch` and `resolve`, built on `get`. */
 export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
   return {
     async *watch(name, options = {}) {
@@ -175,11 +175,11 @@ async function resolveState(
   if (at?.root !== undefined) return { root: at.root, path, ref: named }
   if (at !== undefined) {
     throw new CairnError('NOT_FOUND', `${name} was removed, at sequence ${sequence}`, {
-      hint: 'cairn ref ls shows those there are'
+      hint: 'cairn ref ls lists all names'
     })
   }
   const known = [ref, ...ref.history].map((past) => past.sequence).join(', ')
   throw new CairnError('NOT_FOUND', `${name} has no root at ${sequence}`, {
-    hint: `its record tells of ${known}`
+    hint: `its history has ${known}`
   })
 }

@@ -1,6 +1,6 @@
 /**
- * A put under a name takes the place of what was there. Where most of that goes it gets a pin of its own for
- * a while, called `name@sequence`, that any member of any version keeps.
+ * Retention of replaced versions. When an update discards most of a name's content, the old root gets a
+ * temporary pin labelled `name@sequence`, which nodes of every version honour.
  */
 import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

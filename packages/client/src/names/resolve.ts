@@ -1,7 +1,6 @@
 /**
- * What a person means by `photos/2024`: a name, else what was put without one and is called so in lists. Each
- * may have slashes, as the path after it: what is called exactly so is meant, else the shortest that there
- * is.
+ * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. Both may contain
+ * slashes, like the path after them: an exact match wins, and otherwise the shortest existing prefix.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,6 +1,6 @@
 /**
- * What a ref keeps; and what of that an update need not send and claim again: directories, symlinks and the
- * roots of files, not their leaves. A file whose root is kept is kept whole.
+ * Blocks that a ref already retains, which an update need not send or claim again. Tracks directories,
+ * symlinks and file roots, not leaves: a file whose root is retained is retained whole.
  */
 import { recordCids } from '@cairn/blocks'
 import { CairnError, keptRoots } from '@cairn/core'

@@ -1,4 +1,4 @@
-/** Keys with which S3 clients sign, the same on every node of the network. */
+/** Client API for S3 access keys, which are the same on every node of the network. */
 import { type List, listOfAll } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'

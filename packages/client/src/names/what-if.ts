@@ -1,6 +1,6 @@
 /**
- * What would be lost with some members, by what all members say that they hold: of everything in numbers,
- * and of each pin and ref by asking for every block that it keeps: of earlier roots and of digests, too.
+ * Impact of losing some nodes, from all nodes' reports: totals for the network, and the state of every block
+ * that each pin and ref retains, including earlier roots and digests.
  */
 import type { CID } from 'multiformats/cid'
 import { toDagStatus, toNodeStatus } from '../nodes/json.ts'

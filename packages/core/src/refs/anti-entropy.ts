@@ -1,8 +1,7 @@
 /**
- * Anti-entropy for refs (Demers et al. 1987). This member compares with one other after the other: first a
- * digest of all refs that both should carry, then, if it differs, a list of them in pages, and then the
- * records that differ. Refs that are here and should not be are handed to their carriers, and dropped once
- * all of them have said that they keep them.
+ * Anti-entropy for refs (Demers et al. 1987). A node compares with one peer at a time: first a digest of all
+ * refs that both should carry, then, on a mismatch, a paged list, then the records that differ. A ref that no
+ * longer belongs here is handed to its carriers, and dropped once all of them have confirmed it.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
@@ -20,24 +19,30 @@ import {
   type RefTable
 } from './table.ts'
 
-/** How often this member compares refs with another one, ms. */
+/** Interval between anti-entropy rounds, ms. */
 export const REF_COMPARE_MS = 1_000
-/** The same while nothing has changed here for so many rounds, ms: whoever changes compares by itself. */
+/**
+ * The interval after several rounds without a local change, ms. A node that has changes starts its own
+ * rounds.
+ */
 const REF_QUIET_MS = 5_000
 const QUIET_ROUNDS = 3
-/** Members that one turn passes over because they share nothing with us. Each costs a look at all refs. */
+/** Peers that one round skips because they share no ref with this node. Each costs a scan of all refs. */
 const LOOKED_MAX = 16
-/** Refs that one round sends or asks for. The next round finds the others. */
+/** Refs sent or requested per round. The next round finds the rest. */
 const ROUND_MAX = 64
-/** Refs that are being handed over, and how long their carriers have to answer, ms. */
+/** Concurrent handovers, and their timeout, ms. */
 const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
-/** Listings for callers here that are under way, and how long members have to answer a page, ms. */
+/** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
 /** Records given on one page of a listing. */
 const LISTED_MAX = 512
-/** Verified records of refs that others carry. They are not verified again in the next listing. Some 5 MB. */
+/**
+ * Cache of verified records that other nodes carry, so that the next listing skips their signatures. About 5
+ * MB.
+ */
 const VERIFIED_MAX = 16_384
 
 type SpreadMessage = RefMessage & {
@@ -48,7 +53,7 @@ export type SpreadAction =
   | { type: 'drop-ref'; id: string }
   | { type: 'refs-listed'; request: number; records: ListedRef[]; silent: PeerId[] }
 
-/** A verified record. What this member carries itself need not be read again. */
+/** A verified record, already decoded if this node carries it. */
 export interface ListedRef {
   readonly bytes: Uint8Array
   readonly record?: RefRecord | undefined
@@ -67,30 +72,30 @@ interface Listing {
   readonly owner: PeerId | undefined
   readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
   readonly waiting: Map<PeerId, number>
-  /** Hashes of the records that it has. Each carrier of a ref sends the same one. */
+  /** Hashes of the records received so far. Every carrier of a ref sends the same one. */
   readonly seen: Set<string>
 }
 
 export interface AntiEntropy {
   turnAtMs: number
-  /** Turns since something changed, and the versions that were there then. */
+  /** Rounds since the last change, and the table and placement versions at that time. */
   quiet: { table: number; view: number; turns: number }
   nextPeer: number
   nextToken: number
   readonly handovers: Map<number, Handover>
   readonly listings: Map<number, Listing>
-  /** Records that others listed and that a majority had signed, by hash. The oldest is forgotten first. */
+  /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
   readonly verified: Map<string, Listed>
-  /** In these versions everything that this member carries belonged here. */
+  /** The versions at which no ref needed a handover. */
   settled: { table: number; view: number } | undefined
-  /** The refs that we share with each member, in these versions. */
+  /** Cache of the refs shared with each peer, valid for these versions. */
   readonly shared: Map<PeerId, { table: number; view: number; ids: string[]; digest: string }>
 }
 
 interface Scene {
   holders: Holders
   nowMs: number
-  /** Whether a record's lifetime has ended as this member counts. It is still carried, but not listed. */
+  /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
   isOver(known: KnownRef): boolean
 }
 
@@ -104,7 +109,7 @@ export function antiEntropyDeadline({ turnAtMs }: AntiEntropy): number {
   return turnAtMs
 }
 
-/** One turn: compares with the next member, and hands over refs that do not belong here. */
+/** One round: compares with the next peer, and hands over refs that no longer belong here. */
 export function antiEntropyTick(spread: AntiEntropy, table: RefTable, scene: Scene): SpreadAction[] {
   if (!isUnchanged(spread, table, scene.holders) || spread.listings.size > 0) hurry(spread, scene.nowMs)
   if (scene.nowMs < spread.turnAtMs) return []
@@ -123,7 +128,7 @@ function isUnchanged({ quiet }: AntiEntropy, table: RefTable, holders: Holders):
   return quiet.table === table.version && quiet.view === holders.version
 }
 
-/** Something is to be done: the next turn is not a quiet one. */
+/** Brings the next round forward to the normal interval. */
 function hurry(spread: AntiEntropy, nowMs: number): void {
   spread.turnAtMs = Math.min(spread.turnAtMs, nowMs + REF_COMPARE_MS)
 }
@@ -135,7 +140,10 @@ function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number
   return isQuiet ? REF_QUIET_MS : REF_COMPARE_MS
 }
 
-/** What we share with the next member with which we share anything. Who has what we lack asks us. */
+/**
+ * The next peer that shares any ref with this node. A peer with refs that are missing here starts its own
+ * round.
+ */
 function nextShared(spread: AntiEntropy, table: RefTable, holders: Holders) {
   if (table.carried.size === 0) return undefined
   const others = livingMembers(holders).filter((peer) => peer !== table.self)
@@ -169,7 +177,7 @@ function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: Scen
   return actions
 }
 
-/** Whether this member must carry a ref: because of placement, as a voter, or to remember its own vote. */
+/** Whether this node must carry a ref: by placement, as a voter, or to remember its own vote. */
 function isBound(table: RefTable, holders: Holders, { entry, ballot }: HeldRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
   return carriersOf(table, holders, entry.id).includes(table.self)
@@ -202,7 +210,7 @@ export function onAntiEntropyMessage(
   }
 }
 
-/** The refs that both members should carry, and one digest of them. */
+/** The refs that both nodes should carry, and their digest. */
 function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
   const known = spread.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known
@@ -226,9 +234,8 @@ function pageAfter(table: RefTable, ids: readonly string[], after: string | unde
 }
 
 /**
- * Asks for refs that are missing or different here, and gives those that are missing or different there. That
- * goes for refs, too, that only one of both takes for shared: a member that was cut off may know an old
- * record, and none of the present voters, who don't know of it.
+ * Exchanges the refs that are missing or differ on either side. This includes refs that only one side
+ * considers shared: after a partition a node may have an old record that names none of the current voters.
  */
 function onPage(
   table: RefTable,
@@ -276,7 +283,7 @@ function onTaken(
 
 // The rest of this file lists refs for callers.
 
-/** Asks every member for the refs of one owner, or of all. */
+/** Asks every online node for the refs of one owner, or of all owners. */
 export function startListing(
   spread: AntiEntropy,
   table: RefTable,
@@ -314,7 +321,7 @@ function listed({ request, records }: Listing, silent: PeerId[]): SpreadAction {
   return { type: 'refs-listed', request, records: [...records.values()], silent }
 }
 
-/** Ends listings for which the remaining members did not answer in time. */
+/** Ends listings whose remaining nodes have timed out. */
 function endListings(spread: AntiEntropy, { nowMs }: Scene): SpreadAction[] {
   const actions: SpreadAction[] = []
   for (const [token, listing] of spread.listings) {

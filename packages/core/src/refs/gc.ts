@@ -1,10 +1,9 @@
 /**
- * Ends the claims that a ref no longer needs. The first living holder of the ref's slot does this, whoever
- * made the update. If it disappears, the next one looks again.
- *
- * Each carrier counts a record's lifetime by itself, from when it voted for the record or heard of it. The
- * record's claims end once a majority of the slot's holders says that the time is over, and none of them
- * knows a later record.
+ * Garbage collection of refs: schedules tombstones for the claims that a ref no longer needs. The first
+ * online holder of the ref's slot is responsible, whichever node made the update; if it fails, the next takes
+ * over.
+ * Each carrier measures a record's lifetime itself, from its vote or from when it learned the record. The
+ * record expires once a majority of the slot's holders agrees, and none of those knows a later record.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
@@ -14,32 +13,32 @@ import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
 import { livingSlotCarriers, type RefTable } from './table.ts'
 
-/** How often to look which refs have claims to end, ms. */
+/** Interval between scans for claims to end, ms. */
 const LOOK_MS = 2_000
-/** Refs whose claims are being ended at a time. Each takes a walk over what its roots share. A guess. */
+/** Refs collected concurrently. Each needs a walk of the blocks that its roots share. A guess. */
 const UNDER_WAY_MAX = 2
-/** If it failed because members are away, it is tried again after this, ms. A guess. */
+/** Retry delay after a failure caused by offline nodes, ms. A guess. */
 const RETRY_MS = 60_000
 /**
- * Whoever removes a name ends its claims at once. After this, ms, another member sees to what is left. Half
- * of the time for which what is removed is kept anyway.
+ * The node that removes a name ends its claims at once. After this delay, ms, the responsible node ends what
+ * is left. Half of the grace period for removed data.
  */
 const REMOVED_MS = 300_000
-/** How long others have to say whether a lifetime is over, ms. */
+/** Timeout of an expiry poll, ms. */
 const ASK_MS = 5_000
-/** Lifetimes that others are being asked about. */
+/** Concurrent expiry polls. */
 const ASKS_MAX = 16
 
 export type UpkeepAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
-  /** End the claims on everything that this record does not keep. Answer with `ref-tidied`. */
+  /** Write tombstones for everything that this record does not retain. Answer with `ref-tidied`. */
   | { type: 'tidy-ref'; id: string; record: RefRecord; expired: boolean }
 
 interface Seen {
   hash: string
-  /** When this member heard of the record, in this run. */
+  /** When this node learned the record, in this run. */
   readonly sinceMs: number
-  /** What was done: nothing, or all that the record does not keep, or its own root, too (`expired`). */
+  /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
   againAtMs: number
@@ -58,7 +57,9 @@ export interface RefGc {
   readonly shared: PeerId | undefined
   readonly seen: Map<string, Seen>
   readonly asks: Map<number, Ask>
-  /** The time of day, and when it was said. Lifetimes go on while this member is stopped. */
+  /**
+   * The wall clock, and the monotonic time at which it was read. Lifetimes run on while the node is stopped.
+   */
   clock: { atMs: number; nowMs: number } | undefined
   nextToken: number
   lookAtMs: number
@@ -119,7 +120,7 @@ function isOurs({ shared }: RefGc, table: RefTable, { holders }: Scene, record: 
   return livingSlotCarriers(table, holders, record.id)[0] === table.self
 }
 
-/** Whether a record's lifetime is over as this member counts. */
+/** Whether a record has expired by this node's clock. */
 export function isOver(
   state: RefGc,
   table: RefTable,
@@ -130,8 +131,7 @@ export function isOver(
   const vote = receipts.get(table.self)
   const known = seen.get(record.id)
   const here = known?.hash === record.hash ? nowMs - known.sinceMs : 0
-  // A clock that was set back must not make it last for ever. One that was set forward is one vote among
-  // several.
+  // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
   const byClock = vote && clock && clock.atMs + (nowMs - clock.nowMs) - vote.timeMs
   return record.lifetimeMs > 0 && Math.max(here, byClock ?? 0) >= record.lifetimeMs
 }
@@ -150,7 +150,7 @@ function askExpired(state: RefGc, table: RefTable, scene: Scene, record: RefReco
   return [...sent, ...agree(state, table, token, table.self)]
 }
 
-/** A majority of N must agree, and not only of those that live. So a part that is cut off ends nothing. */
+/** Needs a majority of N, not only of the online holders, so that a minority partition expires nothing. */
 function agree(state: RefGc, table: RefTable, token: number, from: PeerId): UpkeepAction[] {
   const ask = state.asks.get(token)
   const best = ask && table.carried.get(ask.id)?.entry.best?.record
@@ -185,7 +185,7 @@ export interface Tidied {
   id: string
   hash: string
   expired: boolean
-  /** Whether it could not be done now. */
+  /** Whether it failed and must be retried. */
   failed: boolean
 }
 

@@ -1,4 +1,4 @@
-/** What members say to each other about refs, as a closed union of its own. */
+/** Wire messages of the ref protocol. */
 
 import type { PeerId } from '../base/block.ts'
 import {
@@ -21,7 +21,7 @@ import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
 
-/** Refs on one page of a comparison, at 40 bytes each. */
+/** Refs per anti-entropy page, at 40 bytes each. */
 export const REF_PAGE = 1_000
 const DIGEST_BYTES = 8
 const id = hex(SHA256_BYTES)
@@ -31,26 +31,26 @@ const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBy
 const REFUSALS = ['not-asked', 'stale', 'rival', 'unfounded', 'unproven'] as const
 
 export const REF_MESSAGES = {
-  /** "Vote for this record. It follows these." */
+  /** Requests a vote for a record. `chain` holds its predecessors with their receipts. */
   'ref-propose': tagged(80, {
     token: varint,
     record: bytes(REF_BYTES_MAX),
-    /** The votes that it already has. */
+    /** The votes that the record already has. */
     receipts: list(refReceiptBytes, 64),
     chain: list(known, Math.max(RIVALS_MAX, PREDECESSORS_MAX) + 1)
   }),
   'ref-vote': tagged(81, { token: varint, receipt: refReceiptBytes }),
-  /** "I don't vote for it. This is what I know." */
+  /** Refuses a vote, and returns the voter's entry. */
   'ref-refuse': tagged(82, { token: varint, why: oneOf(REFUSALS), entry: refEntryCodec }),
-  /** "What do you know of this ref?" */
+  /** Requests a node's entry for a ref. */
   'ref-ask': tagged(83, { token: varint, id }),
   'ref-told': tagged(84, { token: varint, id, entry: refEntryCodec }),
-  /** "Take this." With a `token` the sender wants to hear once it is kept. */
+  /** Pushes an entry. With a `token`, the receiver confirms once it is durable. */
   'ref-take': tagged(85, { token: optional(varint), entry: refEntryCodec }),
   'ref-taken': tagged(86, { token: varint }),
-  /** "Is everything that we both carry the same?" */
+  /** Starts anti-entropy with a digest of the refs that both nodes carry. */
   'ref-compare': tagged(87, { digest }),
-  /** "No. This is what I have", a page at a time. */
+  /** Answers a digest mismatch with one page of per-ref digests. */
   'ref-page': tagged(88, {
     after: optional(id),
     items: list(struct({ id, digest }), REF_PAGE),
@@ -58,17 +58,17 @@ export const REF_MESSAGES = {
   }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
-  /** "Did I vote in a later run than this one?" */
+  /** Rollback detection: requests the highest boot counter that the receiver has seen from the sender. */
   'ref-boot': tagged(91, { id, boot: varint, start: hex(START_BYTES) }),
   'ref-booted': tagged(92, { id, boot: varint, sequence: varint }),
-  /** "Which refs do you carry?" Those of one owner, or all. */
+  /** Lists the refs that the receiver carries, of one owner or of all. */
   'ref-list': tagged(93, {
     token: varint,
     owner: optional(text(64) as Codec<string> as Codec<PeerId>),
     after: optional(id)
   }),
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
-  /** "Is this record's lifetime over, as you count it?" No answer: no, or there is a later record. */
+  /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-over': tagged(95, { token: varint, id, hash: id }),
   'ref-over-too': tagged(96, { token: varint })
 }

@@ -1,6 +1,6 @@
 /**
- * Updates that callers here have begun. They are sent until a majority of each group has voted, or no longer
- * can, and are on disk here before their callers are told. Also renews refs of which a voter is gone.
+ * Proposer: sends a record to its voters until a majority of each group has voted or no longer can. The
+ * record is durable here before the caller gets an answer. Also schedules the reconfiguration of idle refs.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -28,9 +28,9 @@ import {
 import { holdRef, knownRef, livingCarriers, livingSlotCarriers, mayHaveMoreVoters } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
-/** Renewals that one look begins. */
+/** Reconfigurations started per scan. */
 const RENEWALS_MAX = 8
-/** A renewal that changed nothing is tried again after this, then after twice this, up to the second, ms. */
+/** First and longest backoff after a reconfiguration that changed nothing, ms. */
 const RENEW_AGAIN_MS = 2_000
 const RENEW_AGAIN_MAX_MS = 60_000
 
@@ -53,8 +53,8 @@ export function propose(refs: Refs, scene: RefStage, event: RefEvent & { type: '
 }
 
 /**
- * Whether voters may hear of a record before it is on disk here. After a crash its voters tell of it, as of
- * any other's. But who alone has the key of a new name and forgot that it was begun could begin it again.
+ * Whether a record may be sent before it is durable here. After a crash its voters report it like any other.
+ * The first record under this node's own key must wait: the node could forget it and create the name twice.
  */
 function mayGoAhead({ table }: Refs, { owner, predecessors }: RefRecord): boolean {
   return owner !== table.self || predecessors.length > 0
@@ -115,8 +115,8 @@ export function onVote(
 }
 
 /**
- * A vote that was not needed any more. Once all are in, the carriers hear of them together: comparing would
- * find that each knows others, and costs several times as much.
+ * A vote that arrives after the commit. Once all are in, the carriers get them in one message, which is
+ * several times cheaper than anti-entropy.
  */
 function onLateVote(refs: Refs, scene: RefStage, receipt: RefReceipt): RefAction[] {
   const { table } = refs
@@ -130,12 +130,12 @@ function onLateVote(refs: Refs, scene: RefStage, receipt: RefReceipt): RefAction
     { record: best.record, receipts: new Map([[voter, receipt]]) }
   ])
   if (!voters.every((peer) => best.receipts.has(peer))) return taken
-  // Who was late alone has all others already.
+  // A single late voter already has all other receipts.
   const isAlone = voters.length - majorityOf(voters) === 1
   return [...taken, ...tellCarriers(refs, scene, held.entry.id, isAlone ? voter : undefined)]
 }
 
-/** Sends the record to its carriers. Comparing brings it to those that this does not reach. */
+/** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
 function tellCarriers(refs: Refs, { holders }: RefScene, id: string, but?: PeerId): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
@@ -144,7 +144,7 @@ function tellCarriers(refs: Refs, { holders }: RefScene, id: string, but?: PeerI
   return to.map((peer) => ({ type: 'send', to: peer, message }))
 }
 
-/** Refs that need new voters because more members could vote, and that this member is responsible for. */
+/** Reconfigurations that are due, among the refs that this node is responsible for. */
 export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] {
   const { table, updates, settled } = refs
   const versions = { table: table.version, view: holders.version, roster: refs.roster?.version ?? 0 }
@@ -176,7 +176,8 @@ function isDue({ table, upkeep, roster }: Refs, holders: Holders, record: RefRec
   const { id, owner, root, lifetimeMs, metadata } = record
   if (root === undefined || (owner !== table.self && owner !== upkeep.shared)) return false
   const isPin = owner !== table.self && metadata.some(({ key }) => key === PIN_MARK)
-  // There may be thousands of pins. None is renewed for a restart, or if that would begin its lifetime again.
+  // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
+  // lifetime.
   if (isPin && lifetimeMs > 0) return false
   if (standsAlone(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
@@ -188,7 +189,7 @@ function isDue({ table, upkeep, roster }: Refs, holders: Holders, record: RefRec
   return owner === table.self || livingSlotCarriers(table, holders, id)[0] === table.self
 }
 
-/** The record that is put to the vote is on disk, or could not be written. */
+/** The local write of a proposed record has finished or failed. */
 export function onUpdateKept(
   refs: Refs,
   scene: RefStage,
@@ -198,7 +199,7 @@ export function onUpdateKept(
   const { request, id, voted } = after
   const update = refs.updates.get(request)
   if (failed === undefined) {
-    // A vote counts, also where the update has ended meanwhile.
+    // The vote counts even if the update has ended meanwhile.
     const taken = (voted ? releaseVote(refs, scene, after, atMs)?.taken : undefined) ?? []
     if (update === undefined) return taken
     update.kept = true

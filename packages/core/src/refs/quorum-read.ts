@@ -1,7 +1,7 @@
 /**
- * Reads and drafts. They use what this member knows, and what members that should know better tell within a
- * while. Reading the latest record, or drafting the next one, takes a majority of the voters: as many as make
- * one are asked, the nearest first, and all others as soon as one of them is late.
+ * Quorum reads, for callers and for drafting the next record. A linearizable read asks the nearest majority
+ * of the voters, and all others as soon as one is late. A ref is only reported absent, or created, once a
+ * majority of its first voters has answered.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -27,24 +27,22 @@ import {
   slotCarriers
 } from './table.ts'
 
-/** How long members have to tell what they know of a ref, ms. Then a majority is enough. */
+/** Timeout of a read, ms. After it a majority is enough. */
 const GATHER_MS = 1_000
 
 /**
- * Members that have not answered are asked once more after this, ms, in case a message got lost. A read that
- * need not be the latest ends then, if a majority knows of nothing.
+ * Delay before silent nodes are asked again, ms. A read without `latest` ends then if a majority has
+ * answered.
  */
 const ASK_AGAIN_MS = 250
 
-/**
- * The least time that an answer has before others are asked, too, ms. A shorter one measures this machine.
- */
+/** Minimum wait before more voters are asked, ms. A shorter one would only measure local scheduling. */
 const LATE_MS = 10
 
-/** After so long a member that lost its disk has its own refs again from the others, ms. */
+/** Time after which a node that lost its disk has its own refs back through anti-entropy, ms. */
 const OWN_KNOWN_MS = 10_000
 
-/** Reads and drafts under way. */
+/** Concurrent reads and drafts. */
 const GATHERS_MAX = 1_024
 
 export function read(refs: Refs, scene: RefScene, event: RefEvent & { type: 'ref-read' }): RefAction[] {
@@ -59,7 +57,7 @@ export function read(refs: Refs, scene: RefScene, event: RefEvent & { type: 'ref
   return gather(refs, scene, { request, id, latest, want: undefined })
 }
 
-/** Whether this member has every ref that it owns: an owner carries its refs, wherever their slots lie. */
+/** Whether this node has every ref that it owns. An owner carries its refs regardless of placement. */
 function knowsOwn({ startedMs }: Refs, { nowMs, apart, young }: RefScene): boolean {
   return !apart && !young && nowMs >= startedMs + OWN_KNOWN_MS
 }
@@ -119,7 +117,7 @@ function gather(
   return [...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
 }
 
-/** Asks the members that should know the ref, as far as they are known by now. */
+/** Asks the nodes that should know the ref, by what has been learned so far. */
 function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { id, request: token, asked } = open
   const { holders, nowMs } = scene
@@ -136,8 +134,8 @@ function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
 }
 
 /**
- * The nearest of the others that make a majority of the voters with those that were asked before. Undefined
- * where all are to be asked: one is late, there are too few, or nothing is known of the ref.
+ * The nearest voters that complete a majority with those already asked. Undefined if all must be asked: one
+ * is late, there are too few, or the ref is unknown.
  */
 function fewest(
   refs: Refs,
@@ -154,12 +152,12 @@ function fewest(
   return voters.sort((a, b) => latencyScore(refs.loads, a) - latencyScore(refs.loads, b)).slice(0, missing)
 }
 
-/** Those who vote on the ref's next record, as far as is known. */
+/** The current configuration, as far as is known. */
 function votersNow({ table }: Refs, { holders }: RefScene, id: string): readonly PeerId[] {
   return knownRef(table, id)?.entry.best?.record.electorate ?? slotCarriers(table, holders, id)
 }
 
-/** One of the few that were asked is late: all others are asked. */
+/** Asks all remaining nodes, because one of the first is late. */
 function widen(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   open.widenAtMs = undefined
   for (const [peer, askedMs] of open.asked) {
@@ -168,7 +166,7 @@ function widen(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   return askMore(refs, scene, open)
 }
 
-/** Ends a read, asks again, or waits longer for voters that live but are slow. */
+/** Ends a read, asks again, or extends the wait for slow voters that are online. */
 export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs, holders } = scene
   const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, scene, open) : []
@@ -209,7 +207,7 @@ export function onTold(
   return [...taken, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
 }
 
-/** Whether this asks for the latest of a ref of which nothing is known. */
+/** Whether the read must prove that the ref does not exist. */
 function isAbsent({ table, roster }: Refs, { id, latest, want }: QuorumRead): boolean {
   const isExempt = want !== undefined && (roster === undefined || want.anew === true || want.recover === true)
   return latest && !isExempt && knownRef(table, id)?.entry.best === undefined
@@ -239,9 +237,8 @@ export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCou
 }
 
 /**
- * Whether a majority of the known voters has answered. To say that there is no ref takes more answers: the
- * member that made its first record may have seen other members alive than we do, and a majority of those may
- * have voted.
+ * Whether a majority of the current voters has answered or, for an unknown ref, enough nodes to rule out a
+ * committed first record.
  */
 function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   const { id, heard } = open
@@ -276,7 +273,7 @@ function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: bo
   return over(refs, scene, open, quorum)
 }
 
-/** Whether several records may be the latest, of which other voters could tell more. */
+/** Whether several rivals may have been committed, so that more voters must be asked. */
 function isSplit({ table }: Refs, { id, latest, want, heard }: QuorumRead): boolean {
   const entry = knownRef(table, id)?.entry
   return latest && want === undefined && entry !== undefined && maybeAcknowledged(entry, heard).length > 1
@@ -294,7 +291,7 @@ function over(refs: Refs, scene: RefScene, open: QuorumRead, quorum: boolean): R
   return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, entry, want) }]
 }
 
-/** Without an answer, the ref's next record could be mistaken for its first. Then there is no draft. */
+/** Refuses a draft that could mistake an existing ref for a new one. */
 function mayDraft(
   { table }: Refs,
   { apart }: RefScene,
@@ -303,7 +300,6 @@ function mayDraft(
 ): boolean {
   if (want.anew === true) return true
   if (best === undefined && rivals.length === 0) return quorum && !apart
-  // A member that knows no other yet would be the only voter on the next record. That is only right if it was
-  // so before.
+  // An isolated node would make itself the only voter. That is only correct if it already was.
   return !apart || want.recover === true || best?.record.electorate.join() === table.self
 }

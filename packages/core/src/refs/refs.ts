@@ -1,7 +1,7 @@
 /**
- * The refs on one member. It votes when it is asked to, carries the refs that it should, answers questions,
- * and runs the updates and reads of its callers. Each vote is on disk before it is sent, and each update
- * before its caller hears that it is made.
+ * Entry point of the ref protocol: dispatches events, messages and ticks to the voter, proposer, reader,
+ * anti-entropy and garbage collection. A vote is durable before it is sent, and an update before its caller
+ * gets an answer.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -38,22 +38,22 @@ import {
 import { createRefTable, holdRef, knownRef, loadRef, type RefTable } from './table.ts'
 import { judgeWaiting, onBoot, onPropose, onVoteKept } from './voter.ts'
 
-/** How often this member looks whether the voters on its own refs are still there, ms. */
+/** Interval between scans for refs that need reconfiguration, ms. */
 const RENEW_LOOK_MS = 2_000
 
 export interface RefOptions {
   network: string
-  /** How often this member has started, with this time. */
+  /** Boot counter, including this start. */
   boot: number
-  /** What the last `keep-boot` said of it. */
+  /** The value from the last `keep-boot`. */
   restored?: number | undefined
-  /** 16 hexadecimal digits that name this start. No other start has them, even if the disk was restored. */
+  /** Random id of this start, 16 hexadecimal digits. Unique even if the disk was restored. */
   start: string
-  /** What the disk has of each ref. Damaged files are left out. */
+  /** The stored state of each ref, without damaged files. */
   states: readonly Uint8Array[]
-  /** The ids of refs whose files were damaged. What this member voted there is unknown. */
+  /** Ids of refs whose files were damaged. This node's votes on them are unknown. */
   lost?: readonly string[]
-  /** The key that all members share, if there is one. It ends the claims of all refs, and owns the pins. */
+  /** The key that all nodes share, if any. It owns the pins and ends the claims of all refs. */
   shared?: PeerId | undefined
   /** Whether this is a private network, whose nodes stay on a roster until they leave or are forgotten. */
   hasRoster?: boolean
@@ -92,7 +92,7 @@ export function createRefs(
   return refs
 }
 
-/** The latest record of a ref that is acknowledged, as far as this member knows. */
+/** The latest committed record that this node knows. */
 export function bestRef({ table }: Refs, id: string): RefRecord | undefined {
   return knownRef(table, id)?.entry.best?.record
 }
@@ -126,7 +126,7 @@ export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAct
   }
 }
 
-/** Handles a message about refs. Bytes with a wrong signature are dropped, whoever sent them. */
+/** Handles a ref message. One with an invalid signature is dropped, whoever sent it. */
 export function onRefMessage(refs: Refs, scene: RefScene, from: PeerId, message: RefMessage): RefAction[] {
   try {
     return receive(refs, stageOf(refs, scene), from, message)
@@ -187,7 +187,7 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
   }
 }
 
-/** Does what is due: ends reads that took too long, sends updates again, compares refs, and renews them. */
+/** Runs what is due: read timeouts, retransmissions, reconfiguration, garbage collection and anti-entropy. */
 export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
   const scene = stageOf(refs, outer)
   const { nowMs } = scene

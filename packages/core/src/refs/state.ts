@@ -1,7 +1,6 @@
 /**
- * What the refs of one member consist of: what is known, what is under way, and what is being written to
- * disk. Also how news is taken. What follows from it is decided in `voter.ts`, `proposer.ts` and
- * `quorum-read.ts`.
+ * State, events and actions of the ref protocol on one node, and the learner that merges and persists
+ * records. The decisions are in `voter.ts`, `proposer.ts` and `quorum-read.ts`.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -30,29 +29,25 @@ import {
 } from './table.ts'
 
 /**
- * How long news of a ref waits to be written, unless a vote is written before, ms. It could be asked for
- * again. By then all voters and carriers have told theirs, on a loaded machine too: what follows a vote on a
- * new name is one write, not five.
+ * Write-back delay for learned records, which can be fetched again, ms. By then all receipts have arrived,
+ * even under load, so a new name costs one more write instead of five.
  */
 const KEEP_TOLD_MS = 5_000
 
 export type RefEvent =
-  /**
-   * Reads a ref by its id. With `latest`, a majority of its voters is asked. `own`: this member's key owns
-   * it.
-   */
+  /** Reads a ref by id. `latest` makes it a quorum read. `own`: this node's key owns the ref. */
   | { type: 'ref-read'; request: number; id: string; latest: boolean; own?: boolean }
-  /** Asks for the next record of a ref, to be signed by whoever has the key. */
+  /** Requests the next record of a ref, for its owner to sign. */
   | { type: 'ref-draft'; request: number; want: RefWant }
-  /** Puts a signed record to the vote. */
+  /** Proposes a signed record. */
   | { type: 'ref-propose'; request: number; record: RefRecord }
-  /** Lists the refs that any member carries, of one owner or of all. */
+  /** Lists the refs that any node carries, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
   /** The state of a `keep-ref` is on disk, or could not be written. */
   | { type: 'ref-kept'; token: number; atMs: number; failed?: string }
   /** The work of a `tidy-ref` is done, or failed. */
   | ({ type: 'ref-tidied' } & Tidied)
-  /** The time of day, said every now and then. */
+  /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
   /** An operator has declared these nodes lost for good. Names stop waiting for them. */
   | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
@@ -61,23 +56,23 @@ export type RefAction =
   | SpreadAction
   | UpkeepAction
   /**
-   * Write this in place of what is on disk of the ref. With `awaited`, `ref-kept` is to say once it is
-   * durable; else it may be written a moment later.
+   * Replace the ref's stored state. With `awaited`, answer `ref-kept` once it is durable; otherwise the write
+   * may be delayed.
    */
   | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean }
   /**
-   * Write how often this member has started, once all refs before are durable, and which start was the first
-   * after its disk was restored. The next start adds one.
+   * Store the boot counter and the first boot after a restore, once all earlier ref writes are durable. The
+   * next start increments the counter.
    */
   | { type: 'keep-boot'; boot: number; restored: number | undefined }
   /**
-   * `begun`: what may have been acknowledged beyond the best record, though nobody who answered knows it. Who
-   * reads the latest puts a single one to the vote, and has several settled, before telling anything.
+   * `begun`: rivals that silent voters may have committed. Before answering, a `latest` reader proposes a
+   * single one again, or has several settled.
    */
   | { type: 'ref-read-over'; request: number; entry: RefEntry; quorum: boolean; begun: readonly RefRecord[] }
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
-  /** Update this ref to the same root, because one of its voters is gone. */
+  /** Reconfigure this ref by an update to the same root. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
   /** The acknowledged state of a ref has changed. */
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
@@ -88,10 +83,10 @@ export interface QuorumRead {
   /** Undefined for a read. */
   readonly want: RefWant | undefined
   readonly latest: boolean
-  /** When each member was first asked, ms. */
+  /** When each node was first asked, ms. */
   readonly asked: Map<PeerId, number>
   readonly heard: Set<PeerId>
-  /** When others are asked than those whose answers would be enough. Undefined once they are. */
+  /** When to ask beyond the first majority. Undefined once that has happened. */
   widenAtMs: number | undefined
   againAtMs: number
   readonly startedMs: number
@@ -100,7 +95,7 @@ export interface QuorumRead {
 
 export type AfterKept =
   | { type: 'vote'; id: string; hash: string; to: PeerId; token: number }
-  /** `voted`: the same write has this member's vote for it. */
+  /** `voted`: the same write holds this node's vote for it. */
   | { type: 'update'; request: number; id: string; hash: string; voted: boolean }
   | { type: 'taken'; to: PeerId; token: number }
 
@@ -115,48 +110,48 @@ export interface Refs {
   readonly roster: NodeRoster | undefined
   readonly spread: AntiEntropy
   readonly upkeep: RefGc
-  /** The number of this start. The next one has a higher one. */
+  /** Boot counter of this run. */
   readonly boot: number
   readonly start: string
   readonly startedMs: number
   bootKept: number
-  /** The first start after an older state was put on this disk. Undefined if that never was noticed. */
+  /** The first boot after the disk was restored from a backup. Undefined if no rollback was ever detected. */
   restored: number | undefined
   readonly updates: Map<number, Update>
   readonly gathers: Map<number, QuorumRead>
-  /** How soon each member answers what it is asked about refs, and how soon an answer is late. */
+  /** Each node's response time for reads, and the timeout estimate. */
   readonly loads: Loads
   readonly pace: RtoEstimator
   readonly proofs: Map<string, Waiting>
   readonly kept: Map<number, AfterKept>
-  /** Refs of which more is known than is on disk, and when that is to be written. */
+  /** Refs with unwritten changes, and when each is to be written. */
   readonly unkept: Map<string, number>
-  /** Refs whose last update was made here and acknowledged. The next one need not ask anybody first. */
+  /** Refs whose last update was committed from here. The next one skips the quorum read. */
   readonly mine: Set<string>
   nextToken: number
   renewAtMs: number
-  /** Refs whose voters could not be replaced yet, when the next try is, and how long to wait after it. */
+  /** Backoff of pending reconfigurations: the next attempt, and the wait after it. */
   readonly renewals: Map<string, { atMs: number; waitMs: number }>
-  /** In these versions of the table and of the holders no ref was to be renewed. */
+  /** The versions at which no ref needed reconfiguration. */
   settled: { table: number; view: number; roster: number } | undefined
 }
 
-/** What a step needs to know besides the refs. */
+/** The rest of the node's state that a step depends on. */
 export interface RefScene {
   holders: Holders
   nowMs: number
-  /** There are other members, and none was heard since the start. Nobody knows what they have. */
+  /** Other nodes exist, but none has been reached since the start. */
   apart: boolean
-  /** This member started a moment ago, and may not know all other members yet. */
+  /** This node has just started, and may not know all other nodes yet. */
   young: boolean
 }
 
-/** The same for the functions in this room. What a member sends to itself arrives at once. */
+/** The scene inside this module, where a message to the node itself is delivered at once. */
 export interface RefStage extends RefScene {
   receive(from: PeerId, message: RefMessage): RefAction[]
 }
 
-/** Sends a message to a member, which may be this one. */
+/** Sends a message to a node, which may be this one. */
 export function post(refs: Refs, scene: RefStage, to: PeerId, message: RefMessage): RefAction[] {
   return to === refs.table.self ? scene.receive(to, message) : [{ type: 'send', to, message }]
 }
@@ -169,22 +164,22 @@ export function keep(refs: Refs, held: HeldRef, after?: AfterKept): RefAction[] 
   return [{ type: 'keep-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited }]
 }
 
-/** Has a ref written to disk soon. Nobody waits for it. */
+/** Schedules a write that nobody waits for. */
 export function keepSoon({ unkept }: Refs, { nowMs }: Pick<RefScene, 'nowMs'>, { entry }: HeldRef): void {
   if (!unkept.has(entry.id)) unkept.set(entry.id, nowMs + KEEP_TOLD_MS)
 }
 
-/** What a member that stops must still write to disk. */
+/** The states that must still be written before the node stops. */
 export function unkeptRefs({ unkept, table }: Refs): { id: string; bytes: Uint8Array }[] {
   const all = [...unkept.keys()].map((id) => table.carried.get(id))
   return all.flatMap((held) => (held === undefined ? [] : { id: held.entry.id, bytes: stateBytes(held) }))
 }
 
-/** Writes what has waited long enough. */
+/** Writes the states whose write-back delay has passed. */
 export function keepDue(refs: Refs, nowMs: number): RefAction[] {
   const actions: RefAction[] = []
   for (const [id, atMs] of refs.unkept) {
-    if (atMs > nowMs) break // they are in the order of their times
+    if (atMs > nowMs) break // sorted by time
     refs.unkept.delete(id)
     const held = refs.table.carried.get(id)
     if (held !== undefined) actions.push(...keep(refs, held))
@@ -192,7 +187,7 @@ export function keepDue(refs: Refs, nowMs: number): RefAction[] {
   return actions
 }
 
-/** Takes what a member said of a ref that is known here or was asked about. */
+/** Merges a peer's entry for a ref that is known here or was requested. */
 export function take(refs: Refs, scene: RefScene, id: string, told: RefEntryBytes): RefAction[] {
   if (told.records.length === 0) return []
   const { table } = refs
@@ -200,7 +195,7 @@ export function take(refs: Refs, scene: RefScene, id: string, told: RefEntryByte
   return takeRecords(refs, scene, held, readPeerEntry(refs, told))
 }
 
-/** Takes records, and has them written to disk. */
+/** Merges records and schedules their write. */
 export function takeRecords(
   refs: Refs,
   scene: Pick<RefScene, 'nowMs'>,
@@ -212,7 +207,7 @@ export function takeRecords(
   return news ?? []
 }
 
-/** What follows from new records. Undefined if all were known. */
+/** Merges records and returns the resulting actions. Undefined if nothing changed. */
 export function learnRecords(
   refs: Refs,
   held: HeldRef,
@@ -227,7 +222,7 @@ export function learnRecords(
   return [{ type: 'ref-changed', ...changed }]
 }
 
-/** Takes a ref that nobody here asked for. It is carried if it should be. */
+/** Merges a pushed entry, and starts to carry the ref if this node should. */
 export function takeUnasked(
   refs: Refs,
   scene: RefScene,

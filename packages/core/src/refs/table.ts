@@ -1,6 +1,6 @@
 /**
- * The refs that a member knows. Those that it carries or votes on are on its disk. Those that it has only
- * read for others are not. Placement and a ref's electorate say which members carry it.
+ * Table of the refs that a node knows. Those that it carries (as a learner or voter) are on disk; those that
+ * it only read for callers are cached. Placement and each ref's electorate decide which nodes carry it.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -35,24 +35,24 @@ import {
 } from './rules/record.ts'
 import { votersOf } from './rules/update.ts'
 
-/** Refs that one member carries, at some 2 KiB of memory each. */
+/** Refs that one node carries, at about 2 KiB of memory each. */
 export const REFS_MAX = 100_000
-/** Refs that were read for callers here and are not carried. */
+/** Cached refs that were read for callers and are not carried. */
 const READ_REFS_MAX = 1_024
 
-/** Records that were learned last, of which the ref is known by the hash: each is soon told again. */
+/** Recent record hashes mapped to ref ids. Each record is soon received again. */
 const RECENT_MAX = 4_096
 
 export interface HeldRef {
   readonly entry: RefEntry
   readonly ballot: Ballot
-  /** Whether it is on this member's disk. */
+  /** Whether it is on this node's disk. */
   carried: boolean
-  /** This member's signed vote, until it is on disk. Nobody is told of it before. */
+  /** This node's signed vote, withheld until it is durable. */
   pendingVote?: RefReceipt | undefined
-  /** Whether this is only what was on disk at the start: no other member was asked since. */
+  /** Whether this is only the state from disk: no other node has been asked since the start. */
   reopened?: boolean
-  /** Worked out from the entry, until that changes, and from who lives now. */
+  /** Cached until the entry or the membership changes. */
   digest?: string | undefined
   carriers?: { view: number; peers: readonly PeerId[] } | undefined
 }
@@ -61,7 +61,7 @@ export interface RefTable {
   readonly self: PeerId
   readonly network: string
   readonly crypto: Crypto
-  /** The network's N, which says who carries a ref of which nothing is known. */
+  /** The network's replication factor, which places refs that are not known yet. */
   readonly replicas: number
   readonly carried: Map<string, HeldRef>
   readonly read: Map<string, HeldRef>
@@ -80,7 +80,7 @@ export function createRefTable(
   return { ...options, ...none, version: 0, order: undefined }
 }
 
-/** Takes a ref from disk. @throws CairnError BAD_MESSAGE when it is damaged */
+/** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
 export function loadRef(table: RefTable, bytes: Uint8Array): void {
   const held = readState(bytes, table)
   table.carried.set(held.entry.id, held)
@@ -103,9 +103,8 @@ function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'
 }
 
 /**
- * All that two states of a ref on one disk know. Neither need be the later one in everything: no vote is
- * forgotten, nor who acknowledged what.
- * @throws CairnError BAD_MESSAGE when one is damaged
+ * Merges two stored states of a ref. Either may be ahead in part; no vote or receipt is lost.
+ * @throws CairnError BAD_MESSAGE if one is damaged
  */
 export function joinStates(
   one: Uint8Array,
@@ -123,7 +122,7 @@ export function joinStates(
   return stateBytes(held)
 }
 
-/** Whether the bytes that a disk has of a ref are undamaged. */
+/** Whether a stored state is undamaged. */
 export function checkRefState(bytes: Uint8Array, network: string, crypto: Crypto): boolean {
   try {
     loadRef(createRefTable({ self: '' as PeerId, network, crypto, replicas: 1 }), bytes)
@@ -134,7 +133,7 @@ export function checkRefState(bytes: Uint8Array, network: string, crypto: Crypto
   }
 }
 
-/** The records of a ref that a disk has. @throws CairnError BAD_MESSAGE when the bytes are damaged */
+/** The records in a stored state. @throws CairnError BAD_MESSAGE if it is damaged */
 export function recordsInState(
   bytes: Uint8Array,
   network: string,
@@ -143,7 +142,7 @@ export function recordsInState(
   return readEntry(decode(refStateCodec, bytes).entry, network, crypto).map(({ record }) => record)
 }
 
-/** What is written to disk of a ref, with the vote that this makes durable. */
+/** Encodes a ref's state for the disk, including the pending vote. */
 export function stateBytes({ entry, ballot, pendingVote: sealed }: HeldRef): Uint8Array {
   const { vote, floor, boots } = ballot
   const noted = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
@@ -164,7 +163,7 @@ function withVote({ id, best, rivals, forks }: RefEntry, vote: RefReceipt): RefE
   return { id, best: best && add(best), rivals: rivals.map(add), forks: forks.map(add) }
 }
 
-/** Whether a record above the best one may have been acknowledged before this start. Others would know. */
+/** Whether a rival may have been committed before this start, which only other nodes would know. */
 export function mayBeBehind({ entry, reopened = false }: HeldRef): boolean {
   return reopened && entry.rivals.length > 0
 }
@@ -174,7 +173,7 @@ export function knownRef({ carried, read }: RefTable, id: string): HeldRef | und
 }
 
 /**
- * Reads what a member said of a ref. Each carrier says the same, and known records are not verified again.
+ * Verifies a peer's entry, skipping the records that are already known.
  * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
  */
 export function readTold(table: RefTable, told: RefEntryBytes): KnownRef[] {
@@ -208,7 +207,7 @@ export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
   return held
 }
 
-/** This member no longer carries the ref, because others do. */
+/** Stops carrying a ref after its handover. */
 export function dropRef(table: RefTable, id: string): void {
   table.carried.delete(id)
   table.version++
@@ -237,7 +236,7 @@ export function digestOf(table: RefTable, held: HeldRef): string {
   return held.digest
 }
 
-/** N of a ref, as far as it is known. */
+/** A ref's replication factor as far as it is known, at least three. */
 export function copiesOf(table: RefTable, entry: RefEntry | undefined): number {
   return Math.max(ELECTORATE_MIN, entry?.best?.record.replicas ?? table.replicas)
 }
@@ -247,15 +246,14 @@ export function slotCarriers(table: RefTable, holders: Holders, id: string): rea
   return actingHolders(holders, refSlot(id), copiesOf(table, knownRef(table, id)?.entry))
 }
 
-/** Those of them that live. */
+/** The online holders of the ref's slot. */
 export function livingSlotCarriers(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   return slotCarriers(table, holders, id).filter((peer) => holders.standing.get(peer)?.living === true)
 }
 
 /**
- * The members that must have the ref: the holders of its slot, its voters, and its owner if that is a member.
- * Without the ref, an owner that is cut off would take its next record for the first, and acknowledge it
- * alone.
+ * The nodes that must carry the ref: the holders of its slot, its voters, and its owner if that is a node.
+ * Without the ref, an isolated owner would take its next record for the first and commit it alone.
  */
 export function carriersOf(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   const held = knownRef(table, id)
@@ -270,8 +268,8 @@ export function carriersOf(table: RefTable, holders: Holders, id: string): reado
 }
 
 /**
- * The voters on a ref's next record: the first living members of its slot. If too few live and their number
- * is even, one that is away is added: no more votes are needed then, and it can vote once it is back.
+ * The next configuration of a pin, or of a ref in a public network: the first online nodes of its slot. If
+ * too few are online and their number is even, an offline one is added, which leaves the majority unchanged.
  */
 export function electorateOf(
   holders: Holders,
@@ -294,8 +292,8 @@ const seatsOf = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORA
 const isAlive = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.living === true
 
 /**
- * Whether another electorate would have more living members: a voter is gone, or members have joined since.
- * With `patient`, a voter that died a moment ago still counts.
+ * Whether `electorateOf` would give more online voters, after a failure or a join. With `patient`, a voter
+ * that is within the repair delay still counts.
  */
 export function mayHaveMoreVoters(
   holders: Holders,
@@ -306,13 +304,15 @@ export function mayHaveMoreVoters(
   return left.length < Math.min(seatsOf(replicas), onlyCounted(holders, livingMembers(holders)).length)
 }
 
-/** Others that may have voted on a first record that we don't know: N - 1 may have been away then. */
+/**
+ * Other nodes that may have voted on an unknown first record, given that N - 1 may have been offline then.
+ */
 export function firstVoters(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   const order = votersIn(holders, refSlot(id), 2 * copiesOf(table, undefined) - 1)
   return order.filter((peer) => peer !== table.self)
 }
 
-/** Living members other than this one that carry the ref. */
+/** Online carriers other than this node. */
 export function livingCarriers(table: RefTable, holders: Holders, id: string): PeerId[] {
   const living = new Set(livingMembers(holders))
   return carriersOf(table, holders, id).filter((peer) => peer !== table.self && living.has(peer))

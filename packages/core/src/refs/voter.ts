@@ -1,6 +1,6 @@
 /**
- * Voting. The ballot judges each proposal. Before its first vote in a run, a member asks the other voters
- * what they know of its other runs. A vote is on disk before it is sent.
+ * Voter (the acceptor of Paxos): judges each proposal by `rules/ballot.ts`, and makes a vote durable before
+ * sending it. Before its first vote after a restart it runs rollback detection with the other voters.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -31,7 +31,7 @@ import {
 } from './state.ts'
 import { type HeldRef, holdRef, learn, readTold } from './table.ts'
 
-/** Proposals that wait until this member knows whether it may vote. */
+/** Proposals queued while rollback detection runs. */
 const WAITING_MAX = 16
 
 export function onPropose(
@@ -80,8 +80,8 @@ function answer(
 }
 
 /**
- * A member that asks again while its vote is being written gets one answer, and causes no other write. So
- * does an update of this member's own, which is written with its vote.
+ * Whether this vote is already being written, for a repeated request or with this node's own proposal. It
+ * then causes one write and one answer.
  */
 function isUnderWay({ kept, table }: Refs, after: AfterKept & { type: 'vote' }): boolean {
   const { id, hash, to, token } = after
@@ -91,7 +91,7 @@ function isUnderWay({ kept, table }: Refs, after: AfterKept & { type: 'vote' }):
   })
 }
 
-/** Votes for a record and signs that. The next write to disk has both, and nobody is told before. */
+/** Votes and signs the receipt. Both go into the next write, and the receipt is withheld until then. */
 function vote(refs: Refs, { nowMs }: RefScene, held: HeldRef, known: KnownRef): void {
   const { epoch, sequence, hash } = known.record
   const { self, network, crypto } = refs.table
@@ -104,7 +104,7 @@ function vote(refs: Refs, { nowMs }: RefScene, held: HeldRef, known: KnownRef): 
     timeMs === undefined ? undefined : signVote({ network, voter: self, hash, timeMs }, crypto)
 }
 
-/** Ends the updates here that a record settles as rivals, unless they were acknowledged before. */
+/** Fails the local proposals that a settlement supersedes, unless they are already committed. */
 function overtake({ updates }: Refs, { entry }: HeldRef, by: RefRecord, nowMs: number): void {
   if (by.predecessors.length < 2) return
   for (const update of updates.values()) {
@@ -119,8 +119,8 @@ function overtake({ updates }: Refs, { entry }: HeldRef, by: RefRecord, nowMs: n
 }
 
 /**
- * Votes for an update of a caller here if nobody has to be asked first, so that one write keeps both. Returns
- * whether it voted.
+ * Votes for a local proposal if rollback detection is done, so that one write stores both. Returns whether it
+ * voted.
  */
 export function voteAtOnce(refs: Refs, scene: RefScene, held: HeldRef, proposal: Proposal): boolean {
   const { entry, ballot } = held
@@ -195,7 +195,7 @@ export function judgeWaiting(refs: Refs, scene: RefStage, id: string): RefAction
   return actions
 }
 
-/** Another voter has started. Answers whether it had started before, and how high it has voted. */
+/** Answers a restarted voter with the boot counter last seen from it, and the highest sequence known here. */
 export function onBoot(
   refs: Refs,
   scene: RefStage,
@@ -210,7 +210,7 @@ export function onBoot(
   return told
 }
 
-/** The vote is on disk, so it is sent. */
+/** Sends a vote that has become durable. */
 export function onVoteKept(
   refs: Refs,
   scene: RefStage,
@@ -223,7 +223,7 @@ export function onVoteKept(
   return [...post(refs, scene, after.to, voted), ...own.taken]
 }
 
-/** This member's vote for a record, once it is on disk. */
+/** Releases this node's receipt for a record once the vote is durable. */
 export function releaseVote(
   refs: Refs,
   scene: RefScene,

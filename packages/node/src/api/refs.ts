@@ -1,9 +1,9 @@
-/** Refs as an application, the gateway and the command see them. */
+/** Public types of refs, for applications, the gateway and the CLI. */
 import type { Ack, Block } from '@cairn/blocks'
 import type { PeerId, RefTerms, RefWant } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-/** What an update changes. The rest stays as it was. */
+/** A requested update. Omitted fields keep their values. */
 export interface RefAsked extends Omit<RefWant, 'owner' | 'name' | 'root' | 'metadata' | 'ifRoot'> {
   /** The new root. 'same' keeps the present one, and undefined removes the ref. */
   root: CID | 'same' | undefined
@@ -30,7 +30,7 @@ export interface RefReceiptView {
 export interface RefRecordView extends RefTerms {
   /** Absent once the ref is removed. */
   root?: CID
-  /** The members that vote on the next record. */
+  /** The voters on the next record. */
   electorate: { peer: PeerId; name: string }[]
   history: { sequence: number; root?: CID }[]
   metadata: Record<string, string>
@@ -38,23 +38,23 @@ export interface RefRecordView extends RefTerms {
   record: Uint8Array
 }
 
-/** A record, and who acknowledged it. */
+/** A record with the receipts that commit it. */
 export interface RefUpdate extends RefRecordView {
   receipts: RefReceiptView[]
 }
 
 export interface RefView extends RefUpdate {
-  /** Records that were begun after this one and are not acknowledged. */
+  /** Later proposals that are not committed. */
   rivals: RefRecordView[]
-  /** Records that were acknowledged, too, but are not on this one's line. They prove a fork. */
+  /** Committed records that this one does not descend from, until they are resolved. */
   forks: RefRecordView[]
   /** Whether a majority of the voters was asked. */
   quorum: boolean
 }
 
 /**
- * What a client gets that signs itself: what to sign, or what is in the way. Records are bytes, so that it
- * can check them.
+ * A draft for a client that signs with its own key, or the reason why there is none. Records are bytes, so
+ * that the client can verify them.
  */
 export type RefDraft =
   | { type: 'draft'; body: Uint8Array; chain: { record: Uint8Array; receipts: Uint8Array[] }[] }

@@ -1,7 +1,6 @@
 /**
- * Members of which a person said that they will not come back. This node does not tell of them any more. Its
- * core still knows them, as all others do, so nothing is decided by this list. The dead are forgotten after a
- * week.
+ * Nodes that an operator has declared lost for good. They are left out of node lists, and of the roster from
+ * which names get their voters, until they come online again.
  */
 import type { Member } from '@cairn/core'
 

@@ -1,8 +1,8 @@
 /**
- * Refs on disk: one small file a ref, and the count of this node's starts. What others are to hear of is
- * first added to a journal (`ref-journal.ts`), which takes one sync for all that wait. The files follow a
- * moment later, each replaced whole, and are all that is there once the node has stopped. A vote that is
- * forgotten could be given twice, so a damaged file is never taken for one that was not there.
+ * Durable ref state: one small file per ref, and the node's boot counter. State that others will rely on goes
+ * to a write-ahead log first (`ref-journal.ts`), with one sync per group. The files are replaced atomically a
+ * moment later, and are all that remains after a clean stop. A forgotten vote could be cast twice, so a
+ * damaged file is never treated as a missing one.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -23,32 +23,29 @@ import { createRefJournal, DROPPED, readJournals, removeJournals } from './ref-j
 
 const NAME = /^([0-9a-f]{64})\.ref$/
 const BOOT_FILE = 'boot'
-/** The first start after an older state of this directory was put back, if that was noticed. */
+/** The first boot after this directory was restored from a backup, if that was detected. */
 const RESTORED_FILE = 'restored'
-/** What a kill leaves of files that were being written, and of lists of blocks whose claims were ending. */
+/** Leftovers of a crash: temporary files, and lists of blocks whose claims were ending. */
 const LEFT = /^\.|\.ending$/
 /**
- * How long the files may be behind the journal, ms. What changes often is written once in that time. A
- * program that knows no journals misses as much of a node that was killed.
+ * Checkpoint delay, ms. A busy ref is written once in that time. A version without the log misses that much
+ * after a crash.
  */
 const BEHIND_MS = 1_000
-/** The same after a file could not be written, ms. */
+/** Checkpoint delay after a failed write, ms. */
 const AGAIN_MS = 10_000
 
 export interface RefFiles {
-  /** What was found, for the core. */
+  /** The loaded state, for the core. */
   readonly options: RefOptions
   /** Resolves once these bytes, or later ones of the same ref, are durable. */
   keep(id: string, bytes: Uint8Array): Promise<void>
-  /** Has this written soon. Nobody waits for it. */
+  /** Schedules a write that nobody waits for. */
   note(id: string, bytes: Uint8Array): void
   drop(id: string): Promise<void>
-  /**
-   * This many starts have been, and this one was the first after the disk was restored. Written once what was
-   * noted before is durable.
-   */
+  /** Stores the boot counter and the first boot after a restore, once all earlier writes are durable. */
   keepBoot(boot: number, restored: number | undefined): Promise<void>
-  /** Writes what the files lack. Nothing is kept after. */
+  /** Writes a last checkpoint. Nothing can be stored afterwards. */
   close(): Promise<void>
 }
 
@@ -67,13 +64,13 @@ export async function openRefFiles(
   await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
   const journal = createRefJournal(directory)
   const pathOf = (id: string) => join(directory, `${id}.ref`)
-  /** What the files lack. */
+  /** States that are not in the files yet. */
   let behind = new Map<string, Uint8Array>()
   /** Refs that were handed over, and not carried again since. Their files are about to go. */
   const dropped = new Set<string>()
   let timer: NodeJS.Timeout | undefined
   let isClosed = false
-  /** One changes files at a time. */
+  /** Serializes changes to the files. */
   const serial = inTurn()
 
   const writeFiles = async (isLast = false): Promise<void> => {
@@ -100,7 +97,10 @@ export async function openRefFiles(
       try {
         await serial(() => writeFiles())
       } catch (error) {
-        log('error', `names are in the journal alone, and tried again: ${asCairnError(error).message}`)
+        log(
+          'error',
+          `could not checkpoint the journal of names, will retry: ${asCairnError(error).message}`
+        )
         nextMs = AGAIN_MS
       }
       timer = undefined
@@ -146,9 +146,9 @@ export async function openRefFiles(
 }
 
 /**
- * Adds to the files what the journals of a run that was killed have. Either may know more: a file has news
- * that nobody waited for, and a program that knows no journals may have written it. What is damaged stays,
- * and is told of when it is read.
+ * Replays the write-ahead log after a crash by merging it with the files. Either may be ahead: a file also
+ * has unlogged state, or was written by a version without the log. A damaged file stays, and is reported when
+ * it is read.
  */
 async function recover(directory: string, about: Pick<Reading, 'network' | 'crypto'>): Promise<void> {
   const found = await readJournals(directory)
@@ -212,5 +212,5 @@ async function readCount(directory: string, name: string): Promise<number> {
       hint: 'make it readable for the user that runs the node'
     })
   }
-  return 0 // the other voters know better, and say so before this node votes
+  return 0 // rollback detection corrects it before this node votes
 }

@@ -1,6 +1,6 @@
 /**
- * What must be durable before others hear of it: records, one after the other in one file, so that all who
- * wait share one sync. The files of refs have the same a moment later, and then a journal can go.
+ * Write-ahead log of ref states, with group commit: concurrent writers share one sync. A log file is deleted
+ * once the ref files have been checkpointed.
  */
 import { createHash } from 'node:crypto'
 import { type FileHandle, open, readdir, rm } from 'node:fs/promises'
@@ -14,24 +14,24 @@ const DIGEST_BYTES = 8
 const LENGTH_BYTES = 4
 const ID_BYTES = 32
 const HEAD_BYTES = DIGEST_BYTES + LENGTH_BYTES + ID_BYTES
-/** A journal of this size goes once the files have what is in it: some 700 updates. */
+/** Size at which a log file is rotated: about 700 updates. */
 const FILE_BYTES = 1024 * 1024
-/** Bytes of all journals, while the files of refs can't be written: some 45,000 updates. A guess. */
+/** Limit of all log files while checkpoints fail: about 45,000 updates. A guess. */
 const ALL_BYTES_MAX = 64 * FILE_BYTES
-/** Added for a ref that this node has handed over: what was added before is not to come back. */
+/** Tombstone for a ref that was handed over, so that replay does not restore it. */
 export const DROPPED = new Uint8Array(0)
 
 export interface RefJournal {
-  /** Resolves once this is durable. @throws CairnError FULL while there is too much that the files lack */
+  /** Resolves once this is durable. @throws CairnError FULL while too much awaits a checkpoint */
   add(id: string, bytes: Uint8Array): Promise<void>
   /** Whether it is time for `turn`. */
   isLong(): boolean
   /**
-   * From now on records go to another file. The returned function removes those before, once all that was
-   * added until now is durable elsewhere.
+   * Rotates the log. Call the returned function to delete the earlier files once their contents are durable
+   * elsewhere.
    */
   turn(): () => Promise<void>
-  /** Once nothing is added any more. */
+  /** Call after the last `add`. */
   close(): Promise<void>
 }
 
@@ -80,7 +80,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): R
         await write(Buffer.concat(all.map(({ record }) => record)))
         for (const { resolve } of all) resolve()
       } catch (error) {
-        number++ // nothing is read behind a part of a record, nor is a file trusted of which a sync failed
+        number++ // replay stops at a partial record, and a file is not trusted after a failed sync
         for (const { reject } of all) reject(error)
       }
     }
@@ -126,7 +126,7 @@ function digestOf(record: Uint8Array): Uint8Array {
   return createHash('sha256').update(record.subarray(DIGEST_BYTES)).digest().subarray(0, DIGEST_BYTES)
 }
 
-/** The last state of each ref in the journals that a run left behind. A part of a record ends a file. */
+/** The last logged state of each ref. A partial record ends a file. */
 export async function readJournals(directory: string): Promise<Map<string, Uint8Array>> {
   const found = new Map<string, Uint8Array>()
   for (const name of (await readdir(directory)).sort()) {

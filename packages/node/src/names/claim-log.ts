@@ -1,6 +1,6 @@
 /**
- * What was claimed here for each name, so that it can end: one small file a name. The file is not synced: a
- * power cut at that moment may leave some blocks claimed for nothing, and loses none.
+ * Log of the roots that this node has claimed, one small file per name, so that the claims can be ended
+ * later. It is not synced: a power cut may leak some claims, but loses no data.
  */
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import * as z from 'zod'
 import { readIfExists, writeUnsynced } from '../base/files.ts'
 import { parseCid } from './trees.ts'
 
-/** Roots of one name that are in memory alone: the name's own history has as many. */
+/** Roots per name that are only in memory. The name's own history covers as many. */
 const UNWRITTEN_MAX = 8
 /** Names that have such roots, at some 500 bytes each. */
 const UNWRITTEN_NAMES_MAX = 10_000
@@ -21,14 +21,14 @@ const notedFile = z.object({
 })
 type Texts = z.infer<typeof notedFile>['claimed']
 
-/** Calls for one name must come one after the other. */
+/** Calls for one name must be serialized. */
 export interface ClaimNotes {
   of(id: string): Promise<readonly NotedRoot[]>
-  /** In the place of all that was noted. On disk once it resolves. */
+  /** Replaces the name's log. Written once it resolves. */
   keep(id: string, noted: readonly NotedRoot[]): Promise<void>
-  /** Adds what is small and often: it goes to disk by the dozen. */
+  /** Appends in memory, and writes in batches. */
   add(id: string, noted: readonly NotedRoot[]): Promise<void>
-  /** Names of which something was noted in an earlier run. */
+  /** Names with a log from an earlier run. */
   names(): Promise<string[]>
 }
 
@@ -59,7 +59,7 @@ export function openClaimNotes(directory: string): ClaimNotes {
       const recent = [...(unwritten.get(id) ?? []), ...noted]
       unwritten.set(id, recent)
       if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
-      // A busy bucket has hundreds, which stay texts.
+      // A busy bucket has hundreds of entries, so they stay unparsed.
       const before = (await written()).has(id) ? await readTexts(pathOf(id)) : []
       await write(id, [...before, ...recent.map(asText)].slice(-NOTED_ROOTS_MAX))
     },
@@ -67,7 +67,7 @@ export function openClaimNotes(directory: string): ClaimNotes {
   }
 }
 
-/** A note that can't be read is none: the whole tree is claimed again. */
+/** An unreadable log counts as empty: the whole tree is claimed again. */
 async function readTexts(path: string): Promise<Texts> {
   const content = await readIfExists(path)
   if (content === undefined) return []

@@ -1,6 +1,6 @@
 /**
- * A small tree that comes with the new name that is to keep it: its blocks are stored under the name's own
- * claims, so that one request and one pass of claims do what else takes three of each.
+ * Creation of a name with a small inlined tree. The blocks are stored under the name's own claims, which
+ * takes one request and one pass of claims instead of three.
  */
 import { dagBlocks, keyOf } from '@cairn/blocks'
 import { type BlockKey, bestRef, CairnError, fromRefName, type PeerId, refId } from '@cairn/core'
@@ -12,7 +12,7 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import { rootsOf } from './trees.ts'
 
-/** @throws CairnError REF_STALE where there is such a name, BAD_REQUEST for a tree that is not whole */
+/** @throws CairnError REF_STALE if the name exists, BAD_REQUEST for an incomplete tree */
 export async function nameBrought(
   shell: Shell,
   name: string,
@@ -28,14 +28,14 @@ export async function nameBrought(
   }
   const added = { root, trees, blocks: brought.blocks, ack: brought.ack ?? 'all', onStored }
   const set = await shell.refs.set(name, { ...asked, settle: true, ifSequence: 0 }, by, { added })
-  // Another member that made the same name of the same content at once has stored it.
+  // Another node created the same name with the same content concurrently, and stored it.
   if (stored === undefined) throw new CairnError('REF_STALE', `${fromRefName(name)} was made just now`)
   return { ...set, stored }
 }
 
 /**
- * Refuses a name that is known here to be there, before anything is looked at. A name of this node's own, as
- * older versions made them, is what people mean, too.
+ * Refuses early if the name is known to exist, also under this node's own key, as older versions created
+ * names.
  */
 function checkNone({ id, core, crypto }: Shell, name: string, owner: PeerId): void {
   for (const one of new Set([id, owner])) {

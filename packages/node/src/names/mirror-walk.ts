@@ -1,7 +1,6 @@
 /**
- * What a mirror asks of the disk and of others: every block below what its ref keeps is held under the
- * mirror's claim, fetched where it is not here; and what is kept no longer is let go of. Leaves that are here
- * are not read: the index knows them.
+ * Mark and sweep for mirrors: claims every block that the mirrored ref retains, fetching the missing ones,
+ * and releases the rest. Local leaves are looked up in the index, not read.
  */
 import { cidOfKey, dagBlocks, keyOf, READ_AHEAD_BLOCKS } from '@cairn/blocks'
 import {
@@ -24,7 +23,7 @@ import type { Shell } from '../shell/shell.ts'
 const GATHERING = { most: 256, soon: setImmediate }
 /** How many keys one look at the index returns. Their claims end together. */
 const PAGE = 512
-/** How much of a disk a mirror may fill. The rest is for what the member must hold. A guess. */
+/** Share of the capacity that mirrors may fill. The rest is for replicas that the node must hold. A guess. */
 const FILL_MAX = 0.9
 /** How many nodes are remembered, so that they are not walked again below another root, at 50 bytes each. */
 const MET_MAX = 1_000_000
@@ -34,10 +33,7 @@ const MET_MAX = 1_000_000
 const MARKS_MAX = 8_000_000
 const NOTHING = new Uint8Array()
 
-/**
- * Which blocks a mirror is to have, as 52 bits of each hash. If two are alike, one block too many is kept,
- * never one too few.
- */
+/** The mark set: 52 bits of each block's hash. A collision keeps one block too many, never one too few. */
 export interface Marks {
   add(key: BlockKey): void
   has(key: BlockKey): boolean
@@ -126,7 +122,7 @@ export async function holdAll(shell: Shell, walk: Walk): Promise<Held> {
   return held
 }
 
-/** Holds all below one root after another. Returns what was met so far. */
+/** Returns a function that claims all blocks below a root, and reports what was walked so far. */
 function holder(shell: Shell, walk: Walk): (root: CID) => Promise<Walked> {
   const { marks, signal } = walk
   const walked: Walked = { blocks: 0, bytes: 0 }

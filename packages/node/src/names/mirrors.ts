@@ -1,6 +1,6 @@
 /**
- * Read replicas on this node: what the core decides of them is done here, and told to callers. A mirror's
- * state is on disk before anything rests on it; a restart goes on where it was.
+ * Mirrors (read replicas of names): performs the core's mirror actions and serves the API. A mirror's state
+ * is durable before anything depends on it, so a restart resumes its work.
  */
 
 import type { Mirror as MirrorView } from '@cairn/blocks'
@@ -28,32 +28,29 @@ import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirro
 import { promote } from './promotion.ts'
 import { parseCid, rootsOf } from './trees.ts'
 
-/** The shortest lag, ms. With a shorter one there would be a question every moment. */
+/** Minimum lag, ms, which bounds the polling rate. */
 const LAG_MS_LEAST = 1_000
 const LAG_MS_MOST = 24 * 3_600_000
-/**
- * The shortest lease, ms. With a shorter one the mirror would fetch again and again what it lets go of in a
- * pause.
- */
+/** Minimum lease, ms. With less, a mirror would keep fetching what it released during a pause. */
 const LEASE_MS_LEAST = 1_000
 
 type Action<T extends MirrorAction['type']> = Extract<MirrorAction, { type: T }>
 
 interface Work {
   abort: AbortController
-  /** What the last fetch met that went through to its end. */
+  /** The marks of the last complete fetch. */
   marks: Marks | undefined
   walked: Walked | undefined
 }
 
-/** What the functions below share. */
+/** State shared by the functions below. */
 interface State {
   shell(): Shell
   files: MirrorFiles
   works: Map<string, Work>
   /** The highest generation with which each mirror claimed blocks, also of removed ones. */
   generations: Map<string, number>
-  /** The ends of removed mirrors. They are waited for when a mirror is added again. */
+  /** Removals in progress. Adding the mirror again waits for them. */
   dropping: Map<string, Promise<void>>
 }
 
@@ -162,7 +159,7 @@ async function addMirror(state: State, ref: RefName, asked: MirrorAsked): Promis
   return viewOf(state, mirrorOf(state, id) as Mirror)
 }
 
-/** Core forgets the mirror, and has what it kept dropped. */
+/** Removes the mirror from the core, which then releases its blocks. */
 async function endMirror(state: State, id: string): Promise<void> {
   const { generations } = state
   const mirror = mirrorOf(state, id)
@@ -193,7 +190,7 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
     if (signal.aborted) return
     const { code, message: reason } = asCairnError(error)
     const isLost = code === 'NO_PROVIDER' || code === 'BLOCK_CORRUPT'
-    shell().log('warn', `the mirror of ${record.name} has not ${record.sequence}: ${reason}`)
+    shell().log('warn', `the mirror of ${record.name} could not fetch sequence ${record.sequence}: ${reason}`)
     shell().dispatch({ ...said, outcome: { type: isLost ? 'lost' : 'failed', reason } })
   } finally {
     work.walked = undefined
@@ -209,7 +206,7 @@ async function keepMirror(state: State, { id, kept }: Action<'mirror-keep'>): Pr
     shell().dispatch({ type: 'mirror-kept', id, generation })
   } catch (error) {
     const failed = asCairnError(error).message
-    shell().log('error', `a mirror was not kept on disk: ${failed}`)
+    shell().log('error', `could not save a mirror's state: ${failed}`)
     shell().dispatch({ type: 'mirror-kept', id, generation, failed })
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Which refs are the pins of a root. A label that somebody gave makes a pin of its own, and so does none:
- * each keeps the content until it is removed itself. The first pin is called by the CID alone. Others are
- * called by the CID and their label's hash, and the first says that there are such, so that one look is
- * mostly enough.
+ * Lookup of a root's pins. Each label, and the absence of one, is a separate pin that retains the content
+ * until it is removed. The first pin is named by the CID, the others by the CID and their label's hash. The
+ * first records whether there are others, so one lookup is usually enough.
  */
 import { CairnError, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -26,7 +25,10 @@ export interface PinPlace {
 }
 
 export interface PinPlaces {
-  /** The pin with this label, or the place for it. With `first`, the first pin must say so before. */
+  /**
+   * The pin with this label, or the name for it. `first` must be marked as having siblings before it is
+   * created.
+   */
   at(root: CID, label: string | undefined): Promise<PinPlace & { first?: RefRecordView }>
   /** All pins of a root, as its first pin says. */
   of(root: CID): Promise<PlacedPin[]>
@@ -69,7 +71,7 @@ export function pinPlaces({ claimer, refs, crypto }: Pick<Shell, 'claimer' | 're
   }
 }
 
-/** The pin that is meant when no label is given: the one without a label, or else the only one. */
+/** The default pin when no label is given: the unlabelled one, or else the only one. */
 export function meantOf(pins: readonly PlacedPin[]): PlacedPin | undefined {
   return pins.find(({ pin }) => pin.name === undefined) ?? (pins.length === 1 ? pins[0] : undefined)
 }

@@ -1,12 +1,12 @@
-/** What a ref says that is a pin: its upload, its size, its label, and by which claims it is kept. */
+/** Encoding of a pin in ref metadata: its upload, size, label and claims. */
 import { parseCid } from '@cairn/blocks'
 import { PIN_CLAIM_KEYS, type RefMetadata } from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 
-/** The key in a ref's metadata which says that the ref is a pin. */
+/** Metadata key that marks a ref as a pin. */
 const MARK = 'pin'
-/** The key in the metadata of a root's first pin which says that there are others, or were. */
+/** Metadata key on a root's first pin: there are, or were, other pins. */
 export const MORE = 'more'
 /** The most bytes of a value in a ref's metadata, and how many digest records one names. */
 const VALUE_BYTES_MAX = 512
@@ -70,7 +70,7 @@ export function digestsOf({ digests }: Pin, before: RefRecordView | undefined): 
   return all.length === 0 ? undefined : all.join(' ')
 }
 
-/** A name that is longer than a ref can say ends earlier. */
+/** Truncates a label to fit a metadata value. */
 export function short(name: string | undefined): string | undefined {
   if (name === undefined || Buffer.byteLength(name) <= VALUE_BYTES_MAX) return name
   const cut = Buffer.from(name)

@@ -1,8 +1,7 @@
 /**
- * Pins: what is kept under no name but its own. A pin is a ref that is called by its CID and points to it,
- * held by the network like any other, so that every member knows it; each label has one of its own. In a
- * private network its key is the one that every member has, and any of them can remove it; in an open one it
- * is that of the node that made it.
+ * Pins: content retained without a name. A pin is a ref that is named by its CID and points to it, one per
+ * label. In a private network the shared key owns it, so any node can remove it; in an open network the node
+ * that made it does.
  */
 import { contentSize, stat, walk } from '@cairn/blocks'
 import {
@@ -27,13 +26,13 @@ import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
 import { blocksBelow } from './trees.ts'
 
-/** How often a change is tried while others are faster. */
+/** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
-/** How often to look for uploads that are over, ms. */
+/** Interval between scans for finished uploads, ms. */
 const LOOK_MS = 20_000
 
 export interface Pins {
-  /** All pins that the members know. */
+  /** All pins that the online nodes know. */
   list(): Promise<Pin[]>
   /** How many copies the pins of a root want. Undefined if there is no pin. */
   replicasOf(root: CID): Promise<number | undefined>
@@ -51,11 +50,11 @@ export interface Pins {
   stop(): void
 }
 
-/** What the functions below share. */
+/** State shared by the functions below. */
 interface State {
   shell: Shell
   places: ReturnType<typeof pinPlaces>
-  /** Changes of one pin happen one at a time here. `change` sees what others change meanwhile. */
+  /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
   serial: ReturnType<typeof inTurnByKey>
 }
 
@@ -93,7 +92,7 @@ function background(shell: Shell, work: Promise<unknown>): void {
   void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
-/** Ends the claims of uploads that are over, or that nobody goes on with. */
+/** Ends the claims of finished and abandoned uploads. */
 async function endUploads({ uploads, core, store, log }: Shell): Promise<void> {
   const { uploadIdleMs, uploadIdleFullMs } = core.config
   const idleMs = store.usage().full ? Math.min(uploadIdleMs, uploadIdleFullMs) : uploadIdleMs
@@ -149,10 +148,7 @@ function askedOf({ pin, digests, claims }: Next, now: RefRecordView | undefined)
   return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
 }
 
-/**
- * Sets a ref that is a pin. Whatever else was begun or acknowledged of it points to the same root, so nothing
- * can be lost.
- */
+/** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
 async function setRef(
   shell: Shell,
   name: string,
@@ -176,7 +172,7 @@ function isNewHere({ core, claimer, crypto }: Shell, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
 
-/** Makes the first pin of a root, and asks nobody before the vote. Returns false where there is one. */
+/** Creates a root's first pin without a read before the vote. Returns false if there is one. */
 async function addFirst({ refs, claimer }: Shell, next: Next): Promise<boolean> {
   try {
     await refs.set(`${next.pin.root.toV1()}`, { ...askedOf(next, undefined), settle: true }, claimer)

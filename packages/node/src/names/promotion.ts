@@ -1,7 +1,7 @@
 /**
- * A mirror becomes a primary: its last whole root, claimed for a new ref on this disk first, then that ref's
- * first record, on which this node alone votes. Nobody else is needed, so it works while the old primary and
- * all others are away; what is known to lie beyond it is said, and kept with it.
+ * Promotion of a mirror to a primary: claims its last complete root for a new ref on this disk, then commits
+ * that ref's first record with this node as the only voter. It works while all other nodes are offline. Known
+ * later updates are reported, and recorded in the metadata.
  */
 import type { Promoted } from '@cairn/blocks'
 import {
@@ -24,10 +24,7 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withoutPin } from './pin-record.ts'
 
-/**
- * How long to wait for what is being let go of, ms, before the promotion is given up. A large index takes
- * seconds.
- */
+/** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const STEADY_MS = 60_000
 const LOOK_MS = 20
 /** How many roots beyond the promoted one its metadata names. They fit into a value of 512 bytes. */
@@ -86,7 +83,7 @@ async function isNew(shell: Shell, old: RefName, next: RefName): Promise<void> {
   })
 }
 
-/** Waits until nothing is being kept or let go of. A fetch may go on, because what is whole stays. */
+/** Waits until no write or sweep is running. A fetch may go on, because the complete root stays. */
 async function steady(mirror: Mirror): Promise<void> {
   const untilMs = monotonicMs() + STEADY_MS
   while (mirror.phase === 'keeping' || mirror.phase === 'freeing') {

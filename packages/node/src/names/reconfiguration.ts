@@ -1,13 +1,13 @@
 /**
- * Names that are to name their voters anew, a few at a time. While members are away this may fail for
- * thousands of names again and again: that is said once for all of them, and then less and less often.
+ * Bounded queue of reconfigurations. While nodes are offline they may fail repeatedly for thousands of names,
+ * so failures are logged together, with exponential backoff.
  */
 import { type PeerId, type RefResult, refFailure } from '@cairn/core'
 import { createSemaphore } from '../base/semaphore.ts'
 
-/** Under way at once: each is an update of its own. */
+/** Concurrent reconfigurations. Each is a separate update. */
 const AT_ONCE_MAX = 4
-/** With those that wait for their turn. What is too many comes again: core asks until it is done. */
+/** Limit including the queued ones. The core requests dropped ones again. */
 const WAITING_MAX = 256
 /** Between two messages, doubled each time up to an hour. */
 const QUIET_MS = 60_000

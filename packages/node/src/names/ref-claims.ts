@@ -1,5 +1,6 @@
 /**
- * Makes the claims of names as core decides (`refs/rules/claims.ts`), and ends those that came to nothing.
+ * Claims of names: executes the core's plans (`refs/rules/claims.ts`), and ends the claims of failed
+ * proposals.
  */
 import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
@@ -26,10 +27,7 @@ import { blocksBelow, nameClaimer, uploadFor } from './trees.ts'
 
 /** How many claims are made at a time. */
 const CLAIM_BLOCKS = 2_048
-/**
- * How many blocks are remembered of what is kept while the next is claimed. If more is shared, that is
- * claimed anew.
- */
+/** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
 const SHARED_MAX = 1_000_000
 /** How many blocks are read and sent at a time to holders that lack them. Each has 2 MiB at most. */
 const SEND_BLOCKS = 8
@@ -47,13 +45,14 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
   const notes = openClaimNotes(join(home, 'refs'))
   const due = new Set<string>()
   let opened = false
-  /** Work for one ref is done one after the other, because the next counts on what the one before did. */
+  /** Serializes the work per ref, because each step relies on the one before. */
   const serial = inTurnByKey()
   return {
     hold: (record, last, given) =>
       serial(record.id, async () => {
         const { id, root } = record
-        // What others have begun is finished first. It needs none of this: such claims would never end.
+        // When another writer's proposal is finished first, the added blocks are not its own: their claims
+        // would never end.
         const added = root && given?.root.equals(CID.decode(root)) ? given : undefined
         const by = nameClaimer(shell())
         const brief = added && toHold(by, record, last, [])
@@ -123,7 +122,7 @@ type GetBlock = (cid: CID) => Promise<Uint8Array>
 async function claimTrees(shell: Shell, holding: Holding): Promise<void> {
   const { alone } = holding
   const shared = cidSet({ apart: true })
-  // What stands alone waits for nobody: of what it had before it keeps what is on this disk.
+  // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
   const get = alone ? (cid: CID) => getHere(shell, cid) : undefined
   for (const root of holding.except) await addBelow(shell, CID.decode(root), shared, get)
   const put = putter(shell, holding)
@@ -136,7 +135,7 @@ async function claimTrees(shell: Shell, holding: Holding): Promise<void> {
     try {
       await claimBelow(shell, root, { shared, put: keep, get })
     } catch (error) {
-      // One that was let go of before is kept as far as it is there.
+      // A root that was released earlier is retained as far as it still exists.
       if (!CairnError.is(error, 'NO_PROVIDER')) throw error
     }
   }
@@ -154,7 +153,7 @@ function putter(shell: Shell, holding: Holding, added: Pick<Added, 'ack' | 'onSt
     const outcome = await put(batch)
     const { absent } = outcome
     onStored?.(outcome)
-    // A holder that is new to its place has it not yet: as for any put, it is sent.
+    // A new holder does not have the block yet, so it is sent as in any put.
     for (let at = 0; at < absent.length; at += SEND_BLOCKS) {
       const next = absent.slice(at, at + SEND_BLOCKS)
       await put(await Promise.all(next.map(async (cid) => ({ cid, bytes: await shell.reads.get(cid) }))))
@@ -163,8 +162,8 @@ function putter(shell: Shell, holding: Holding, added: Pick<Added, 'ack' | 'onSt
 }
 
 /**
- * What is on this disk is claimed here, whoever else can be reached: for a ref that stands alone. The holders
- * take blocks and claims as those of any spare copy. Returns what is not here.
+ * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
+ * like any surplus replica. Returns the blocks that are not local.
  */
 async function claimHere(
   { store, network, claimer, changed, during }: Shell,

@@ -1,4 +1,4 @@
-/** Refs as callers are told of them: what core knows, with a name for each member and a CID for each root. */
+/** Conversion of the core's ref state to API types, with node names and CIDs. */
 import {
   type Draft,
   encodeRefBody,
@@ -64,7 +64,7 @@ export function updateOf(shell: Shell, result: RefResult & { type: 'acknowledged
   return { ...recordView(shell, result.record), receipts: receiptsView(shell, result.receipts) }
 }
 
-/** What a client that signs for itself is told: bytes, which it checks. */
+/** A draft as bytes, for a client that verifies and signs it. */
 export function draftView(draft: Draft | { type: 'unknown' }): RefDraft {
   switch (draft.type) {
     case 'draft':

@@ -1,6 +1,6 @@
 /**
- * Refs for callers of a node: reads, updates by the node's own key, and for those who keep their key to
- * themselves the two halves of one: a draft to sign, and a signed record to put to the vote.
+ * Ref API of a node, and the I/O for the core's ref actions. Serves reads, updates with the node's keys, and
+ * the two halves of an update for clients with their own key: drafting and proposing.
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
@@ -41,12 +41,11 @@ import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewO
 import { createTombstoneWriter, type TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-/** How often a reader waits for writers to settle a split vote, and how long each time, ms. */
+/** A reader's attempts to wait for a split vote to be settled, and the base of its backoff, ms. */
 const SPLITS_MAX = 4
 const SPLIT_MS = 50
 /**
- * How often to look at claims that were made here and may have to end, ms. A guess: others have seen to most
- * of them.
+ * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
  */
 const LOOK_MS = 20_000
 
@@ -63,16 +62,16 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-/** What the functions below share. */
+/** State shared by the functions below. */
 interface State {
   shell(): Shell
   files: RefFiles
   ending: TombstoneWriter
   claims: RefClaims
-  /** Questions that the core has not answered yet, by their request. */
+  /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>
   nextRequest: number
-  /** The look at claims that may have to end, while it goes on. */
+  /** The running check of local claims. */
   checking: Promise<void> | undefined
 }
 
@@ -170,7 +169,7 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
     const { entry, quorum, begun } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
     if (latest && !quorum) throw unreadable(state.shell(), ref)
     const [one, more] = begun
-    // What was begun after a decision was not acknowledged before this read.
+    // A proposal that appears after the decision was not committed when this read began.
     if (one === undefined || isDecided) return entry.best && viewOf(state.shell(), entry, quorum)
     if (more === undefined) {
       await ask<'ref-updated'>(state, { type: 'ref-propose', record: one })
@@ -185,7 +184,7 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
 async function listRefs(state: State, owner: PeerId | undefined): Promise<RefRecordView[]> {
   const { records } = await ask<'refs-listed'>(state, { type: 'ref-list', owner })
   const shell = state.shell()
-  const verified = { ...shell.crypto, verify: () => true } // by the core: it lists nothing else
+  const verified = { ...shell.crypto, verify: () => true } // the core lists only verified records
   return records
     .map(({ bytes, record }) => recordView(shell, record ?? readRef(bytes, shell.network.id, verified)))
     .filter(({ root }) => root !== undefined)
@@ -224,7 +223,7 @@ async function proposeRef(
   return outcomeView(shell, await vote(state, record, means))
 }
 
-/** Drafts, signs and puts to the vote, as core's writer says, until it is over. */
+/** Drives the core's writer through draft, sign and propose until it ends. */
 async function update(
   state: State,
   want: RefWant,
@@ -250,7 +249,7 @@ async function draftOf(state: State, want: RefWant): Promise<Told<'ref-drafted'>
   return (await ask<'ref-drafted'>(state, { type: 'ref-draft', want })).draft
 }
 
-/** Claims what a record keeps, puts it to the vote, and ends the claims on what it keeps no longer. */
+/** Claims what a record retains, proposes it, and releases what it no longer retains. */
 async function vote(
   state: State,
   record: RefRecord,
@@ -260,13 +259,13 @@ async function vote(
   await state.claims.hold(record, bestRef(shell.core.refs, record.id), added)
   const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record })
   if (outcome.type !== 'acknowledged') return outcome
-  // What is removed can be collected at once. If it can't be let go of now, whoever sees to the ref does.
+  // A removed name is released at once. If that fails, the ref's garbage collection retries it.
   if (record.root === undefined) {
     await letGo(state, record, { expired: false, onProgress }).catch((error) => {
       shell.log('warn', asCairnError(error).message)
     })
   }
-  // Claims that only this node can end it sees to itself, if no other update makes it.
+  // Only this node can end its own claims, and there may be no later update to trigger that.
   else if (!shell.claimer.shared && record.owner !== shell.id) {
     background(state, letGo(state, record, { expired: false }))
   }
@@ -274,7 +273,7 @@ async function vote(
 }
 
 function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
-  // Of a name that all have the key of nothing can be lost by the end of what others began.
+  // Pending proposals under the shared key may be superseded.
   const shared = owner !== state.shell().id
   const { crypto } = shared ? state.shell().claimer : state.shell()
   return update(state, { owner, name, root: 'same', settle: shared }, { crypto })
@@ -286,12 +285,12 @@ async function keep({ shell, files }: State, { token, id, bytes }: Told<'keep-re
     shell().dispatch({ type: 'ref-kept', token, atMs: Date.now() })
   } catch (error) {
     const failed = asCairnError(error).message
-    shell().log('error', `a name was not kept on disk: ${failed}`)
+    shell().log('error', `could not save a name: ${failed}`)
     shell().dispatch({ type: 'ref-kept', token, atMs: Date.now(), failed })
   }
 }
 
-/** Ends what an acknowledged record does not keep. */
+/** Writes tombstones for what a committed record and its forks do not retain. */
 async function letGo(
   { shell, ending }: State,
   record: RefRecord,
@@ -307,7 +306,7 @@ async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Pr
   const { shell, ending } = state
   const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
   const isGone = record.root === undefined || expired
-  // Core asks for it again.
+  // The core retries it.
   if (!isGone && !ending.isDue(id)) return shell().dispatch({ ...told, failed: true })
   try {
     await letGo(state, record, { expired })
@@ -326,7 +325,7 @@ function look(state: State): void {
   background(state, state.checking)
 }
 
-/** Looks at what was claimed here for updates that came to nothing, or are long past. */
+/** Ends local claims of failed and superseded proposals. */
 async function checkClaims(state: State): Promise<void> {
   const { claims, ending } = state
   for (const id of (await claims.due()).filter(ending.isDue)) {

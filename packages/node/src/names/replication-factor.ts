@@ -1,19 +1,16 @@
 /**
- * How many copies this network wants, once it was changed: a name of the network's own says so, and every
- * member reads it. Members of older versions go on with their number for what is put through them.
+ * The network's default replication factor after a change: every node polls a ref of the network for it.
+ * Nodes of older versions keep their own value for puts through them.
  */
 import { COPIES_NAME } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
-/** How often to look, ms. Few networks ever change the number, and what was put before is changed at once. */
+/** Polling interval, ms. Few networks ever change the value, and existing data is changed at once. */
 const LOOK_MS = 30_000
-/**
- * In a large network each member looks less often, because all of them ask the voters on that name. Ms for
- * each member.
- */
+/** Polling interval per node of the network, ms, because all nodes ask the same voters. */
 const LOOK_MS_A_MEMBER = 100
 
-/** Looks now and then until it is stopped. */
+/** Polls until the returned function is called. */
 export function followCopies(shell: Shell): () => void {
   if (!shell.claimer.shared) return () => {}
   let timer: NodeJS.Timeout | undefined
@@ -21,7 +18,7 @@ export function followCopies(shell: Shell): () => void {
   const later = (): void => {
     if (isOver) return
     const everyMs = Math.max(LOOK_MS, LOOK_MS_A_MEMBER * shell.core.holders.placement.size)
-    // Members that can't be asked now are asked in the next round.
+    // A failed read is retried in the next round.
     timer = setTimeout(() => void shell.during(look(shell)).then(later, later), everyMs)
     timer.unref()
   }

@@ -1,8 +1,7 @@
 /**
- * Ends the claims that core says are to end. Of each tree the leaves end first and the root last: whoever
- * goes on where another stopped still finds the way, and a root that has ended is done with. Leaves, and then
- * the twigs that link to nothing else, end in the order of their slots: so each batch changes a few slots,
- * which every holder reads and compares once.
+ * Tombstone writer: ends the claims on a tree, leaves first and the root last, so that another node can
+ * resume and an ended root means a finished tree. Leaves, and then their parents, go in slot order, so that
+ * each batch changes few slots for anti-entropy to compare.
  */
 import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
@@ -15,12 +14,12 @@ import { knownClaims } from '../blocks/known-claims.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createFound, type Found, findBelow, uploadFor } from './trees.ts'
 
-/** How many blocks a ref may keep for its earlier roots to be let go of: some 80 MB of memory. */
+/** Most blocks that a ref may retain for its earlier roots to be collected: about 80 MB of memory. */
 const KEPT_MAX = 2_000_000
 
 /**
- * Before anything ends, all that one ref keeps is walked, however little is to end. That may take this share
- * of the time. Until then the next claims to end wait, and go together.
+ * Share of the time that walks may take. Each collection first walks all that the ref retains, however little
+ * ends, so pending tombstones wait and go together.
  */
 const SHARE_OF_TIME = 1 / 20
 /**
@@ -83,8 +82,8 @@ export function createTombstoneWriter(shell: () => Shell, home: string): Tombsto
 }
 
 /**
- * Adds all blocks below a root that is kept. All of them must be known, because what is missing here would be
- * let go of.
+ * Marks all blocks below a retained root. It must find every one, because an unmarked block would be
+ * released.
  */
 async function addKept(shell: Shell, root: CID, keep: Found): Promise<void> {
   for await (const _ of findBelow(root, keep, (cid) => shell.reads.get(cid))) {

@@ -1,4 +1,4 @@
-/** What names keep, as CIDs, and the blocks below them. */
+/** Retained roots of names as CIDs, and traversal of the blocks below them. */
 import { setImmediate as othersFirst } from 'node:timers/promises'
 import { dagBlocks, dagNodes, recordCids } from '@cairn/blocks'
 import { keptTrees, type NameClaimer, type RefRecord, type TreeClaims } from '@cairn/core'
@@ -8,12 +8,9 @@ import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** Nodes asked for ahead: of a large directory hundreds are as many small blocks. */
+/** Read-ahead in nodes. A large directory has hundreds of small blocks. */
 const NODES_AHEAD = 64
-/**
- * What is in memory or on this disk is walked without ever waiting: after so many, whoever else waits goes
- * on.
- */
+/** Blocks after which a walk of local data yields to the event loop. */
 const BLOCKS_AT_ONCE = 256
 
 /** Who signs the claims of names here, as core asks for it. */

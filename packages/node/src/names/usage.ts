@@ -1,6 +1,6 @@
 /**
- * What names and pins take, by walking what each keeps: of a block that several keep, each has a share in it,
- * and nobody has it alone. Leaves are not read: their sizes are in the nodes that link to them.
+ * Storage usage per name and pin, found by walking what each retains. A block that several retain counts
+ * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
  */
 import { linksOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -13,9 +13,9 @@ import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
 import { blocksBelow, rootsOfView } from './trees.ts'
 
-/** Blocks of all names that are told apart: some 100 MB of memory. */
+/** Limit of distinct blocks over all names: about 100 MB of memory. */
 const BLOCKS_MAX = 1_500_000
-/** In the place of the name that has a block alone. */
+/** Marks a block that several names retain. */
 const SHARED = -1
 
 export async function usageOf(shell: Shell, { onProgress, signal }: WorkOptions = {}): Promise<UsageReport> {

@@ -1,7 +1,4 @@
-/**
- * Refs in the simulation: what each node's disk has of them, and writers that use a core as the shell and a
- * client do. They ask for a draft, sign it, put it to the vote, and go on from the answer.
- */
+/** Simulated ref storage, and writers and readers that drive a core as a node and a client do. */
 
 import {
   newRefWriter,

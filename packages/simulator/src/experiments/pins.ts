@@ -1,7 +1,6 @@
 /**
- * Members put the same content, change its pin and remove it, all at once and under faults. The pin takes
- * over what a put claims; core decides when that is, and which claims end then. As long as there is a pin,
- * everything that it keeps must be claimed, whichever of these claims does so.
+ * Pin experiment: nodes concurrently put the same content, change its pin and remove it, under faults. While
+ * the pin exists, all its blocks must be claimed, whether by an adopted upload or by the pin itself.
  */
 import {
   bestRef,

@@ -1,7 +1,6 @@
 /**
- * Several writers update one name under faults, and a checker judges what they were told. It knows every
- * record that was signed, so it follows hashes, not sequence numbers, to tell whether one record is on the
- * line that leads to another.
+ * Linearizability experiment for refs: several writers update one name under faults, and a checker judges the
+ * history. It knows every signed record, so it decides ancestry by hashes, not by sequence numbers.
  */
 import { type PeerId, pick, type Random, type RefRecord, refId, seeded, toHex } from '@cairn/core'
 import { simulateCluster } from '../cluster/cluster.ts'

@@ -1,8 +1,8 @@
 /**
- * What a name claims and lets go of, while writers race and members fail. Core decides, and its claims are
- * made here in virtual time. Each root stands for a tree of blocks, some of which others have too. Each block
- * has one register for each claimant, as at a holder that hears of everything at once. Claims are made and
- * ended in parts, so that a member that dies leaves the rest undone.
+ * Garbage collection experiment for refs: the core's claim plans run in virtual time while writers race and
+ * nodes fail. Each root stands for a tree that shares some blocks with others. Each block has one register
+ * per claimant, as on a holder that hears everything at once. Claims are made and ended in batches, so a
+ * crash leaves the rest undone.
  */
 import {
   adoptedUploads,

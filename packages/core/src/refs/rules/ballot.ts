@@ -1,7 +1,7 @@
 /**
- * The rules of a voter. It has one vote for each sequence. It votes only for a record that follows an
- * acknowledged one, or that names as rivals all records that this voter may have helped. So of all records
- * that could come next, at most one is ever acknowledged, and every later one builds on it.
+ * Voting rules. A voter votes once per (epoch, sequence), and only for a record that follows a committed one
+ * or that settles everything this voter may have helped to commit. So at most one record per rank is
+ * committed, and every later one descends from it.
  */
 import type { PeerId } from '../../base/block.ts'
 import { type Decoded, hex, list, optional, struct, text, u8, varint } from '../../base/codec.ts'
@@ -9,29 +9,29 @@ import { SHA256_BYTES } from '../../base/crypto.ts'
 import { type KnownRef, knownAcknowledged, type RefEntry, recordsOf, refEntryCodec } from './entry.ts'
 import { compareRefs, majorityOf, type RefRecord, votersAfter } from './record.ts'
 
-/** Bytes that name one start of a member. A restored disk must not repeat one. */
+/** Bytes of the random id of one start. A restored disk must not repeat one. */
 export const START_BYTES = 8
 
-/** Voters on one ref whose starts are remembered: as many as two electorates have. */
+/** Boot counters stored per ref: enough for two configurations. */
 export const BOOTS_MAX = 64
 
-/** The floor of a voter whose ballot was damaged. It does not vote until the other voters have answered. */
+/** The floor of a voter whose stored ballot was damaged. It abstains until the other voters have answered. */
 export const LOST_FLOOR = Number.MAX_SAFE_INTEGER
 
-/** What a voter must never forget about a ref. */
+/** A voter's durable state for one ref. */
 export interface Ballot {
   /** Its highest vote. */
   vote: { epoch: number; sequence: number; hash: string } | undefined
   /** It does not vote below this sequence, because it may have done so before its disk was restored. */
   floor: number
   /**
-   * How often each of the other voters had started when it last asked, and this member when it last found out
-   * that it may vote.
+   * The last boot counter seen from each peer voter and, for this node, the boot in which it last passed
+   * rollback detection.
    */
   boots: Map<PeerId, number>
-  /** What each of the other voters was told when it first asked in its present run. Not written to disk. */
+  /** The answer given to each peer voter's first question in its current run. Not stored. */
   asked: Map<PeerId, { start: string; known: number }>
-  /** Whether the other voters were asked in this run if they know of a later one. Not written to disk. */
+  /** Whether rollback detection has passed in this run. Not stored. */
   proven: boolean
 }
 
@@ -50,13 +50,13 @@ export function newBallot(): Ballot {
   return { vote: undefined, floor: 0, boots: new Map(), asked: new Map(), proven: false }
 }
 
-/** Why a voter did not vote. `unproven` may pass by itself. Otherwise it knows other records. */
+/** Reason for a refusal. `unproven` is temporary; with the others, the voter knows conflicting records. */
 export type Refusal = 'not-asked' | 'stale' | 'rival' | 'unfounded' | 'unproven'
 export type Judgement = { type: 'vote' } | { type: 'again' } | { type: 'refuse'; why: Refusal }
 
 const refuse = (why: Refusal): Judgement => ({ type: 'refuse', why })
 
-/** A record put to the vote, with the records that it follows and their receipts. */
+/** A proposed record, with its predecessors and their receipts. */
 export interface Proposal {
   record: RefRecord
   chain: readonly KnownRef[]
@@ -82,8 +82,8 @@ export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self:
 }
 
 /**
- * Whether a record settles one as a rival that has been acknowledged since. Of what a settlement follows,
- * only the oldest may be acknowledged: it is what the rivals were to follow.
+ * Whether a settlement would supersede a record that has been committed meanwhile. Only its oldest
+ * predecessor, the common base of the rivals, may be committed.
  */
 function replacesAcknowledged(entry: RefEntry, { record: { predecessors }, chain }: Proposal): boolean {
   if (predecessors.length < 2) return false
@@ -96,7 +96,7 @@ function replacesAcknowledged(entry: RefEntry, { record: { predecessors }, chain
   )
 }
 
-/** Whether so many others voted for it that no other record can have a majority. */
+/** Whether so many others voted for the record that no other of its rank can get a majority. */
 function isBacked(entry: RefEntry, record: RefRecord, self: PeerId): boolean {
   const receipts = recordsOf(entry).find((one) => one.record.hash === record.hash)?.receipts
   if (receipts === undefined) return false
@@ -107,12 +107,12 @@ function isBacked(entry: RefEntry, record: RefRecord, self: PeerId): boolean {
   })
 }
 
-/** Whether a record begins an epoch. Each voter that it names votes for it, whatever came before. */
+/** Whether a record begins an epoch. Its voters accept it whatever came before. */
 function isRecovery({ epoch, sequence, since }: RefRecord): boolean {
   return epoch > 0 && sequence === since
 }
 
-/** Whether a record follows an acknowledged one, or settles all that this voter may have helped. */
+/** Whether a record follows a committed one, or settles all that this voter may have helped to commit. */
 export function isFounded(ballot: Ballot, entry: RefEntry, { record, chain }: Proposal): boolean {
   const first = record.predecessors.length === 0
   if (first || isRecovery(record)) return sameGroups(record.voters, [record.electorate])
@@ -128,7 +128,7 @@ export function isFounded(ballot: Ballot, entry: RefEntry, { record, chain }: Pr
   return vouched(ballot, known, record)
 }
 
-/** Whether the record settles what this voter last voted for, or only records that are newer than that. */
+/** Whether this voter's last vote is an ancestor of the record, or is no later than a committed ancestor. */
 function vouched({ vote }: Ballot, known: ReadonlyMap<string, KnownRef>, record: RefRecord): boolean {
   if (vote === undefined) return true
   const seen = new Set<string>()

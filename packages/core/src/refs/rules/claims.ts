@@ -1,11 +1,8 @@
 /**
- * What the claims of a name are to be: which trees of blocks are claimed before an update is put to the vote,
- * and which claims end once it is acknowledged. A tree is a root with all blocks below it. The shell walks
- * the trees and signs the claims.
- *
- * An update is claimed first, so a name never points to blocks that nothing keeps. A member notes each root
- * that it claims until it sees that the root's claims have ended. So an update that loses the vote leaves
- * nothing behind.
+ * Claim plans of a name: the trees to claim before a proposal, and the claims to end after its commit. A tree
+ * is a root with all blocks below it. The node walks the trees and signs the claims.
+ * Claims come first, so a name never points to blocks that garbage collection may delete. A node logs each
+ * root that it claims until those claims have ended, so a proposal that loses leaks nothing.
  */
 import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
@@ -14,17 +11,17 @@ import { standsAlone } from './promotion.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 
-/** Roots of one name that a member notes. Any others are left to the name's history. A guess. */
+/** Roots logged per name. Any others are collected through the name's history. A guess. */
 export const NOTED_ROOTS_MAX = 4_096
 
-/** Who signs the claims of names at one member. */
+/** The signer of names' claims on one node. */
 export interface NameClaimer {
   readonly self: PeerId
   /** The id of the key that signs. */
   readonly id: PeerId
-  /** Whether all members sign with this key, so that each can end what another has claimed. */
+  /** Whether all nodes sign with this key, so that each can end another's claims. */
   readonly shared: boolean
-  /** The bytes of a CID. Undefined for a text that is no CID. */
+  /** Parses a CID into bytes. Undefined for invalid text. */
   parseCid(text: string): Uint8Array | undefined
 }
 
@@ -40,18 +37,21 @@ export interface TreeClaims {
   readonly except: readonly Uint8Array[]
 }
 
-/** A root that this member has claimed, and whose claims may not have ended yet. */
+/** A root that this node has claimed, and whose claims may not have ended yet. */
 export interface NotedRoot {
   readonly root: Uint8Array
   readonly sequence: number
   readonly replicas: number
 }
 
-/** The first root must be complete. Of the others, which were let go of before, what is left is claimed. */
+/**
+ * Trees to claim. The first must be complete; of the others, which were released earlier, what remains is
+ * claimed.
+ */
 export interface Holding extends TreeClaims {
   /** Must be on disk before the first claim is made. The latest root is last. */
   readonly noted: readonly NotedRoot[]
-  /** Whether this member alone votes on the ref. Then it claims only what is on its own disk. */
+  /** Whether this node is the ref's only voter. It then claims only what is on its own disk. */
   readonly alone: boolean
 }
 
@@ -75,8 +75,8 @@ export function keptTrees(record: Kept, by: Pick<NameClaimer, 'parseCid'>): Uint
 }
 
 /**
- * What must be claimed before the record is put to the vote. Undefined if all of it is claimed already.
- * @param last the latest acknowledged record, as far as is known
+ * The trees to claim before the record is proposed. Undefined if all are claimed already.
+ * @param last the latest committed record that is known
  */
 export function toHold(
   by: NameClaimer,
@@ -95,7 +95,7 @@ export function toHold(
   const sequence = claimSequence(record)
   const now = roots.map((root) => ({ root, sequence, replicas }))
   const others = noted.filter(({ root }) => !isIn(roots, root))
-  // A member with a key of its own can't rely on the claims of others.
+  // A node with its own claim key cannot rely on the claims of others.
   const except = claimed.filter((root) => by.shared || noted.some((one) => isIn([one.root], root)))
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
@@ -105,15 +105,15 @@ export function toHold(
 }
 
 /**
- * What this member has claimed and the acknowledged record does not keep. `left` stays noted. `isOver` says
- * that no update that needs it can still be acknowledged.
+ * The roots that this node claimed and the committed record does not retain. `left` stays in the log.
+ * `isOver`: no pending proposal or fork needs another check.
  */
 export function toGiveUp(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   noted: readonly NotedRoot[]
 ): { ends: TreeClaims; left: readonly NotedRoot[]; isOver: boolean } {
-  // The roots of a fork are kept, too, because the ref can go back to them.
+  // A fork's roots are retained until it is resolved.
   const kept = [best, ...forks].flatMap((record) => keptTrees(record, by))
   const now = claimSequence(best)
   const left = noted.filter(({ root, sequence }) => sequence > now || isIn(kept, root))
@@ -122,7 +122,7 @@ export function toGiveUp(
   return { ends: { ...endOf(best), roots, except: kept }, left, isOver }
 }
 
-/** The claims that end because an acknowledged record does not keep their blocks. */
+/** The claims to end because neither the committed record nor one of its forks retains their blocks. */
 export function toLetGo(
   by: NameClaimer,
   record: RefRecord,

@@ -1,8 +1,7 @@
 /**
- * What the holder of a ref's key checks before it signs a draft by a member. The record must follow the one
- * that it says it follows, be voted on by the members that its predecessors named, change only what was asked
- * for, and name voters that placement would give. So a lying member can delay an update, but can't take the
- * ref over.
+ * Validation of a node's draft before the key's owner signs it. The record must follow its stated
+ * predecessors, have the voters that they named, change only what was requested, and name voters that
+ * placement would give. A dishonest node can delay an update, but cannot take the ref over.
  */
 
 import type { PeerId } from '../../base/block.ts'
@@ -24,8 +23,8 @@ import {
 } from './record.ts'
 
 /**
- * Why a draft must not be signed. Undefined if it may be. The signatures in `chain` are verified. The draft
- * is made again from what is wanted, which gives all fields but the next voters and the N of a first record.
+ * The reason not to sign a draft, or undefined. `chain` must be verified already. Drafts the record again
+ * from `want`, which determines all fields but the electorate and a first record's N.
  */
 export function doubtOf(body: RefBody, { want, chain, network, sha256 }: Grounds): string | undefined {
   if (body.owner !== want.owner || body.name !== want.name || body.network !== network) return 'another ref'
@@ -60,8 +59,8 @@ function differing(body: RefBody, right: RefBody): string | undefined {
 }
 
 /**
- * Whether the voters are those that placement gives, as another member may see the network. Members come and
- * go between two looks, so only a majority must be among the first of the slot, or next to them.
+ * Whether the electorate matches placement in another node's view. Membership may change between the two
+ * views, so only a majority must be among the first nodes of the slot.
  */
 export function isPlaced(body: RefBody, members: readonly PlacedMember[], sha256: Sha256): boolean {
   const { electorate, replicas } = body

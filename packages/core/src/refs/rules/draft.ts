@@ -1,6 +1,6 @@
 /**
- * The next record of a ref, made from what is known of it. It follows the acknowledged record, finishes an
- * update that was begun, or settles rivals. It is not signed here, but by whoever has the key.
+ * Drafting of a ref's next record from its entry: a successor, a settlement of rivals or a recovery, unless
+ * an uncommitted proposal must be finished first. The key's owner signs the result.
  */
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
@@ -16,47 +16,47 @@ import {
   votersAfter
 } from './record.ts'
 
-/** What the owner wants a ref to be. Fields that are left out stay as they are. */
+/** A requested update. Omitted fields keep their values. */
 export interface RefWant {
   owner: PeerId
   name: string
   /** The bytes of a CID; `same` for the present root; undefined to remove the ref. */
   root: Uint8Array | 'same' | undefined
   replicas?: number | undefined
-  /** Milliseconds; 0 is without end. */
+  /** Milliseconds; 0 is unlimited. */
   lifetimeMs?: number | undefined
-  /** How many earlier roots to keep the blocks of. */
+  /** Number of earlier roots whose blocks are retained. */
   keep?: number | undefined
   metadata?: RefBody['metadata'] | undefined
-  /** Only if this is the present sequence. 0 for a ref that must not exist yet. */
+  /** Compare-and-swap on the sequence. 0 for a ref that must not exist yet. */
   ifSequence?: number | undefined
-  /** Only if the ref points to this now. */
+  /** Compare-and-swap on the root. */
   ifRoot?: Uint8Array | undefined
-  /** Replace rivals of which none was acknowledged. */
+  /** Supersede conflicting proposals of which none is committed. */
   settle?: boolean | undefined
-  /** It does no harm if there already is a first record of this name, so that need not be checked. */
+  /** Skip the proof of absence, because a second first record would do no harm. For pins. */
   anew?: boolean | undefined
-  /** Name new voters although a majority of the old ones can't be asked. This may fork the ref. */
+  /** Appoint new voters without a quorum of the old ones. This may fork the ref. */
   recover?: boolean | undefined
-  /** For a ref that only one member votes on: from now on the members of its slot vote. */
+  /** For a ref with a single voter: give it a normal configuration from now on. */
   share?: boolean | undefined
 }
 
 export type Draft =
   | { type: 'draft'; body: RefBody; chain: KnownRef[] }
-  /** An update that this device or another with the key has begun. It must be finished first. */
+  /** An uncommitted proposal, from any holder of the key. It must be finished first. */
   | { type: 'finish'; record: RefRecord; chain: KnownRef[] }
-  /** Several updates were begun, and none has a majority. */
+  /** Several proposals conflict, and none has a majority. */
   | { type: 'split'; rivals: RefRecord[] }
-  /** The ref is not in the state that the update was to be made in. */
+  /** The compare-and-swap condition failed. */
   | { type: 'moved'; best: KnownRef | undefined }
   | { type: 'absent' }
 
 export interface DraftFacts {
   network: string
-  /** N for a ref without a record, if none is asked for. */
+  /** The default replication factor of a new ref. */
   replicas: number
-  /** The voters on the record after this one, for an N. */
+  /** The next configuration for a replication factor. */
   electorate(replicas: number): PeerId[]
 }
 
@@ -66,8 +66,8 @@ export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Dra
   if (want.recover === true) return recovery(entry, want, facts)
   const begun = headsOf(entry)
   const [first, second] = begun
-  // A single first record has no rival to be settled with. A member that voted for another one says so when
-  // asked.
+  // A single first record has nothing to be settled with. A voter that chose another reports it in its
+  // refusal.
   const isAlone = best === undefined && second === undefined
   if (first !== undefined && (want.settle !== true || isAlone)) {
     if (second !== undefined) return { type: 'split', rivals: begun.map(({ record }) => record) }
@@ -75,7 +75,7 @@ export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Dra
   }
   if (moved(before, want)) return { type: 'moved', best }
   if (want.root === 'same' && before?.root === undefined) return { type: 'absent' }
-  // A single record that can't be finished is settled together with the one that it should have followed.
+  // A single rival that cannot be finished is settled together with its predecessor.
   const settled = begun.length === 1 && best !== undefined ? [best, ...begun] : begun
   const follows = begun.length > 0 ? settled.slice(0, PREDECESSORS_MAX) : best === undefined ? [] : [best]
   const records = follows.map(({ record }) => record)
@@ -85,16 +85,13 @@ export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Dra
   return { type: 'draft', body: draft, chain: chainOf(entry, draft) }
 }
 
-/** Updates that were begun and not acknowledged, without those that others of them settle. */
+/** The rivals that no other rival settles. */
 export function headsOf({ rivals }: Pick<RefEntry, 'rivals'>): KnownRef[] {
   const followed = new Set(rivals.flatMap(({ record }) => record.predecessors))
   return rivals.filter(({ record }) => !followed.has(record.hash))
 }
 
-/**
- * Those that can have a majority by votes that were not told: each voter in `heard` said all that it voted
- * for.
- */
+/** The rivals that silent voters may have committed. Each voter in `heard` has reported all its votes. */
 export function maybeAcknowledged({ rivals }: RefEntry, heard: ReadonlySet<PeerId>): RefRecord[] {
   const open = rivals.filter(({ record, receipts }) =>
     record.voters.every((group) => {
@@ -149,8 +146,7 @@ function historyOf(before: RefRecord | undefined, follows: readonly RefRecord[])
   const latest = [...line].sort((a, b) => compareRefs(b, a))
   const past = latest.map(({ sequence, root }) => ({ sequence, root }))
   const all = [...past, ...(before?.history ?? [])]
-  // Roots that only repeat the one after them, as renewals do, are left out first, so that they push out no
-  // others.
+  // Repeated roots, as reconfigurations leave them, are dropped first, so that they evict no others.
   for (let i = all.length - 1; i > 0 && all.length > HISTORY_MAX; i--) {
     if (all[i]?.root?.join() === all[i - 1]?.root?.join()) all.splice(i - 1, 1)
   }
@@ -164,11 +160,11 @@ function recovery(entry: RefEntry, want: RefWant, facts: DraftFacts): Draft {
   const epoch = known.reduce((most, { record }) => Math.max(most, record.epoch), 0) + 1
   const sequence = before.sequence + 1
   const body = bodyOf(want, facts, { before, follows: [before], sequence })
-  // The record that it builds on is `before`. Any other acknowledged record from here on is a fork.
+  // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
 }
 
-/** What a voter needs to see of the past: the records that this one follows, back to an acknowledged one. */
+/** The ancestors that a voter needs to judge a record, back to a committed one. */
 export function chainOf(entry: RefEntry, { predecessors }: Pick<RefRecord, 'predecessors'>): KnownRef[] {
   const { best, rivals } = entry
   if (predecessors.length === 0) return []

@@ -1,7 +1,6 @@
 /**
- * What is known of one ref: its latest acknowledged record, later ones that may still be acknowledged, and
- * acknowledged ones that the latest did not follow (forks). Two entries merge into the same one in whatever
- * order.
+ * A node's knowledge of one ref: the latest committed record, later uncommitted proposals (rivals), and
+ * committed records that the latest does not descend from (forks). Entries merge in any order.
  */
 
 import type { PeerId } from '../../base/block.ts'
@@ -12,9 +11,9 @@ import { isResolvedFork } from './forks.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
 import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
 
-/** Unacknowledged records that are kept: one for each of several devices that update the ref at once. */
+/** Rivals kept per ref: one for each of several concurrent writers. */
 export const RIVALS_MAX = 6
-/** Forks that are kept, as evidence and to be shown. */
+/** Forks kept per ref. */
 const FORKS_MAX = 3
 /** Receipts of one record: as many as two electorates of the largest size have. */
 const RECEIPTS_MAX = 64
@@ -60,8 +59,8 @@ export function knownAcknowledged({ record, receipts }: KnownRef): boolean {
 }
 
 /**
- * Reads what a peer or a disk has of a ref. Known bytes are not verified again. Receipts of others than the
- * voters are left out: anybody can sign some, and they would take the place of those that count.
+ * Verifies an entry from a peer or the disk, skipping known bytes. Receipts of non-voters are dropped:
+ * anybody can sign those, and they would displace the ones that count.
  * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
  */
 export function readEntry(
@@ -85,7 +84,7 @@ export function readEntry(
   })
 }
 
-/** The entry as bytes that fit a message. What matters least is left out first. */
+/** Encodes an entry to fit a message. Forks are left out first, then rivals. */
 export function writeEntry(entry: RefEntry, room = ENTRY_BYTES_MAX): RefEntryBytes {
   const records: RefEntryBytes['records'] = []
   let size = 0
@@ -99,8 +98,8 @@ export function writeEntry(entry: RefEntry, room = ENTRY_BYTES_MAX): RefEntryByt
 }
 
 /**
- * Merges what another member knows. Returns whether anything changed.
- * @param spared the record that this member voted for, which is kept however many rivals there are
+ * Merges records and receipts into an entry. Returns whether anything changed.
+ * @param spared the record that this node voted for, which is kept however many rivals there are
  */
 export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: string): boolean {
   const before = entryText(entry)
@@ -117,8 +116,8 @@ export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: 
 }
 
 /**
- * If there are too many rivals, those stay that most voters voted for last. A voter only accepts a record
- * that settles its last vote, and by that its earlier ones. Of equal rivals the highest stay.
+ * Sorts records into best, rivals and forks. Of too many rivals, those with the most latest votes stay,
+ * because a voter only accepts a settlement that covers its last vote. Ties go to the higher rank.
  */
 function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | undefined): void {
   const ranked = [...all].sort((a, b) => compareRefs(b.record, a.record) || byHash(a, b))
@@ -144,9 +143,9 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | und
 }
 
 /**
- * Whether an acknowledged record is a fork: it has the rank of `best`; or voters that a recovery replaced
- * acknowledged it later than that recovery; or the history of `best` has another root in its place. The
- * history does not name records that a rival had already settled: they share one sequence.
+ * Whether a committed record is an unresolved fork: it has the rank of `best`; or an older epoch committed it
+ * after the recovery point; or the history of `best` has another root at its sequence; or it was found to be
+ * one earlier. A history with settled rivals, which share a sequence, is incomplete and proves nothing.
  */
 function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef): boolean {
   if (record.hash === best.hash || isResolvedFork(best, record)) return false
@@ -162,12 +161,12 @@ function byHash(a: KnownRef, b: KnownRef): number {
   return a.record.hash < b.record.hash ? -1 : a.record.hash > b.record.hash ? 1 : 0
 }
 
-/** 8 bytes as hex that are the same for the same records and receipts. */
+/** Digest of an entry's records and receipts: 8 bytes as hex. */
 export function entryDigest(entry: RefEntry, sha256: Crypto['sha256']): string {
   return toHex(sha256(toUtf8(entryText(entry))).subarray(0, 8))
 }
 
-/** The same for the same records and receipts. */
+/** Canonical text of an entry's records and receipts. */
 function entryText(entry: RefEntry): string {
   const lines = recordsOf(entry).map(
     ({ record, receipts }) => `${record.hash} ${[...receipts.keys()].sort()}`

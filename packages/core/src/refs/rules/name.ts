@@ -1,16 +1,17 @@
 /**
- * What a ref may be called. Names that people use have spaces, slashes and accents. The name in a record is
- * one segment of a path that everybody reads in the same way. The few characters that it can't have are
- * written as `%` and two digits, which members of every version understand.
+ * Syntax and escaping of ref names. Users' names may have spaces, slashes and accents; in a record a name is
+ * one unambiguous path segment. Reserved characters are percent-encoded, which nodes of every version accept.
  */
 import { toUtf8 } from '../../base/bytes.ts'
 import { CairnError } from '../../base/errors.ts'
 
 export const REF_NAME_BYTES_MAX = 255
-/** In a private network it is the network's own, and wants as many copies as all that is put there. */
+/** The ref whose replication factor is the default of a private network. */
 export const COPIES_NAME = 'copies-of-this-network'
 
-/** Characters that people type and a record can't have; `%` only where it would look like one of them. */
+/**
+ * Escapes for characters that a record cannot hold. `%` is escaped only where it would look like an escape.
+ */
 const WRITTEN: readonly (readonly [typed: RegExp, written: string, char: string])[] = [
   [/%(?=20|25|2F|40)/g, '%25', '%'],
   [/ /g, '%20', ' '],
@@ -36,12 +37,12 @@ export function checkRefName(name: string): string {
   return name
 }
 
-/** Most names: they are as they were typed, and each request for an object of a bucket asks for one. */
+/** Fast path for names that need no escaping. Every S3 request converts one. */
 const PLAIN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
 
 /**
- * The name in a record for what a person typed. Spaces at the ends are dropped. Letters with accents are
- * brought into one form, because systems write them differently.
+ * Converts a typed name to its form in a record: trimmed, escaped, and normalized to NFC because systems
+ * encode accents differently.
  * @throws CairnError BAD_NAME
  */
 export function toRefName(typed: string): string {
@@ -57,12 +58,12 @@ function badName(name: string): CairnError {
   })
 }
 
-/** The name as people see it. */
+/** The name as users see it. */
 export function fromRefName(name: string): string {
   return name.replace(/%(20|25|2F|40)/g, (code) => WRITTEN.find(([, to]) => to === code)?.[2] as string)
 }
 
-/** The same as an argument of a command, for hints. */
+/** The name quoted as a shell argument, for hints. */
 export function refNameArgument(name: string): string {
   const typed = fromRefName(name)
   return /^[\p{L}\p{N}_.+][\p{L}\p{N}_.+/@-]*$/u.test(typed) ? typed : `'${typed.replaceAll("'", "'\\''")}'`

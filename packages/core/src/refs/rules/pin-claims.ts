@@ -1,7 +1,6 @@
 /**
- * A pin takes over the claims of the upload that brought its content, so that a put claims each block only
- * once. The pin's metadata names these uploads: those whose claims keep it, and those whose claims are to
- * end.
+ * Adoption of an upload's claims by its pin, so that a put claims each block only once. The pin's metadata
+ * lists the uploads whose claims protect it, and those whose claims are to end.
  */
 import type { PeerId } from '../../base/block.ts'
 import type { RefRecord } from './record.ts'

@@ -1,7 +1,7 @@
 /**
- * A mirror's last whole root becomes a ref of its own. Its first record has another key or name, and only the
- * mirror's own member votes on it, so that it needs nobody else. Its metadata says, through every later
- * update, which ref it came from, and until its owner shares it, that only one member votes on it.
+ * Promotion of a mirror: its last complete root becomes a new ref under another key or name. The mirror's
+ * node is the only voter, so no other node is needed. Every later record inherits the metadata that names the
+ * original ref and, until the owner shares the ref, the single voter.
  */
 
 import type { PeerId } from '../../base/block.ts'
@@ -9,12 +9,12 @@ import { RESOLVED_FORKS } from './forks.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
 import { keptRoots } from './retention.ts'
 
-/** The metadata key that names the only member that votes on a ref. */
+/** Metadata key that names a ref's only voter. */
 const ALONE = 'alone'
-/** The beginning of the metadata keys that say what a ref came from. */
+/** Prefix of the metadata keys that describe a ref's origin. */
 export const LINEAGE_PREFIX = 'promoted.'
 
-/** The only member that votes on the ref, if that was chosen. */
+/** The ref's only voter, if it has not been shared since its promotion. */
 export function standsAlone({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
   return metadata.find(({ key }) => key === ALONE)?.value as PeerId | undefined
 }
@@ -22,7 +22,7 @@ export function standsAlone({ metadata }: Pick<RefBody, 'metadata'>): PeerId | u
 export interface Promotion {
   owner: PeerId
   name: string
-  /** The member that has the root whole. */
+  /** The node that has the complete root. */
   self: PeerId
   from: RefRecord
   /** What is known of the old ref, and of its later updates. The keys begin with the prefix. */
@@ -51,7 +51,10 @@ function isKept(key: string): boolean {
   return key === ALONE || key.startsWith(LINEAGE_PREFIX)
 }
 
-/** The metadata of the next record: what is wanted, the ref's origin, and whether one member votes alone. */
+/**
+ * Metadata of the next record: the requested entries, plus the inherited origin, single voter and resolved
+ * forks.
+ */
 export function metadataAfter(
   before: RefMetadata,
   { metadata, share = false }: { metadata?: RefMetadata | undefined; share?: boolean }

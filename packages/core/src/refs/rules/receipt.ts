@@ -1,6 +1,6 @@
 /**
- * What a voter signs once its vote for a record is on disk: "this is my only vote for this sequence". Anybody
- * who knows the voter's peer id can check it offline. Receipts of a majority acknowledge the record.
+ * Vote receipt: a voter's signed statement that its only vote at this rank is durable. Anybody can verify it
+ * offline from the voter's peer id. Receipts from a majority commit the record.
  */
 import type { PeerId } from '../../base/block.ts'
 import { concat, toUtf8 } from '../../base/bytes.ts'

@@ -1,7 +1,6 @@
 /**
- * A ref: a signed name whose target can change. A record says what the ref points to now, which records it
- * follows, who votes on it and who will vote on the next one. The voters' receipts acknowledge it.
- *
+ * Ref record: one signed version of a mutable pointer. It holds the root, its predecessors, its own voters
+ * and the next configuration. The voters' receipts commit it.
  * The encoding is fixed: version 1 stays readable for ever, and another version gets another first byte.
  */
 import type { PeerId } from '../../base/block.ts'
@@ -32,7 +31,7 @@ export const REF_BYTES_MAX = 10 * 1024
 export const ROOT_BYTES_MAX = 100
 /** Rivals that one record can settle. */
 export const PREDECESSORS_MAX = 8
-/** Members of one electorate. */
+/** Voters in one configuration. */
 export const ELECTORATE_MAX = REPLICAS_MAX
 /** Groups of voters that one record can need: that of its base, and those that each rival names. */
 const GROUPS_MAX = 2 * PREDECESSORS_MAX
@@ -57,7 +56,7 @@ const body = struct({
   network: hex(NETWORK_ID_BYTES),
   owner: peerId,
   name: text(REF_NAME_BYTES_MAX),
-  /** Only a recovery raises it. What voters of an older epoch still acknowledge is a fork. */
+  /** Only a recovery raises it. Whatever an older epoch commits after that is a fork. */
   epoch: varint,
   /** The first sequence of the epoch. */
   since: varint,
@@ -67,9 +66,9 @@ const body = struct({
   /** Hashes of the records that it follows: one, or all rivals that it settles. A first record has none. */
   predecessors: list(hex(SHA256_BYTES), PREDECESSORS_MAX),
   replicas: u8,
-  /** How long it lasts, as each holder counts, ms. 0 is for ever. */
+  /** Lifetime as each holder measures it, ms. 0 is unlimited. */
   lifetimeMs: varint,
-  /** Who votes on the next record. */
+  /** The next configuration: the voters on the next record. */
   electorate: list(peerId, ELECTORATE_MAX),
   /** Groups that vote on this record. It is acknowledged by a majority of each. */
   voters: list(list(peerId, ELECTORATE_MAX), GROUPS_MAX),
@@ -211,7 +210,7 @@ export function majorityOf(group: readonly unknown[]): number {
   return Math.floor(group.length / 2) + 1
 }
 
-/** Whether these members' receipts acknowledge the record. */
+/** Whether these nodes' receipts commit the record. */
 export function isAcknowledged(
   { voters }: Pick<RefRecord, 'voters'>,
   receipts: { has(peer: PeerId): boolean }
@@ -220,8 +219,8 @@ export function isAcknowledged(
 }
 
 /**
- * Who must acknowledge a record that follows these. If it follows one, that is the electorate of that one. If
- * it settles rivals, it is a majority of the voters on them and of each electorate that a rival names.
+ * The voter groups of a record with these predecessors. For one predecessor, its electorate. For a
+ * settlement, a joint quorum of every rival's voters and electorate.
  */
 export function votersAfter(predecessors: readonly Pick<RefRecord, 'voters' | 'electorate'>[]): PeerId[][] {
   const groups =

@@ -1,6 +1,6 @@
 /**
- * What is kept for a while after its name has moved on: content of which the new content has little. If
- * somebody puts the wrong folder under a name, once or every night, the earlier content is still there.
+ * Retention policy for replaced versions. Content that an update mostly discards is pinned for a while, so
+ * that putting the wrong folder under a name, once or every night, does not destroy the earlier content.
  */
 
 /** How long it is kept, besides what the name itself keeps, ms. Nobody may look at backups for a month. */

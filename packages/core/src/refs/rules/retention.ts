@@ -1,17 +1,16 @@
 /**
- * Which roots a ref keeps. From this follows what an update claims before it is put to the vote, and what
- * ends once it is acknowledged.
- *
- * A ref has one claim on each block. It is live or ended at the sequence of a record. If both a record and
- * the next one need a block, its claim stays as it is. If only the next one needs it, it is claimed at the
- * sequence of that one. An end has the sequence of an acknowledged record, never of a later one. So a member
- * that ends claims for an older record ends none that the newer one made, and none that the newer one took
- * over either, because the older record needs those blocks, too.
+ * Retained roots of a ref, which determine what an update claims before its proposal and releases after its
+ * commit.
+ * A ref has one claim per block, live or ended at a record's sequence. A block that both a record and its
+ * successor need keeps its claim; one that only the successor needs is claimed at the successor's sequence. A
+ * tombstone has the sequence of a committed record, never a later one. So a node that collects for an older
+ * record ends no claim that a newer one made, nor one that it inherited, because the older record needs those
+ * blocks too.
  */
 import { toHex } from '../../base/bytes.ts'
 import type { RefRecord } from './record.ts'
 
-/** A recovery begins an epoch. Its claims outrank all ends of older epochs. */
+/** Claims of a new epoch outrank all tombstones of older epochs. */
 const SEQUENCES_PER_EPOCH = 2 ** 32
 
 type Roots = Pick<RefRecord, 'root' | 'history' | 'keep'>
@@ -37,7 +36,7 @@ export function keptRoots({ root, history, keep }: Roots): Uint8Array[] {
 
 /** The roots that an update claims, and those below which everything is claimed already. */
 export interface ToClaim {
-  /** The first must be complete. Of the others, which were let go of before, whatever is left is claimed. */
+  /** The first must be complete. Of the others, which were released earlier, what remains is claimed. */
   readonly roots: readonly Uint8Array[]
   readonly claimed: readonly Uint8Array[]
 }
@@ -58,7 +57,7 @@ export function toClaim(record: RefRecord, before: RefRecord | undefined): ToCla
   return { roots, claimed: counts ? keptRoots(before) : [] }
 }
 
-/** Roots whose blocks are let go of at the record's own sequence, except for those that a kept root needs. */
+/** Roots whose blocks are released at the record's own sequence, except those that a retained root needs. */
 export interface ToEnd {
   readonly roots: readonly Uint8Array[]
   readonly kept: readonly Uint8Array[]

@@ -1,22 +1,24 @@
 /**
- * Before its first vote in a run, a member asks the other voters whether they know of a later run of its own.
- * If one does, this member's disk was restored from an older state, and it has forgotten votes. Then it does
- * not vote wherever it may have voted before. Once enough of the others have answered, their votes show how
- * far that can reach. Later runs have higher numbers. So it writes down that this has happened, and with each
- * ballot in which run it last found out that it may vote.
+ * Rollback detection. Before its first vote in a run, a voter asks its peers for the highest boot counter
+ * that they have seen from it. A later one means that its disk was restored and it has forgotten votes. It
+ * then abstains wherever it may have voted, up to a floor derived from the peers' votes. Later runs have
+ * higher counters again, so it stores that the rollback happened, and with each ballot the boot in which it
+ * last passed this check.
  */
 
 import type { PeerId } from '../../base/block.ts'
 import { type Ballot, BOOTS_MAX } from './ballot.ts'
 import { majorityOf, type RefRecord } from './record.ts'
 
-/** How long to wait for other voters until there is a majority, this member included, ms. */
+/** Wait for a majority of the voters, this node included, ms. */
 export const PROOF_WAIT_MS = 700
-/** How long to wait for the rest, if a majority knows of no later run, ms. A frozen voter delays nobody. */
+/**
+ * Wait for the rest once a majority reports no later boot, ms. Short, so that a frozen voter delays nobody.
+ */
 export const REST_WAIT_MS = 250
 
 export interface Told {
-  /** The highest start of this member that the voter knew of before this question. */
+  /** The highest boot counter that the peer had seen from this node before this question. */
   boot: number
   /** The sequence of its highest vote. */
   sequence: number
@@ -31,11 +33,11 @@ export interface Proof {
 
 export type Finding =
   | { type: 'wait' }
-  /** The disk is as this member left it. */
+  /** No rollback. */
   | { type: 'sound' }
   /** The disk was restored. From this sequence on, no vote was forgotten. */
   | { type: 'floor'; sequence: number; boot: number }
-  /** The disk was restored, and too few have answered. This member can't vote yet. */
+  /** Too few peers have answered to rule out a rollback, or to bound it. This node cannot vote yet. */
   | { type: 'unknown' }
 
 export function newProof(nowMs: number): Proof {
@@ -48,13 +50,13 @@ export function peerVotersOf({ voters }: Pick<RefRecord, 'voters'>, self: PeerId
   return [...new Set(groups.flat())].filter((peer) => peer !== self)
 }
 
-/** The member that asks, and what it knows. */
+/** The asking voter's own state. */
 interface Asker {
   self: PeerId
   boot: number
-  /** The first start after the disk was restored, if it ever was. */
+  /** The first boot after the disk was restored, if it ever was. */
   restored?: number | undefined
-  /** The last start in which it found out that it may vote on this ref. */
+  /** The last boot in which it passed rollback detection for this ref. */
   proven?: number | undefined
   /** Whether its votes on this ref were damaged. */
   lost?: boolean
@@ -80,27 +82,26 @@ export function findingOf(
   const rest = groups.some((group) => group.some(isSilent)) ? REST_WAIT_MS : 0
   if (!all && waitedMs < (isAsLeft && majority ? rest : PROOF_WAIT_MS)) return { type: 'wait' }
   if (isAsLeft) return { type: majority ? 'sound' : 'unknown' }
-  // Each majority that may have acknowledged what we forgot has a member among this many.
+  // This many peers intersect every majority that may have committed a forgotten vote.
   const enough = groups.every((group) => heard(group) >= group.length - majorityOf(group) + 1)
   const highest = told.reduce((most, one) => Math.max(most, one.sequence), record.sequence - 1)
   if (!enough || highest > record.sequence) return { type: 'unknown' }
   return { type: 'floor', sequence: above(highest, 2), boot: Math.max(above(latest, 1), boot) }
 }
 
-/** The latest start of the asker that others know of. */
+/** The highest boot counter that any peer has seen from the asker. */
 export function latestOf({ told }: Proof): number {
   return [...told.values()].reduce((most, { boot }) => Math.max(most, boot), 0)
 }
 
-/** Others may tell any number, and the next must fit a message, too. */
+/** Saturating addition: peers may report any number, and the result must fit a message. */
 function above(told: number, by: number): number {
   return Math.min(Number.MAX_SAFE_INTEGER, told + by)
 }
 
 /**
- * Notes how often another voter has started, so that a later run of it is recognised. Returns the highest
- * number that was known before. A voter that asks again, because our answer was late or lost, gets the same
- * answer: its own question is no later run.
+ * Records a peer's boot counter and returns the highest one seen before. A repeated question from the same
+ * start gets the same answer, so that a retransmission does not look like a rollback.
  */
 export function noteBoot(
   { boots, asked }: Ballot,
@@ -117,7 +118,7 @@ export function noteBoot(
   return known
 }
 
-/** Notes a start of another voter, or the last one in which this member found out that it may vote. */
+/** Stores a peer's boot counter, or the boot in which this node last passed rollback detection. */
 export function noteStart({ boots }: Pick<Ballot, 'boots'>, peer: PeerId, boot: number): void {
   boots.delete(peer)
   boots.set(peer, boot)

@@ -1,7 +1,6 @@
 /**
- * One update on the member that runs it. Every voter gets the same bytes, until a majority of each group has
- * answered with receipts, or no longer can. It is made once the record is on this member's disk, too. This is
- * primary-backup replication (Alsberg and Day 1976), and the votes keep a second primary out.
+ * State and timeouts of one proposal. Every voter gets the same bytes until a majority of each group has sent
+ * receipts or no longer can. It succeeds once the record is also durable on the proposer.
  */
 
 import type { PeerId } from '../../base/block.ts'
@@ -11,31 +10,29 @@ import type { RefReceipt } from './receipt.ts'
 import { isAcknowledged, majorityOf, type RefRecord } from './record.ts'
 
 /**
- * Voters that have not answered are asked again after this, then after twice this, and so on, ms: an
- * overloaded voter has enough to do. Above a round trip and two syncs.
+ * First retransmission delay, ms. It doubles, to spare an overloaded voter. Above a round trip and two syncs.
  */
 export const PROPOSE_AGAIN_MS = 500
 /** An update that is not acknowledged within this fails, ms. The next update sends its record again. */
 export const PROPOSE_TIMEOUT_MS = 8_000
-/** The same while enough voters live, ms: on an overloaded machine a vote takes seconds. */
+/** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const PATIENCE_MS = 30_000
 /**
- * Where voters voted for a rival, and only silent ones could still make a majority, those have so long to
- * answer, ms. Then the rivals are settled: two writers would otherwise wait for each other's votes. Above a
- * vote on a busy machine; if it was too short, another round is all that it costs.
+ * Wait for silent voters after others have voted for a rival, ms. Then the rivals are settled, or two writers
+ * would wait for each other. Above a vote on a busy machine; too short a wait only costs another round.
  */
 export const SPLIT_MS = 1_000
-/** How often it is checked which voters live, ms. */
+/** Interval between checks of which voters are online, ms. */
 export const LOOK_AGAIN_MS = 1_000
 const AGAIN_MAX_MS = 4_000
-/** Updates under way at one member. */
+/** Concurrent proposals per node. */
 export const UPDATES_MAX = 256
 
 export type UpdateOutcome =
   | { type: 'acknowledged'; record: RefRecord; receipts: RefReceipt[] }
   /**
-   * Voters voted for others, or know later records. Without them it can't be acknowledged, or only by voters
-   * that are away: then the next draft settles it as a rival.
+   * Voters chose rivals or know later records. Only silent voters could still commit it, so the next draft
+   * settles it.
    */
   | { type: 'refused'; record: RefRecord; receipts: RefReceipt[]; refusals: [PeerId, Refusal][] }
   /** Too few voters answered. It may still be acknowledged if the same record is sent again. */
@@ -47,13 +44,13 @@ export interface Update {
   readonly chain: readonly KnownRef[]
   readonly receipts: Map<PeerId, RefReceipt>
   readonly refusals: Map<PeerId, Refusal>
-  /** Whether the record is on disk here. Before that the caller is told nothing. */
+  /** Whether the record is durable here. The caller is not told of a commit before that. */
   kept: boolean
   /** Whether voters are asked while it is still being written here. */
   readonly early: boolean
   /**
-   * Whether this member has voted for a record that settles this one as a rival. Votes that come now do not
-   * count, else the caller would be told that a change is made which was replaced.
+   * Whether this node has voted for a settlement that supersedes this record. Later votes do not count, or
+   * the caller would be told of a commit that was replaced.
    */
   overtaken: boolean
   againAtMs: number
@@ -106,7 +103,7 @@ export function toAsk(update: Update, nowMs: number): PeerId[] {
   return votersOf(update.record).filter((peer) => !update.receipts.has(peer))
 }
 
-/** How the update has ended, if it has. */
+/** The proposal's outcome. Undefined while it is pending. */
 export function outcomeOf(
   update: Update,
   nowMs: number,

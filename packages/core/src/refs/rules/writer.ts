@@ -1,8 +1,7 @@
 /**
- * One update, as its caller sees it. It goes in rounds: ask for a draft, sign it, and put it to the vote. An
- * update that was begun is finished first, a faster rival is followed, and a split is settled if that was
- * asked for. Whoever has the key drives it: a node, a client or the simulator. It takes news and returns the
- * next step.
+ * Writer state machine: one update in rounds of draft, sign and propose. It finishes a pending proposal
+ * first, follows a faster rival, and settles a conflict if allowed. A node, a client or the simulator drives
+ * it by passing each result and getting the next step.
  */
 
 import { pick, type Random } from '../../base/random.ts'
@@ -15,8 +14,8 @@ import type { UpdateOutcome } from './update.ts'
 /** Rounds of one update. Each but the last lost to a rival, or finished an earlier update. */
 const ROUNDS_MAX = 8
 /**
- * Before each round after the first a writer waits for up to so long, ms, and twice as long each time: those
- * that write at once would split the votes again and again. A vote takes some 10.
+ * Base of the randomized exponential backoff between rounds, ms, without which concurrent writers would split
+ * the votes again and again. A vote takes about 10 ms.
  */
 const ROUND_MS = 20
 
@@ -31,7 +30,9 @@ export type RefNews =
   | { type: 'drafted'; draft: Draft | { type: 'unknown' } }
   | { type: 'signed'; record: RefRecord }
   | { type: 'updated'; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
-  /** The member that we asked is gone. Begin again with another. What was signed may be acknowledged. */
+  /**
+   * The node that was asked has failed. Start again with another; what was signed may have been committed.
+   */
   | { type: 'lost' }
 
 /** How an update ended. */
@@ -39,9 +40,9 @@ export type RefResult =
   | { type: 'acknowledged'; record: RefRecord; receipts: RefReceipt[] }
   /** Each of them has some votes, and none has a majority. */
   | { type: 'conflict'; rivals: RefRecord[] }
-  /** The ref is not in the state that the update was to be made in. */
+  /** The compare-and-swap condition failed. */
   | { type: 'moved'; best: RefRecord | undefined }
-  /** If anything was signed, the next member that finishes it can still get it acknowledged. */
+  /** No quorum. If a record was signed, the outcome is unknown: the next writer may still commit it. */
   | { type: 'too-few'; record: RefRecord | undefined; silent: string[] }
   | { type: 'absent' }
   | { type: 'failed'; reason: string }
@@ -51,7 +52,7 @@ export interface RefWriter {
   readonly random: Random
   /** The records that were signed for this update. If the ref has one of them, the update was made. */
   readonly signed: RefRecord[]
-  /** Hashes of records that voters refused. To finish one of them would be tried in vain. */
+  /** Hashes of records that voters refused. Proposing them again would be futile. */
   readonly refused: Set<string>
   rounds: number
   /** The record that is being voted on. */
