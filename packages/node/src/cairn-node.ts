@@ -100,6 +100,10 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     },
     files: createFiles(shell),
     ...sealerOf(network, home.identity),
+    ownerSealers: async () =>
+      (await shell.secrets()).map((key) =>
+        sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
+      ),
     ...pinsFace(shell, pins),
     refs: refsFace(shell),
     buckets: createBuckets(shell),

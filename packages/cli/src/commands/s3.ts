@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { S3Key } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import type { Command } from 'commander'
 import { untilOrphan } from '../local/run-node.ts'
 import { runS3 } from '../local/run-s3.ts'
@@ -39,7 +39,14 @@ export function addS3(root: Command, program: Program): void {
     .summary('make a key')
     .option('--bucket <NAME>', 'for this bucket alone; again for more', collect)
     .option('--read-only', 'for reading alone')
+    .option('--private', 'open encrypted buckets; works only on nodes with the encryption key')
+    .option('--no-private', 'work on every node, but open no encrypted bucket')
     .action(act(program, addKey))
+  keys
+    .command('make-private')
+    .argument('<ID>')
+    .summary('let an existing key open encrypted buckets')
+    .action(act(program, makePrivate))
   keys
     .command('ls', { isDefault: true })
     .summary('all keys, with their secrets')
@@ -101,11 +108,28 @@ function startedBy(): number[] {
 }
 
 async function addKey(session: Session, command: Command): Promise<void> {
-  const { bucket, readOnly = false } = command.opts<{ bucket?: string[]; readOnly?: boolean }>()
+  const {
+    bucket,
+    readOnly = false,
+    private: isPrivate
+  } = command.opts<{ bucket?: string[]; readOnly?: boolean; private?: boolean }>()
   const { out, signal } = session
   const limits = { readOnly, ...(bucket === undefined ? {} : { buckets: bucket }) }
-  const key = await (await session.client()).s3Keys.add({ ...limits, signal })
+  const key = await (await session.client()).s3Keys.add({
+    ...limits,
+    ...given({ private: isPrivate }),
+    signal
+  })
   out.result(key, () => `${key.id}  ${key.secret}`)
+  if (key.private)
+    out.note('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
+}
+
+async function makePrivate(session: Session, id: string): Promise<void> {
+  const { out, signal } = session
+  out.result(await (await session.client()).s3Keys.add({ makePrivate: id, signal }), () => id)
+  out.note('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
+  out.note('Other nodes could read its secret until now. If you do not trust them, replace the key.')
 }
 
 async function listKeys(session: Session): Promise<void> {

@@ -37,7 +37,7 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   const firstKey = async (): Promise<AccessKey | undefined> => {
     while (!over.signal.aborted) {
       try {
-        await ring.begin()
+        await ring.begin({ private: encrypt })
         return (await ring.list())[0]
       } catch (error) {
         if (!CairnError.is(error) || !error.retryable) throw error

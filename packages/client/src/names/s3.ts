@@ -10,12 +10,21 @@ export interface S3Key {
   buckets?: readonly string[]
   readOnly: boolean
   createdMs: number
+  /** Opens encrypted buckets, and works only on nodes with the encryption key. */
+  private?: boolean
 }
 
 export interface S3Keys {
   /** Oldest first. */
   list(options?: Signalled): List<S3Key>
-  add(options?: { buckets?: readonly string[]; readOnly?: boolean } & Signalled): Promise<S3Key>
+  add(
+    options?: {
+      buckets?: readonly string[]
+      readOnly?: boolean
+      private?: boolean
+      makePrivate?: string
+    } & Signalled
+  ): Promise<S3Key>
   /** @throws NOT_FOUND */
   rm(id: string, options?: Signalled): Promise<void>
 }

@@ -170,7 +170,16 @@ export function queryOf<T>(schema: z.ZodType<T>, query: URLSearchParams): T {
 
 const S3_KEY = z.strictObject({
   buckets: z.array(z.string().min(1).max(255)).min(1).max(100).exactOptional(),
-  readOnly: z.boolean().exactOptional()
+  readOnly: z.boolean().exactOptional(),
+  private: z
+    .boolean()
+    .exactOptional()
+    .describe('opens encrypted buckets; works only on nodes with the encryption key'),
+  makePrivate: z
+    .string()
+    .max(64)
+    .exactOptional()
+    .describe('id of a key to make private, instead of creating one')
 })
 
 const WITHOUT = z.object({

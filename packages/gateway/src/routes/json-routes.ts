@@ -228,7 +228,10 @@ function aboutAccess(node: CairnNode) {
   const { tokens, origins } = node.access
   return {
     's3-keys': async () => ({ keys: await keyRing.list() }),
-    'add-s3-key': async (asked) => keyRing.add(check(SCHEMAS.s3Key, await asked.json())),
+    'add-s3-key': async (request) => {
+      const { makePrivate, ...options } = check(SCHEMAS.s3Key, await request.json())
+      return makePrivate === undefined ? keyRing.add(options) : keyRing.makePrivate(makePrivate)
+    },
     'remove-s3-key': async ({ params: { id = '' } }) => {
       if (await keyRing.remove(id)) return {}
       throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls lists them' })

@@ -1,9 +1,10 @@
 /**
- * Keys of access, the same on every node: each is a sealed object of a bucket that clients do not see. Disks
- * of holders and exports show how many there are and their ids, never a secret.
+ * S3 access keys, stored as encrypted objects of a hidden bucket. A shared key is encrypted with the network
+ * secret and works on every node. A private key is also encrypted with the owner's encryption key: only nodes
+ * with that key can read, create or accept it, so only private keys may open encrypted buckets.
  */
 import { randomBytes } from 'node:crypto'
-import { CairnError, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, createLru, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, CairnNode, Files, GetOptions } from '@cairn/node'
 import type { Access, Keys } from './signature-v4.ts'
 
@@ -22,22 +23,27 @@ const KNOWN_MAX = 1_000
 const KEYS_MAX = 1_000
 /** Says that there was a first key, so that nobody makes another. */
 const BEGUN = 'begun'
+/** Prefix of the entries of private keys. Nodes of 0.1.0 do not look there. */
+const PRIVATE = 'private/'
 const ID = /^CK[0-9A-F]{18}$/
 
 export interface AccessKey extends Access {
   id: string
   createdMs: number
+  private?: boolean
 }
 
 export interface KeyRing extends Keys {
   /** @throws NOT_FOUND when a named bucket is not there, BAD_REQUEST when there are too many keys */
-  add(options?: { buckets?: readonly string[]; readOnly?: boolean }): Promise<AccessKey>
+  add(options?: { buckets?: readonly string[]; readOnly?: boolean; private?: boolean }): Promise<AccessKey>
+  /** Makes a shared key private, keeping its id and secret. @throws NOT_FOUND, WRONG_SECRET */
+  makePrivate(id: string): Promise<AccessKey>
   /** Oldest first. */
   list(): Promise<AccessKey[]>
   /** False: there is no such key. */
   remove(id: string): Promise<boolean>
   /** Makes the network's first key, unless there ever was one. Of nodes that ask at once one makes it. */
-  begin(): Promise<void>
+  begin(options?: { private?: boolean }): Promise<void>
 }
 
 export interface KeyRingOptions {
@@ -49,32 +55,53 @@ export interface KeyRingOptions {
   open(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
   /** Ms since 1970. */
   now?: () => number
+  /** The clock of cache ages, ms. */
+  monotonicMs?: () => number
+  ownerSealers?: CairnNode['ownerSealers'] | undefined
+  /** Whether other nodes can read shared keys. */
+  hasOtherReaders?: () => boolean
+  /** Whether a majority of all nodes is online, so that this node is not the one that is cut off. */
+  isInMajority?: () => boolean
 }
 
-export function keyRingOf({ files, buckets, seal, unseal }: CairnNode): KeyRing {
-  return createKeyRing({ files, buckets, seal, open: unseal })
+export function keyRingOf(node: CairnNode): KeyRing {
+  const { files, buckets, seal, unseal, ownerSealers } = node
+  return createKeyRing({
+    ...{ files, buckets, seal, open: unseal, ownerSealers },
+    hasOtherReaders: () => !node.network.open && node.peers().length > 1,
+    isInMajority() {
+      const peers = node.peers().filter(({ state }) => state !== 'left')
+      return 2 * peers.filter(({ state }) => state === 'alive').length > peers.length
+    }
+  })
 }
 
 export function createKeyRing(options: KeyRingOptions): KeyRing {
-  const { buckets, now = Date.now } = options
-  const known = new Map<string, { untilMs: number; key: Promise<AccessKey | undefined> }>()
-  const news = createNews(options)
+  const { buckets, now = Date.now, monotonicMs = () => performance.now() } = options
+  const known = createLru<string, Promise<AccessKey | undefined>>({
+    max: KNOWN_MAX,
+    ttl: { ms: KNOWN_MS, nowMs: monotonicMs }
+  })
+  const confirm = createConfirmation(options, monotonicMs)
 
   const keep = async (key: AccessKey, first: boolean): Promise<void> => {
-    const file = await options.files.put(once(await options.seal(Buffer.from(JSON.stringify(key)))))
+    const file = await options.files.put(once(await encrypt(options, key)))
     try {
       const { cid, size, md5 } = file
       const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: key.createdMs }
       const begun = { key: BEGUN, object, ...(first ? { ifNoneMatch: '*' } : {}) }
-      await buckets.change(KEYS_BUCKET, [{ key: key.id, object }, begun])
+      const entries = key.private
+        ? [{ key: PRIVATE + key.id, object }, { key: key.id }]
+        : [{ key: key.id, object }]
+      await buckets.change(KEYS_BUCKET, [...entries, begun])
     } finally {
       await file.release()
     }
   }
   const list = async (): Promise<AccessKey[]> => {
     if (!(await buckets.list()).some(({ name }) => name === KEYS_BUCKET)) return []
-    const page = await buckets.page(KEYS_BUCKET, { prefix: 'CK', limit: KEYS_MAX })
-    const ids = page.entries.flatMap((entry) => ('key' in entry ? [entry.key] : []))
+    const page = await buckets.page(KEYS_BUCKET, { limit: KEYS_MAX + 1 })
+    const ids = page.entries.flatMap((entry) => ('key' in entry && entry.key !== BEGUN ? [entry.key] : []))
     const keys = await Promise.all(ids.map((id) => read(options, id)))
     return keys.filter((key) => key !== undefined).sort((a, b) => a.createdMs - b.createdMs)
   }
@@ -83,11 +110,12 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     async find(id) {
       if (!ID.test(id)) return undefined
       const last = known.get(id)
-      if (last !== undefined && last.untilMs > now()) return last.key
-      const key = news.heard().then(() => readKnown(options, id))
-      known.delete(id)
-      known.set(id, { untilMs: now() + KNOWN_MS, key })
-      if (known.size > KNOWN_MAX) known.delete(known.keys().next().value as string)
+      if (last !== undefined) return last
+      const key = confirm().then(async () => {
+        const found = await readKnown(options, id)
+        return found && !found.private && options.hasOtherReaders?.() ? { ...found, exposed: true } : found
+      })
+      known.set(id, key)
       // only what is there is remembered: a key that was just made works at once
       const found = await key.catch((error: unknown) => {
         known.delete(id)
@@ -96,7 +124,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       if (found === undefined) known.delete(id)
       return found
     },
-    async add({ buckets: only, readOnly = false } = {}) {
+    async add({ buckets: only, readOnly = false, private: isPrivate } = {}) {
       await buckets.create(KEYS_BUCKET, SEALED)
       if ((await list()).length >= KEYS_MAX)
         throw new CairnError('BAD_REQUEST', `there are ${KEYS_MAX} keys`, {
@@ -104,20 +132,35 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
         })
       for (const name of only ?? []) await buckets.page(name, { limit: 1 })
       const key = createKey(now(), { readOnly, ...(only === undefined ? {} : { buckets: only }) })
+      if (isPrivate ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, only))))
+        key.private = true
       await keep(key, false)
+      return key
+    },
+    async makePrivate(id) {
+      const found = (await list()).find((key) => key.id === id)
+      if (found === undefined)
+        throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls' })
+      const key = { ...found, private: true }
+      await keep(key, false)
+      known.delete(id)
       return key
     },
     async remove(id) {
       known.delete(id)
-      if (!ID.test(id) || (await read(options, id)) === undefined) return false
-      await buckets.change(KEYS_BUCKET, [{ key: id }])
+      if (!ID.test(id)) return false
+      if (((await entryOf(buckets, id)) ?? (await entryOf(buckets, PRIVATE + id))) === undefined) return false
+      await buckets.change(KEYS_BUCKET, [{ key: id }, { key: PRIVATE + id }])
       return true
     },
-    async begin() {
+    async begin({ private: isPrivate = false } = {}) {
       await buckets.create(KEYS_BUCKET, SEALED)
       if ((await buckets.get(KEYS_BUCKET, BEGUN)) !== undefined) return
       try {
-        await keep(createKey(now(), { readOnly: false }), true)
+        await keep(
+          { ...createKey(now(), { readOnly: false }), ...(isPrivate ? { private: true } : {}) },
+          true
+        )
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error // another node was faster
       }
@@ -125,39 +168,57 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   }
 }
 
-/**
- * Asks the others for newer keys while requests go on by what this node knows: with nodes away, or much to
- * do, an answer takes long.
- */
-function createNews({ buckets, now = Date.now }: KeyRingOptions): { heard(): Promise<void> } {
-  let heardMs = now()
-  let askAtMs = 0
-  /** No member's silence: the next request tells of it. */
-  let bug: unknown
-  const ask = async (): Promise<void> => {
-    await buckets.get(KEYS_BUCKET, BEGUN) // asks a majority, so that this node knows its answer, too
-    heardMs = now()
-  }
-  return {
-    /** Waits only where nothing was heard for too long. @throws TOO_FEW_REPLICAS */
-    async heard() {
-      if (now() - heardMs >= UNHEARD_MS) return await ask()
-      if (now() >= askAtMs) {
-        askAtMs = now() + KNOWN_MS
-        void ask().catch((error: unknown) => {
-          if (!CairnError.is(error)) bug = error
-        })
-      }
-      const found = bug
-      bug = undefined
-      if (found !== undefined) throw found
+/** Whether one of these buckets, or of all, is encrypted with a key that this node has. */
+async function coversEncrypted(buckets: Buckets, only: readonly string[] | undefined): Promise<boolean> {
+  for (const name of only ?? (await buckets.list()).map((bucket) => bucket.name)) {
+    try {
+      if ((await buckets.encrypted(name)) !== undefined) return true
+    } catch (error) {
+      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
     }
+  }
+  return false
+}
+
+/**
+ * Refreshes the keys from their quorum in the background. The returned function throws once the local copy
+ * cannot be trusted: the node is in a minority, and has reached no quorum in the last hour of this run.
+ */
+function createConfirmation(
+  { buckets, isInMajority }: KeyRingOptions,
+  nowMs: () => number
+): () => Promise<void> {
+  let confirmedMs = Number.NEGATIVE_INFINITY
+  let nextMs = Number.NEGATIVE_INFINITY
+  let refreshing: Promise<void> | undefined
+  let failure: unknown
+  const refresh = async (): Promise<void> => {
+    try {
+      await entryOf(buckets, BEGUN)
+      confirmedMs = nowMs()
+      failure = undefined
+    } catch (error) {
+      failure = error
+    }
+    nextMs = nowMs() + KNOWN_MS
+    refreshing = undefined
+  }
+  const isTrusted = (): boolean =>
+    nowMs() - confirmedMs < UNHEARD_MS || (failure !== undefined && isInMajority?.() === true)
+  return async () => {
+    if (nowMs() >= nextMs || !isTrusted()) refreshing ??= refresh()
+    if (!isTrusted()) await refreshing
+    if (failure !== undefined && (!isTrusted() || !CairnError.is(failure))) throw failure
   }
 }
 
-/** By what this node knows. It may not know of a key that was just made: then a majority is asked. */
+/** Tries the local copy first. A key that was just created may be known only to the quorum. */
 async function readKnown(options: KeyRingOptions, id: string): Promise<AccessKey | undefined> {
-  return (await read(options, id, { known: true })) ?? (await read(options, id))
+  for (const known of [true, false]) {
+    const key = (await read(options, id, { known })) ?? (await read(options, PRIVATE + id, { known }))
+    if (key !== undefined) return key
+  }
+  return undefined
 }
 
 function createKey(createdMs: number, access: Omit<Access, 'secret'>): AccessKey {
@@ -165,23 +226,49 @@ function createKey(createdMs: number, access: Omit<Access, 'secret'>): AccessKey
   return { id, secret: randomBytes(20).toString('hex'), createdMs, ...access }
 }
 
-async function read(
-  { files, buckets, open }: KeyRingOptions,
-  id: string,
-  asked: GetOptions = {}
-): Promise<AccessKey | undefined> {
-  let object: Awaited<ReturnType<Buckets['get']>>
+async function entryOf(buckets: Buckets, entry: string, options: GetOptions = {}) {
   try {
-    object = await buckets.get(KEYS_BUCKET, id, asked)
+    return await buckets.get(KEYS_BUCKET, entry, options)
   } catch (error) {
-    if (CairnError.is(error, 'NOT_FOUND')) return undefined // no key was ever made
+    if (CairnError.is(error, 'NOT_FOUND')) return undefined // no key was ever created
     throw error
   }
+}
+
+async function encrypt({ seal, ownerSealers }: KeyRingOptions, key: AccessKey): Promise<Uint8Array> {
+  const json = Buffer.from(JSON.stringify(key))
+  if (!key.private) return await seal(json)
+  const [owner] = (await ownerSealers?.()) ?? []
+  if (owner !== undefined) return await seal(owner.seal(json))
+  throw new CairnError('WRONG_SECRET', 'a private S3 key needs an encryption key, and this node has none', {
+    hint: 'cairn key phrase'
+  })
+}
+
+/** Undefined also for another owner's private key. The entry, never the JSON, decides what is private. */
+async function read(
+  { files, buckets, open, ownerSealers }: KeyRingOptions,
+  entry: string,
+  options: GetOptions = {}
+): Promise<AccessKey | undefined> {
+  const object = await entryOf(buckets, entry, options)
   if (object === undefined) return undefined
   const parts: Uint8Array[] = []
   for await (const part of files.get(object.cid)) parts.push(Uint8Array.from(part))
-  const key = JSON.parse(Buffer.from(await open(Buffer.concat(parts))).toString()) as AccessKey
-  return key.id === id ? key : undefined
+  const bytes = await open(Buffer.concat(parts))
+  const parse = (json: Uint8Array): AccessKey | undefined => {
+    const key = JSON.parse(Buffer.from(json).toString()) as AccessKey
+    return (key.private ? PRIVATE : '') + key.id === entry ? key : undefined
+  }
+  if (!entry.startsWith(PRIVATE)) return parse(bytes)
+  for (const owner of (await ownerSealers?.()) ?? []) {
+    try {
+      return parse(owner.unseal(bytes))
+    } catch (error) {
+      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
+    }
+  }
+  return undefined
 }
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { toRefName } from '@cairn/core'
+import type { Buckets } from '@cairn/node'
 import { S3Error } from './errors.ts'
 import { type Access, headerText } from './signature-v4.ts'
 
@@ -32,4 +33,14 @@ export function opens({ buckets }: Access, bucket: string): boolean {
 export function isHidden(bucket: string): boolean {
   const name = toRefName(bucket)
   return name.startsWith('.cairn') || name.startsWith(HIDDEN_PREFIX)
+}
+
+/** @throws S3Error AccessDenied for an encrypted bucket and a key that other nodes can read or create */
+export async function checkEncrypted({ exposed }: Access, buckets: Buckets, bucket: string): Promise<void> {
+  if (!exposed || (await buckets.encrypted(bucket)) === undefined) return
+  throw new S3Error(
+    'AccessDenied',
+    'The bucket is encrypted, and every node can read this key. On the node with the ' +
+      'encryption key, run `cairn s3 keys add --private`, or `cairn s3 keys make-private ID`.'
+  )
 }

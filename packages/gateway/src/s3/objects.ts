@@ -5,7 +5,7 @@ import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendBytes } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
 import { decode, unescapeBucketName } from './address.ts'
-import { mayOpen } from './authorization.ts'
+import { checkEncrypted, mayOpen } from './authorization.ts'
 import { type Body, openBody, openChecksums } from './body.ts'
 import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
@@ -229,6 +229,7 @@ export async function copySource(asked: S3Request): Promise<{ bucket: string; ob
     throw new S3Error('NoSuchVersion', 'Objects have one version here, null.')
   const bucket = unescapeBucketName(shown)
   mayOpen(asked.signed.access, bucket)
+  await checkEncrypted(asked.signed.access, asked.s3.buckets, bucket)
   const object = await objectAt(asked.s3, bucket, key)
   if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
   throw new S3Error('PreconditionFailed', 'The source is not what a condition of the request asks for.')

@@ -11,7 +11,7 @@ import { hostName } from '../http/host.ts'
 import { createHttpServer, listen } from '../http/listen.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { checkOwner, mayOpen } from './authorization.ts'
+import { checkEncrypted, checkOwner, mayOpen } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import type { S3Backend, S3Request } from './request.ts'
@@ -139,6 +139,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const asked: S3Request = { ...address, s3, req, res, signed, signal }
   const operation = operationOf(request)
   if (asked.bucket !== '') mayOpen(signed.access, asked.bucket)
+  if (asked.bucket !== '') await checkEncrypted(signed.access, s3.buckets, asked.bucket)
   checkOwner(headers)
   if (isWrite(method) && signed.access.readOnly)
     throw new S3Error('AccessDenied', 'This key is for reading only.')

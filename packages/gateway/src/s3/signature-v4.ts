@@ -21,6 +21,8 @@ export interface Access {
   /** The only ones that it opens; absent: all. */
   buckets?: readonly string[]
   readOnly: boolean
+  /** Other nodes can read or create this key, so it opens no encrypted bucket. */
+  exposed?: boolean
 }
 
 export interface Keys {

@@ -21,8 +21,16 @@ function createNetwork() {
     decipher.setAuthTag(bytes.subarray(-16))
     return Buffer.concat([decipher.update(bytes.subarray(12, -16)), decipher.final()])
   }
-  const node = (own = buckets): KeyRing =>
-    createKeyRing({ files, buckets: own, seal, open, now: () => clock.ms })
+  const node = (own = buckets, isInMajority = () => false): KeyRing =>
+    createKeyRing({
+      files,
+      buckets: own,
+      seal,
+      open,
+      isInMajority,
+      now: () => 1e9 - clock.ms,
+      monotonicMs: () => clock.ms
+    })
   return { files, buckets, clock, node }
 }
 
@@ -59,7 +67,7 @@ keys('a node goes by the keys that it knows while no majority answers, for an ho
     ...buckets,
     get: async (name, id, options) => {
       if (options?.known === true) return await buckets.get(name, id)
-      asked++
+      if (asked++ === 0) return undefined
       throw new CairnError('TOO_FEW_REPLICAS', 'nobody answers')
     }
   }
@@ -71,6 +79,14 @@ keys('a node goes by the keys that it knows while no majority answers, for an ho
   assert.ok(asked > 0 && asked <= 3_600 / 5, `${asked} times`)
   clock.ms += 5_000
   assert.is(await alone.find(key.id).catch((error: CairnError) => error.code), 'TOO_FEW_REPLICAS')
+  assert.is(
+    await node(apart)
+      .find(key.id)
+      .catch((error: CairnError) => error.code),
+    'TOO_FEW_REPLICAS',
+    'a restart grants no new hour'
+  )
+  assert.equal(await node(apart, () => true).find(key.id), key, 'a node in the majority is not cut off')
 })
 
 keys('nodes that start at once make one first key, and it does not come back', async () => {

@@ -169,6 +169,8 @@ export interface CairnNode {
   seal(bytes: Uint8Array): Uint8Array
   /** @throws WRONG_SECRET */
   unseal(bytes: Uint8Array): Uint8Array
+  /** Like `seal` and `unseal`, but with each of this node's encryption keys, which other nodes lack. */
+  ownerSealers?(): Promise<Pick<CairnNode, 'seal' | 'unseal'>[]>
   pins(): Promise<Pin[]>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   pin(root: CID, asked?: PinAsked, options?: WorkOptions): Promise<Pin>
