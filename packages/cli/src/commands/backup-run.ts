@@ -26,6 +26,8 @@ export interface BackupFlags {
   hidden?: boolean
   exclude?: string[]
   preserve?: boolean
+  hardLinks?: boolean
+  owners?: boolean
   replicas?: number
   keep?: number
   keepLast?: number

@@ -102,6 +102,8 @@ function backupFlags(command: Command): Command {
     .option('--exclude <PATTERN>', 'exclude paths that match a .gitignore pattern (repeatable)', collect)
     .option('--preserve', 'store modes and modification times (default)')
     .option('--no-preserve', 'store file contents only')
+    .option('--hard-links', 'record hard links, for cairn get --hard-links')
+    .option('--owners', 'record numeric owners, for cairn get --owners')
     .addOption(replicasOption())
 }
 

@@ -12,9 +12,10 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
+import { applyMetadata, hasMetadata, type MetadataFlags } from '../trees/posix-metadata.ts'
 import { writeContent } from './cat.ts'
 
-interface GetFlags {
+interface GetFlags extends MetadataFlags {
   output?: string
   range?: ByteRange
   force?: boolean
@@ -41,6 +42,8 @@ export function addGet(root: Command, program: Program): void {
     )
     .option('--check', 'read the written files back and compare them with their stored digests')
     .option('--force', 'overwrite existing files that differ')
+    .option('--hard-links', 'restore the hard links that a backup recorded')
+    .option('--owners', 'restore the owners that a backup recorded (usually needs root)')
     .action(
       act(program, get, {
         stdoutIsContent: (command) => toStdout(command.opts<GetFlags>()),
@@ -65,7 +68,8 @@ async function get(session: Session, what: string, command: Command): Promise<vo
   await writeContent(session, what, flags.range)
 }
 
-async function toDisk(session: Session, text: string, { output, force, check }: GetFlags): Promise<void> {
+async function toDisk(session: Session, text: string, flags: GetFlags): Promise<void> {
+  const { output, force, check } = flags
   const { out, signal } = session
   const startedMs = performance.now()
   const { client, what, name: called } = await resolveSource(session, text)
@@ -79,6 +83,7 @@ async function toDisk(session: Session, text: string, { output, force, check }: 
     done: client.done,
     onProgress: progressOf(session, dagSize)
   })
+  await restoreMetadata(session, target, flags)
   const tookMs = performance.now() - startedMs
   const checked = check === true ? await checkFiles(session, client, { what, target }) : undefined
   const { files, directories, symlinks, bytes, kept } = written
@@ -109,6 +114,15 @@ export async function targetOf(output: string | undefined, name: string, type: s
   throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {
     hint: `create it first: mkdir -p ${quoted(folder)}`
   })
+}
+
+async function restoreMetadata({ out }: Session, target: string, flags: MetadataFlags): Promise<void> {
+  if (flags.hardLinks === true || flags.owners === true) {
+    const skipped = await applyMetadata(target, flags)
+    if (skipped > 0) out.warn(`could not restore the link or owner of ${plural(skipped, 'entry', 'entries')}`)
+  } else if (await hasMetadata(target)) {
+    out.note('This backup records hard links or owners. To restore them, add --hard-links or --owners.')
+  }
 }
 
 async function isDirectoryAt(path: string): Promise<boolean> {

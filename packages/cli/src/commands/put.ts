@@ -21,6 +21,7 @@ import { parseAck, parseHash, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
+import { withMetadata } from '../trees/posix-metadata.ts'
 import { noteNamesakes } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 import { warnOfReadableStates } from './readable-states.ts'
@@ -180,7 +181,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   const kept = refName === undefined || noCache ? undefined : await client.kept(refName, { signal })
   const files = kept?.encrypted
   const known = about.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
-  const tree = walkPath(path, {
+  const walk = walkPath(path, {
     ...taken.how,
     reuse: true,
     atOnce: true,
@@ -190,6 +191,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     },
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
+  const tree = flags.hardLinks === true || flags.owners === true ? withMetadata(walk, path, flags) : walk
   const update = given({ onFile: cache?.onFile, kept })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.

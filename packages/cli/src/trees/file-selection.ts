@@ -5,8 +5,9 @@ import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
 import { plural, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
+import type { MetadataFlags } from './posix-metadata.ts'
 
-export interface SelectionFlags {
+export interface SelectionFlags extends MetadataFlags {
   hidden?: boolean
   exclude?: string[]
   preserve?: boolean
@@ -37,7 +38,8 @@ export function selectFiles({
   hidden = false,
   exclude = [],
   preserve = false,
-  strict = false
+  strict = false,
+  ...recorded
 }: SelectionFlags): FileSelection {
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
@@ -72,12 +74,12 @@ export function selectFiles({
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
         )
       }
-      if (preserve && hardLinks > 0) {
+      if (preserve && hardLinks > 0 && recorded.hardLinks !== true) {
         out.note(
           `hard links are not stored: ${plural(hardLinks, 'file')} will be restored as separate copies`
         )
       }
-      if (preserve && foreignOwners > 0) {
+      if (preserve && foreignOwners > 0 && recorded.owners !== true) {
         out.note(`owners are not stored: ${plural(foreignOwners, 'file')} will belong to the restoring user`)
       }
       if (unread.length > 0) out.warn(unreadText(unread))

@@ -1,0 +1,147 @@
+/**
+ * Hard links and numeric owners, which UnixFS cannot express. A backup records them in one JSON file at the
+ * root of its tree, and `get` applies that on request. The file is untrusted: applying it never follows a
+ * symlink, leaves the target, or replaces a file by one with other content.
+ */
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { lchown, link, lstat, lutimes, readFile, rename, rm } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import type { TreeEntry } from '@cairn/blocks'
+import { diskPath } from '@cairn/blocks/fs'
+import { CairnError } from '@cairn/core'
+import { ifThere } from '../session/text-file.ts'
+
+export const METADATA_FILE = '.cairn-metadata.json'
+const VERSION = 1
+/** The most entries in a tree whose metadata is recorded, at about 200 bytes each in memory. */
+const ENTRIES_MAX = 2_000_000
+
+export interface MetadataFlags {
+  hardLinks?: boolean | undefined
+  owners?: boolean | undefined
+}
+
+/** Paths are relative to the root, which is the empty path. */
+interface Metadata {
+  v: number
+  /** Groups of paths that share an inode. */
+  links: string[][]
+  /** Paths by `uid:gid`. */
+  owners: Record<string, string[]>
+}
+
+/** Passes a walk of `root` through, and appends the metadata file if the root is a directory. */
+export async function* withMetadata(
+  walk: AsyncIterable<TreeEntry>,
+  root: string,
+  flags: MetadataFlags
+): AsyncGenerator<TreeEntry, void> {
+  const [inodes, owners] = [new Map<string, string[]>(), new Map<string, string[]>()]
+  const add = (groups: Map<string, string[]>, key: string, path: string) =>
+    groups.get(key)?.push(path) ?? groups.set(key, [path])
+  let entries = 0
+  for await (const entry of walk) {
+    const path = entry.path.join('/')
+    if (path === '' && entry.type !== 'directory') {
+      throw new CairnError('BAD_REQUEST', `--hard-links and --owners need a folder, and ${root} is a file`)
+    }
+    if (path === METADATA_FILE) continue // left by an earlier restore
+    if (++entries > ENTRIES_MAX) {
+      throw new CairnError('BAD_REQUEST', `--hard-links and --owners support at most ${ENTRIES_MAX} entries`)
+    }
+    // The trailing slash follows a root that is a symlink, as the walk does.
+    const stats = await ifThere(lstat(diskPath(`${root}/${path}`), { bigint: true }))
+    if (flags.owners === true && stats !== undefined) add(owners, `${stats.uid}:${stats.gid}`, path)
+    if (flags.hardLinks === true && stats?.isFile() === true && stats.nlink > 1n) {
+      add(inodes, `${stats.dev} ${stats.ino}`, path)
+    }
+    yield entry
+  }
+  const links = [...inodes.values()].filter((group) => group.length > 1)
+  const metadata: Metadata = { v: VERSION, links, owners: Object.fromEntries(owners) }
+  yield { type: 'file', path: [METADATA_FILE], content: [Buffer.from(`${JSON.stringify(metadata)}\n`)] }
+}
+
+/** True if a restored folder has a metadata file. */
+export async function hasMetadata(target: string): Promise<boolean> {
+  return (await statsWithin(target, METADATA_FILE))?.isFile() === true
+}
+
+/**
+ * Applies the metadata file of a restored folder. Returns the number of entries that were skipped because
+ * they are missing or differ from their link partner.
+ * @throws CairnError NOT_FOUND without a metadata file, BAD_DAG for an invalid one; EPERM from `chown`
+ */
+export async function applyMetadata(target: string, flags: MetadataFlags): Promise<number> {
+  const { links, owners } = await readMetadata(target)
+  let skipped = 0
+  for (const [first = '', ...others] of flags.hardLinks === true ? links : []) {
+    const digest = await digestWithin(target, first)
+    for (const other of others) {
+      if (digest === undefined || digest !== (await digestWithin(target, other))) skipped++
+      else await replaceByLink(join(target, first), join(target, other))
+    }
+  }
+  for (const [owner, paths] of Object.entries(flags.owners === true ? owners : {})) {
+    const [uid = -1, gid = -1] = owner.split(':').map(Number)
+    for (const path of paths) {
+      if ((await statsWithin(target, path)) === undefined) skipped++
+      else await lchown(diskPath(join(target, path)), uid, gid)
+    }
+  }
+  return skipped
+}
+
+async function readMetadata(target: string): Promise<Metadata> {
+  if (!(await hasMetadata(target))) {
+    throw new CairnError('NOT_FOUND', 'the files were restored, but no hard links or owners were recorded', {
+      hint: 'they need a whole backup that was made with --hard-links or --owners'
+    })
+  }
+  const path = join(target, METADATA_FILE)
+  const text = await readFile(diskPath(path), 'utf8')
+  try {
+    const metadata = JSON.parse(text) as Metadata
+    const groups = [...metadata.links, ...Object.values(metadata.owners)]
+    const hasPaths = groups.every((group) => group.every((one) => typeof one === 'string'))
+    const hasIds = Object.keys(metadata.owners).every((owner) => /^\d{1,10}:\d{1,10}$/.test(owner))
+    if (metadata.v !== VERSION || !hasPaths || !hasIds) throw new TypeError('unexpected structure')
+    return metadata
+  } catch (cause) {
+    throw new CairnError('BAD_DAG', `${path} is damaged or from a newer version`, { cause })
+  }
+}
+
+/** Undefined if the path is missing, leaves the target, or passes through anything but directories. */
+async function statsWithin(target: string, path: string) {
+  let at = target
+  let stats = await lstat(diskPath(at))
+  for (const name of path === '' ? [] : path.split('/')) {
+    const isUnsafe = /^\.{0,2}$/.test(name) || (process.platform === 'win32' && /[\\:]/.test(name))
+    if (isUnsafe || !stats.isDirectory()) return undefined
+    at = join(at, name)
+    const next = await ifThere(lstat(diskPath(at)))
+    if (next === undefined) return undefined
+    stats = next
+  }
+  return stats
+}
+
+async function digestWithin(target: string, path: string): Promise<string | undefined> {
+  if ((await statsWithin(target, path))?.isFile() !== true) return undefined
+  const hash = createHash('sha256')
+  for await (const piece of createReadStream(diskPath(join(target, path)))) hash.update(piece)
+  return hash.digest('hex')
+}
+
+/** Atomic, and keeps the times of the parent directory. */
+async function replaceByLink(source: string, path: string): Promise<void> {
+  const folder = diskPath(dirname(path))
+  const { atimeMs, mtimeMs } = await lstat(folder)
+  const partial = diskPath(join(dirname(path), `.cairn-link-${process.pid}`))
+  await link(diskPath(source), partial)
+  await rename(partial, diskPath(path))
+  await rm(partial, { force: true }) // rename does nothing if both already share an inode
+  await lutimes(folder, `${atimeMs / 1_000}`, `${mtimeMs / 1_000}`)
+}

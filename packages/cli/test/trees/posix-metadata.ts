@@ -1,0 +1,52 @@
+/** Hard links and owners survive a backup and restore, and their record cannot reach outside the target. */
+import { chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { applyMetadata, METADATA_FILE } from '../../src/trees/posix-metadata.ts'
+import { inTempFolder } from '../support/run.ts'
+import { inScope } from '../support/scope.ts'
+
+const test = suite('hard links and owners')
+
+test('a backup records them, and get restores them on request, repeatedly', async () => {
+  await inScope(async ({ cairn, folder }) => {
+    const [tree, back] = [join(folder, 'tree'), join(folder, 'back')]
+    await link(join(tree, 'a.txt'), join(tree, 'sub/same'))
+    if (process.getuid?.() === 0) await chown(join(tree, 'sub/big'), 1234, 5678)
+    const saved = await cairn('backup', tree, '--name', 'b', '--hard-links', '--owners', '--encrypt')
+    assert.is(saved.exit, 0, saved.stderr)
+    assert.not.match(saved.stderr, 'are not stored')
+    assert.match((await cairn('get', 'b', '-o', back)).stderr, 'add --hard-links or --owners')
+    assert.is((await stat(join(back, 'a.txt'))).nlink, 1)
+    for (const round of ['first', 'again']) {
+      const got = await cairn('get', 'b', '-o', back, '--hard-links', '--owners')
+      assert.is(got.exit, 0, got.stderr)
+      for (const path of ['a.txt', 'sub', 'sub/same', 'sub/big']) {
+        const [was, is] = await Promise.all([stat(join(tree, path)), stat(join(back, path))])
+        assert.equal([is.nlink, is.uid, is.gid], [was.nlink, was.uid, was.gid], `${round} ${path}`)
+        assert.ok(Math.abs(is.mtimeMs - was.mtimeMs) < 1, path)
+      }
+    }
+  })
+})
+
+test('entries outside the target, behind a symlink or with other content are skipped', async () => {
+  await inTempFolder(async (folder) => {
+    const target = join(folder, 'target')
+    await mkdir(target)
+    await symlink('..', join(target, 'up'))
+    for (const path of ['outside', 'target/a']) await writeFile(join(folder, path), 'same')
+    await writeFile(join(target, 'b'), 'other')
+    const links = [['a', '../outside', 'up/outside', 'b', 'missing']]
+    const record = (metadata: object) => writeFile(join(target, METADATA_FILE), JSON.stringify(metadata))
+    await record({ v: 1, links, owners: { '1:1': ['../outside', 'up/outside'] } })
+    assert.is(await applyMetadata(target, { hardLinks: true, owners: true }), 6)
+    assert.is((await stat(join(target, 'a'))).nlink, 1)
+    assert.is(await readFile(join(target, 'b'), 'utf8'), 'other')
+    await record({ v: 1, links: [[1]], owners: {} })
+    assert.is(await applyMetadata(target, {}).catch(({ code }) => code), 'BAD_DAG')
+  })
+})
+
+test.run()
