@@ -1,6 +1,6 @@
-/** `cairn share`: an expiring link that carries the key to one encrypted file or folder. */
+/** `cairn share`: an expiring link to one file or folder. For encrypted content it carries the key. */
 import { networkInterfaces } from 'node:os'
-import { LIFETIME_MAX_MS } from '@cairn/core'
+import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { momentText } from '../output/format.ts'
 import { readRunning } from '../session/home.ts'
@@ -8,21 +8,22 @@ import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 interface ShareFlags {
-  at?: string
-  expires?: number
+  at?: string | undefined
+  expires?: number | undefined
 }
 
+const LOOPBACK = /^http:\/\/(127\.|localhost|\[::1\])/
 const FILES_URL = 'http://127.0.0.1:7490'
 
 export function addShare(root: Command, program: Program): void {
   root
     .command('share')
     .argument('<NAME[/PATH]>')
-    .summary('create a link to an encrypted file or folder')
+    .summary('create a link to a file or folder')
     .description(
-      'Print a link for a browser or cairn get. The link contains a key that no node receives. ' +
+      'Print a link for a browser. A link to encrypted content carries a key that no node receives. ' +
         'Anyone with the link can read that file or folder as it is now, and nothing else. ' +
-        'Revoke it with the cairn rm command that is printed with it.'
+        'Encrypted links also work with cairn get, and can be revoked with the printed cairn rm command.'
     )
     .option('--expires <TIME>', 'lifetime of the link (default: 7d)', (text) =>
       parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
@@ -35,6 +36,8 @@ async function share(session: Session, what: string, command: Command): Promise<
   const { home, out, signal } = session
   const { at, expires } = command.opts<ShareFlags>()
   const client = await session.client()
+  const { root } = await client.meant(what, { signal })
+  if (!(await client.isEncrypted(root, { signal }))) return sharePlain(session, what, { at, expires })
   const path = what.split('/').filter((name) => name !== '')
   const label = `link to ${path.join('/')}`
   const about = { name: label, signal, ...(expires === undefined ? {} : { lifetimeMs: expires }) }
@@ -48,11 +51,25 @@ async function share(session: Session, what: string, command: Command): Promise<
   out.note('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
     out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')
-  else if (/^http:\/\/(127\.|localhost|\[::1\])/.test(server))
+  else if (LOOPBACK.test(server))
     out.note(
       'Only this machine can open it. For others, set files = "0.0.0.0:7490" in cairn.toml and restart.\n' +
         'That also lets anyone who reaches the port read all unencrypted data.'
     )
+}
+
+/** Unencrypted content gets a signed link to the node's HTTP API, as in the web UI. */
+async function sharePlain(session: Session, what: string, flags: ShareFlags): Promise<void> {
+  const { out, signal } = session
+  if (flags.at !== undefined || flags.expires !== undefined) {
+    throw new CairnError('BAD_REQUEST', `--at and --expires need encrypted content, and ${what} is not`, {
+      hint: 'leave them out, or store it with cairn put --encrypt'
+    })
+  }
+  const { url: link, untilMs: endsMs } = await (await session.client()).link(what, { signal })
+  out.result({ link, endsMs }, () => link)
+  out.note(`Expires on ${momentText(endsMs)}.`)
+  if (LOOPBACK.test(link)) out.note('Only this machine can open it. For others: cairn start --host ADDRESS')
 }
 
 /** Replaces a wildcard host with an external address of this machine. */
