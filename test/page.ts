@@ -241,4 +241,61 @@ page('a link opens a folder or one file in a browser that knows nothing, until i
   }
 })
 
+page('a folder is edited from a phone over plain HTTP, and replacing it asks first', async () => {
+  const node = await createNode({ home: ':memory:' })
+  const api = await serveNode(node, { onStop: () => {} })
+  try {
+    const client = createClient({ url: api.url, token: node.token })
+    const picture = await readFile(join(ROOT, 'docs/page.png'))
+    const album = ['1.png', '2.png', 'old/3.png'].map((path) => ({ path, content: picture }))
+    await client.putDir(album, { ref: { name: 'album' } })
+    await looking(await client.page(), async ({ page, errors }) => {
+      await page.getByText('Sign out').waitFor()
+      // Browsers offer Web Crypto to loopback addresses, but not to other plain-HTTP origins.
+      await page.addInitScript(() => Object.defineProperty(Crypto.prototype, 'subtle', { value: undefined }))
+      await page.setViewportSize({ width: 390, height: 844 })
+      await page.reload()
+      await page.getByRole('link', { name: 'album' }).click()
+      page.removeAllListeners('dialog')
+      const questions: string[] = []
+      page.on('dialog', (dialog) => {
+        questions.push(dialog.message())
+        const answer = dialog.message().startsWith('Replace') ? dialog.dismiss() : dialog.accept('trips')
+        answer.catch((error: Error) => errors.push(error.message))
+      })
+      const choose = async (button: string): Promise<void> => {
+        const [chooser] = await Promise.all([
+          page.waitForEvent('filechooser'),
+          page.getByText(button).click()
+        ])
+        await chooser.setFiles({ name: 'notes.txt', mimeType: 'text/plain', buffer: Buffer.from('hi') })
+      }
+      await choose('Replace with files…')
+      await choose('Upload here')
+      await page.getByRole('link', { name: 'notes.txt' }).waitFor()
+      await page.getByText('New folder').click()
+      await page.getByRole('link', { name: 'trips/' }).waitFor()
+      await page.getByLabel('Select old').check()
+      assert.equal(await faults(page), [])
+      await page.getByText('Delete 1 selected').click()
+      await page.getByRole('link', { name: 'old/' }).waitFor({ state: 'detached' })
+      const keys: string[] = []
+      for await (const { key } of client.bucket('album').list()) keys.push(key)
+      assert.equal(keys, ['1.png', '2.png', 'notes.txt', 'trips/'])
+      assert.match(questions[0] ?? '', 'Replace everything in "album" with the single file "notes.txt"?')
+      await page.getByLabel('Filter by name').fill('1.')
+      await page.getByRole('link', { name: 'notes.txt' }).waitFor({ state: 'detached' })
+      await page.getByRole('link', { name: '1.png' }).click()
+      await page.getByRole('link', { name: 'Next' }).click()
+      await page.getByRole('heading', { name: '2.png' }).waitFor()
+      await page.waitForFunction(
+        () => (document.querySelector<HTMLImageElement>('.viewer img')?.naturalWidth ?? 0) > 0
+      )
+    })
+  } finally {
+    await api.close()
+    await node.stop()
+  }
+})
+
 page.run()

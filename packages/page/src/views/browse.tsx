@@ -45,7 +45,7 @@ export function Browse({ at }: { at: Route }) {
             create a link with <code>cairn share</code>.
           </p>
         )}
-        {content?.type === 'directory' && !encrypted && <Folder at={at} content={content} />}
+        {content?.type === 'directory' && !encrypted && <Folder key={here} at={at} content={content} />}
         {content !== undefined && content.type !== 'directory' && <Viewer at={at} content={content} />}
         {into !== undefined && <AddButtons into={into} />}
       </DropZone>

@@ -7,6 +7,7 @@ import { client } from '../state/state.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { type Route, titleOf } from '../text/route.ts'
 import { useLink } from './folder.tsx'
+import { PhotoNav } from './photo-nav.tsx'
 
 /** How much of a text is shown, bytes. */
 const TEXT_BYTES_MAX = 100_000
@@ -28,6 +29,7 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
   const onError = (): void => setFailed(true)
   return (
     <figure class="viewer">
+      {kind === 'picture' && at.path.length > 0 && <PhotoNav at={at} root={content.root} />}
       {url !== undefined && !failed && kind === 'picture' && <img src={url} alt={name} onError={onError} />}
       {/* biome-ignore lint/a11y/useMediaCaption: it is what somebody kept */}
       {url !== undefined && !failed && kind === 'film' && <video src={url} controls onError={onError} />}
