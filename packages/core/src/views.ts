@@ -25,7 +25,12 @@ const JOIN_WAIT_MS = 30_000
 /** The view for ref consensus. */
 export function refScene({ holders, membership, bornMs }: Core, nowMs: number): RefScene {
   const young = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
-  return { holders, nowMs, young, apart: young && livingMembers(holders).length < 2 }
+  return {
+    holders,
+    nowMs,
+    young,
+    apart: young && livingMembers(holders).every((id) => id === membership.self)
+  }
 }
 
 /**

@@ -4,10 +4,11 @@
  * both the check and the wait.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, counted, type Departure, mayLeave, members } from '@cairn/core'
+import { CairnError, counted, type Departure, mayLeave, members, type RefProblem } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
 import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
+import { localProblems, titleOf } from './name-status.ts'
 
 /** Polling interval during the handover, ms. */
 const LOOK_MS = 200
@@ -52,7 +53,7 @@ async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS
       throw await error
     }
     onProgress?.(left)
-    if (verdict === 'go' && (await othersStay(shell))) return
+    if (verdict === 'go' && (await othersStay(shell))) return await handOverVotes(shell)
     if (left.blocks < least) {
       least = left.blocks
       movedMs = performance.now()
@@ -68,6 +69,36 @@ async function othersStay(shell: Shell): Promise<boolean> {
   const { silent } = await inquire(shell, [])
   await shell.told()
   return mayLeave(shell.core, silent).verdict === 'go'
+}
+
+/**
+ * Reconfigures the names that would lose their quorum without this node. A leaving node still votes, but is
+ * not chosen as a next voter. If a name cannot be reconfigured, such as one signed with a user's key, the
+ * node stays.
+ */
+async function handOverVotes(shell: Shell): Promise<void> {
+  if (!shell.claimer.shared) return
+  for (const { owner, name } of dependentNames(shell)) {
+    if (owner !== shell.claimer.id) continue
+    await shell.refs.set(name, { root: 'same', settle: true }, shell.claimer).catch((error: Error) => {
+      shell.log('warn', `could not replace the voters of ${titleOf(name)}: ${error.message}`)
+    })
+  }
+  const titles = dependentNames(shell).map(({ name }) => titleOf(name))
+  if (titles.length === 0) return
+  shell.dispatch({ type: 'stay' })
+  const named = titles.slice(0, NAMED_MAX).join(', ')
+  const what = `${counted(titles.length, 'name')} would have no quorum (${named})`
+  throw new CairnError('TOO_FEW_REPLICAS', `${shell.nameOf(shell.id)} can't leave: ${what}`, {
+    hint: 'add a node and update these names first, or give up their quorum: cairn leave --force'
+  })
+}
+
+/** Names that have a quorum now, and would have none without this node. */
+function dependentNames(shell: Shell): RefProblem[] {
+  return localProblems(shell, [shell.id]).filter(({ problem, voters, offline }) => {
+    return problem === 'no-quorum' && offline.includes(shell.id) && 2 * (voters - offline.length + 1) > voters
+  })
 }
 
 function stalled(blocks: number): CairnError {

@@ -72,4 +72,17 @@ names(
   })
 )
 
+names(
+  'one of two voters hands over its vote when it leaves, so the bucket keeps a quorum',
+  scoped(async (use) => {
+    const net = use(await openNodes(2, { create: { open: false, replicas: 1 } }))
+    await net.at(0).buckets.create('photos')
+    const ref = { owner: net.at(0).network.owner ?? net.at(0).id, name: 'photos' }
+    assert.is((await net.at(0).refs.get(ref))?.electorate.length, 2)
+    await net.at(1).leave()
+    assert.is((await net.at(0).refs.get(ref, { latest: true }))?.electorate.length, 1)
+    assert.equal((await net.at(0).status()).nameProblems, [])
+  })
+)
+
 names.run()
