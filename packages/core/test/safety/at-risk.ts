@@ -51,7 +51,7 @@ const placesTo = (count: number) => Array.from({ length: count }, (_, slot) => p
 
 const doomed = suite('doomed')
 
-doomed('what a member tells would be lost is told by key, of its N only', () => {
+doomed('at-risk blocks are listed by key, for the matching replication factor only', () => {
   const [one, two] = [createSurveys(peer(1)), createSurveys(peer(2))]
   const [sent] = startSurvey(one, NOTHING, askOf(peer(2)))
   assert.ok(sent?.type === 'send' && sent.message.type === 'ask-doomed')
@@ -82,7 +82,7 @@ doomed('pages go on where the last one ended, and fit a message', () => {
   assert.equal([seen.length, new Set(seen).size], [2_100, 2_100])
 })
 
-doomed('of a slot with more keys than a page has, a page is told', () => {
+doomed('a slot with more keys than fit a page is truncated', () => {
   const own = createSurveys(peer(1))
   const [page] = listFor(own, startSurvey(own, telling(placesTo(2)), askOf(peer(1))), (slot) =>
     slot === 0 ? 600 : 1
@@ -91,7 +91,7 @@ doomed('of a slot with more keys than a page has, a page is told', () => {
   assert.equal([page.keys?.length, page.next], [DATA_LIMITS.inquiryKeys, placesTo(2)[1]])
 })
 
-doomed('a page that goes on where it began, or before, is the last', () => {
+doomed('a cursor that does not advance ends the listing', () => {
   for (const [next, expected] of [
     [6, 6],
     [5, undefined],
@@ -108,14 +108,14 @@ doomed('a page that goes on where it began, or before, is the last', () => {
   }
 })
 
-doomed('with nothing to tell the store is not asked', () => {
+doomed('the store is not queried when nothing is at risk', () => {
   const own = createSurveys(peer(1))
   assert.equal(startSurvey(own, NOTHING, askOf(peer(1))), [
     { type: 'doomed', request: 7, keys: [], next: undefined }
   ])
 })
 
-doomed('silence, another one’s answer and a list that failed tell nothing', () => {
+doomed('a timeout, an answer from another node and a failed listing yield no keys', () => {
   const [one, two] = [createSurveys(peer(1)), createSurveys(peer(2))]
   const [sent] = startSurvey(one, NOTHING, askOf(peer(2)))
   assert.ok(sent?.type === 'send' && sent.message.type === 'ask-doomed')
@@ -132,7 +132,7 @@ doomed('silence, another one’s answer and a list that failed tell nothing', ()
   assert.is(surveysDeadline(one), Number.POSITIVE_INFINITY)
 })
 
-doomed('questions beyond the limit cost nothing', () => {
+doomed('requests beyond the limit are dropped', () => {
   const state = createSurveys(peer(1))
   for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(state, NOTHING, askOf(peer(2)))
   const [end] = startSurvey(state, NOTHING, askOf(peer(2)))

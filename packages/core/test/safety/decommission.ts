@@ -23,7 +23,7 @@ function holding({ members = 4, isLeaving = true }: { members?: number; isLeavin
 
 const departure = suite('departure')
 
-departure('a member goes once N others have all that it holds, and are known to stay', () => {
+departure('a node may leave once N others have its blocks and confirm that they stay', () => {
   const { ask, settled } = holding()
   assert.is(ask().verdict, 'wait')
   settled.set(peer(1), 0).set(peer(2), 0)
@@ -33,7 +33,7 @@ departure('a member goes once N others have all that it holds, and are known to 
   assert.is(ask([2]).verdict, 'wait', 'one does not say that it stays')
 })
 
-departure('where fewer than N others can hold it, it stays, and says how many copies would be left', () => {
+departure('a node stays if fewer than N others can hold its blocks, and reports the remaining copies', () => {
   for (const isLeaving of [false, true]) {
     const { one, ask } = holding({ isLeaving })
     assert.is(ask().verdict, 'wait')
@@ -46,7 +46,7 @@ departure('where fewer than N others can hold it, it stays, and says how many co
   }
 })
 
-departure('a full member counts for what it has', () => {
+departure('a full node counts for the blocks that it has', () => {
   const { all, one, ask } = holding({ members: 4, isLeaving: false })
   for (const node of all) {
     for (const n of [1, 2, 3]) become(node.holders, n, { full: true })
@@ -59,7 +59,7 @@ departure('a full member counts for what it has', () => {
   assert.is(ask().verdict, 'wait', 'they are to say so again')
 })
 
-departure('the last member stays while it holds anything, and may go when it holds nothing', () => {
+departure('the last node may leave only when it holds nothing', () => {
   for (const isLeaving of [false, true]) {
     const { ask } = holding({ members: 1, isLeaving })
     assert.equal([ask().verdict, ask().short[0]?.copies], ['stay', 0])

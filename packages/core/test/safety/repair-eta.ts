@@ -7,7 +7,7 @@ import { keysHeldBy0, script } from '../support/fetching.ts'
 
 const eta = suite('eta')
 
-eta('a rate is what came lately, from the first seconds on, and nothing once nothing comes', () => {
+eta('the rate covers recent repairs and falls to zero when they stop', () => {
   const meter = createMeter()
   assert.is(rateOf(meter, 0), 0)
   for (let nowMs = 10_000; nowMs < 40_000; nowMs += 100) {
@@ -38,26 +38,23 @@ function rateWhere(wanted: 'at first' | 'one by one'): number {
   return rateOf(one.fetches.repaired, 4_000)
 }
 
-eta('what is repaired now and then is no rate: it does not tell how fast many would come', () => {
+eta('sporadic repairs give no rate', () => {
   assert.is(rateWhere('at first'), 2_250_000)
   assert.is(rateWhere('one by one'), 0)
 })
 
-eta('nothing to make is no time', () => {
+eta('an empty backlog takes no time', () => {
   const none = { blocks: 0, bytes: 0, rate: 0, able: 3, waitMs: 15_000, compareMs: 4_000 }
   assert.is(etaOf(none), 0)
 })
 
-eta(
-  'bytes by their rate, or by what is assumed of those that can take them; small blocks by their number',
-  () => {
-    const making = { blocks: 10, bytes: 100_000_000, able: 5, waitMs: 1_000, compareMs: 4_000 }
-    assert.is(etaOf({ ...making, rate: 10_000_000 }), 1_000 + 2_000 + 10_000)
-    const assumed = etaOf({ ...making, rate: 0 })
-    assert.is(assumed, 1_000 + 4_000 + 1_000)
-    assert.ok(etaOf({ ...making, rate: 0, able: 1 }) > assumed)
-    assert.is(etaOf({ ...making, bytes: 10, blocks: 50_000, rate: 0 }), 5_000 + 10_000)
-  }
-)
+eta('the ETA uses the measured rate or an assumed one, and the block count for small blocks', () => {
+  const making = { blocks: 10, bytes: 100_000_000, able: 5, waitMs: 1_000, compareMs: 4_000 }
+  assert.is(etaOf({ ...making, rate: 10_000_000 }), 1_000 + 2_000 + 10_000)
+  const assumed = etaOf({ ...making, rate: 0 })
+  assert.is(assumed, 1_000 + 4_000 + 1_000)
+  assert.ok(etaOf({ ...making, rate: 0, able: 1 }) > assumed)
+  assert.is(etaOf({ ...making, bytes: 10, blocks: 50_000, rate: 0 }), 5_000 + 10_000)
+})
 
 eta.run()

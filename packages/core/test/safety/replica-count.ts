@@ -49,7 +49,7 @@ safety('at rest the tallies add up to every block once, all at N', () => {
 
 const slot = (key: string) => Number.parseInt(key.slice(4, 8), 16)
 
-safety('nothing counts as safe before it was compared', () => {
+safety('no replica counts before anti-entropy has confirmed it', () => {
   const three = group(3)
   for (const one of three) keep(one, [{ key: keyIn(5) }])
   assert.is(sumOf(three).short.length, 1, 'nobody knows of anybody')
@@ -62,7 +62,7 @@ safety('nothing counts as safe before it was compared', () => {
   assert.is(peerOf((three[0] as Node).state, peer(1)).changed.size, 1)
 })
 
-safety('what came a moment ago is short once it is nowhere else after three seconds', () => {
+safety('a new block is under-replicated if no other holder has it after three seconds', () => {
   const three = group(3)
   const keys = [1, 2, 3].map((i) => ({ key: keyIn(5, i) }))
   for (const one of three) keep(one, keys.slice(0, 1))
@@ -77,22 +77,27 @@ safety('what came a moment ago is short once it is nowhere else after three seco
   assert.ok(at(21_000).short.length > 0, 'a member died: nothing is excused')
 })
 
-safety('thousands of new blocks are counted once, and short only where a holder is seen to lack them', () => {
-  const keys = Array.from({ length: 8_000 }, (_, i) => ({ key: keyIn(8 * i) }))
-  for (const lacking of [0, 50]) {
-    const three = group(3)
-    const at = (nowMs: number) => addTallies(three.map((one) => tallyOf(one, undefined, nowMs)))
-    compareFor(three, 20_000)
-    for (const [i, one] of three.entries()) keep(one, keys.slice(i === 2 ? lacking : 0), 20_000)
-    const waiting = at(30_000)
-    assert.equal(waiting.short, [], 'a loaded machine has not come to compare them')
-    assert.ok(waiting.unconfirmed.blocks > 0 && waiting.blocks <= 8_000 && waiting.blocks >= 8_000 - lacking)
-    assert.is(at(60_000).short.length, 1, 'what is never compared is not taken for safe')
-    compareFor(three, 5_000, { fetch: false, fromMs: 30_000 })
-    const { blocks, short } = at(35_000)
-    assert.equal([blocks, short[0]?.blocks ?? 0], [8_000, lacking])
+safety(
+  'thousands of new blocks are counted once, and under-replicated only where a holder lacks them',
+  () => {
+    const keys = Array.from({ length: 8_000 }, (_, i) => ({ key: keyIn(8 * i) }))
+    for (const lacking of [0, 50]) {
+      const three = group(3)
+      const at = (nowMs: number) => addTallies(three.map((one) => tallyOf(one, undefined, nowMs)))
+      compareFor(three, 20_000)
+      for (const [i, one] of three.entries()) keep(one, keys.slice(i === 2 ? lacking : 0), 20_000)
+      const waiting = at(30_000)
+      assert.equal(waiting.short, [], 'a loaded machine has not come to compare them')
+      assert.ok(
+        waiting.unconfirmed.blocks > 0 && waiting.blocks <= 8_000 && waiting.blocks >= 8_000 - lacking
+      )
+      assert.is(at(60_000).short.length, 1, 'what is never compared is not taken for safe')
+      compareFor(three, 5_000, { fetch: false, fromMs: 30_000 })
+      const { blocks, short } = at(35_000)
+      assert.equal([blocks, short[0]?.blocks ?? 0], [8_000, lacking])
+    }
   }
-})
+)
 
 safety('after a partition nothing is called safe before the holders of the other side have it', () => {
   const five = group(5)
@@ -117,7 +122,7 @@ safety('after a partition nothing is called safe before the holders of the other
   assert.equal(shortAt(compareFor(five, 60_000, { fromMs: 5_000 }).nowMs), [])
 })
 
-safety('with fewer members than N every block is short', () => {
+safety('with fewer than N nodes every block is under-replicated', () => {
   const two = group(2)
   for (const one of two) keep(one, [{ key: keyIn(5) }, { key: keyIn(900) }])
   compareFor(two, 20_000)
@@ -158,7 +163,7 @@ safety('a full holder that lacks a block takes nothing from N others that have i
   assert.equal([sumOf(five).blocks, sumOf(five).short], [1, []])
 })
 
-safety('what only a stranger holds is told by it, as one copy', () => {
+safety('a block held only by a non-holder is reported by it as one copy', () => {
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 3)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
@@ -169,7 +174,7 @@ safety('what only a stranger holds is told by it, as one copy', () => {
   assert.equal([sumOf(four).blocks, sumOf(four).short], [1, []])
 })
 
-safety('where one copy is enough, that of a stranger is not called too few', () => {
+safety('with N=1 a surplus replica is enough', () => {
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 1)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
@@ -194,7 +199,7 @@ safety('blocks that have enough are counted by the N that they want', () => {
   )
 })
 
-safety('places are named whose last holders would be lost, and those of whom a copy is held besides', () => {
+safety('at-risk placement groups are listed, including those with surplus replicas', () => {
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 3)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
@@ -256,7 +261,7 @@ safety(
   }
 )
 
-safety('until all is safe: the wait, the comparing, and the bytes by their rate', () => {
+safety('the ETA adds the repair delay, anti-entropy and the transfer time', () => {
   const four = holdersOf(4)
   const config = { replicas: 3, settleMs: 2_000, compareChangedMs: 1_000, compareIntervalMs: 250 }
   const none = {
@@ -283,7 +288,7 @@ safety('until all is safe: the wait, the comparing, and the bytes by their rate'
   assert.is(safeInMs(four, config, { ...none, short }), undefined, 'two can take what three must have')
 })
 
-safety('the dead are waited for until their places are given away', () => {
+safety('the ETA includes the wait until dead nodes are replaced', () => {
   const [one] = group(4) as [Node]
   become(one.holders, 3, { state: 'dead' })
   assert.is(tallyOf(one).waitMs, CONFIG.repairDelayMs)

@@ -70,7 +70,7 @@ survey('an answer given twice, by a stranger, or to nothing asked counts for not
   assert.is(end.tally.blocks, 11)
 })
 
-survey('silence is told, never filled in', () => {
+survey('silent nodes are reported, and nothing is assumed about them', () => {
   const { hear, surveys } = started()
   hear(2, 10)
   assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS)
@@ -87,7 +87,7 @@ survey('in a large network there is time to connect to all', () => {
   assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS + 3_000)
 })
 
-survey('alone it is answered at once', () => {
+survey('a single node answers its own survey at once', () => {
   const [end] = startSurvey(createSurveys(peer(0)), sceneOf(5, []), askFor(1))
   assert.ok(end?.type === 'surveyed' && end.tally.blocks === 5)
 })
@@ -127,7 +127,7 @@ survey("another's question is answered with a bit for each key", () => {
   assert.equal(found(surveys, KEYS, look.token), [], 'once')
 })
 
-survey('questions beyond the limit are answered by nobody, and say so', () => {
+survey('beyond the limit a survey reports all peers as silent', () => {
   const surveys = createSurveys(peer(0))
   for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(surveys, sceneOf(1), askFor(i))
   for (const keys of [undefined, KEYS]) {
@@ -151,7 +151,7 @@ survey('more keys than one message takes are a bug of the caller', () => {
   )
 })
 
-survey('what is asked about with the loss of members is passed on, as far as a message takes', () => {
+survey('the nodes to treat as lost are sent along, up to the message limit', () => {
   const surveys = createSurveys(peer(0))
   const without = [peer(2), peer(5)]
   const [sent] = startSurvey(surveys, sceneOf(1), { type: 'survey', request: 1, without })
@@ -171,7 +171,7 @@ survey('what is asked about with the loss of members is passed on, as far as a m
   assert.throws(() => startSurvey(surveys, sceneOf(1), { type: 'survey', request: 2, without: many }), /lost/)
 })
 
-survey('blocks that have enough are told by their N to whoever can read that', () => {
+survey('fully replicated counts are sent only to nodes that request them', () => {
   const [sent] = startSurvey(createSurveys(peer(0)), sceneOf(1), askFor(1))
   assert.ok(sent?.type === 'send' && sent.message.type === 'survey')
   assert.equal(sent.message.without, [], 'older members keep their answer for all who ask of no loss')

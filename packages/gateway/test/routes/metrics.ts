@@ -108,7 +108,7 @@ metrics('each family has a help, a type that fits its name, and numbers', async 
   }
 })
 
-metrics('they say what status says', async () => {
+metrics('metrics agree with status', async () => {
   const node = hurt()
   const root = cidOf(Uint8Array.of(1, 2, 3))
   await node.upload('00').put([{ cid: root, bytes: Uint8Array.of(1, 2, 3) }])
@@ -140,7 +140,7 @@ metrics('they say what status says', async () => {
   }
 })
 
-metrics('the dashboard for Grafana asks for what there is', async () => {
+metrics('the Grafana dashboard uses only metrics that exist', async () => {
   const file = new URL('../../../../docs/grafana.json', import.meta.url)
   const { panels } = JSON.parse(await readFile(file, 'utf8')) as { panels: { targets: { expr: string }[] }[] }
   const asked = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
@@ -158,7 +158,7 @@ metrics('the dashboard for Grafana asks for what there is', async () => {
   }
 })
 
-metrics('nobody is made to look when all will be safe', async () => {
+metrics('a scrape starts no repair forecast', async () => {
   const node = hurt()
   const { status } = node
   const asked: unknown[] = []
@@ -172,7 +172,7 @@ metrics('nobody is made to look when all will be safe', async () => {
   assert.equal(asked, [false])
 })
 
-metrics('they are served as the format wants, also while nothing is known of when all is safe', async () => {
+metrics('the response is valid while the repair ETA is unknown', async () => {
   const node = loneNode()
   const { status } = node
   node.status = async () => ({ ...(await status()), etaSeconds: undefined })

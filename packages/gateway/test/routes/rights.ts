@@ -88,7 +88,7 @@ const OPENED: Record<Right, string[]> = {
   'name:photo': [...ANY, ...SENDS]
 }
 
-rights('each route opens to the tokens that may what it does, and to no other', async () => {
+rights('each route accepts exactly the tokens with its permission', async () => {
   await during(async ({ ask, tokenThatMay, node, stops }) => {
     for (const [right, expected] of Object.entries(OPENED)) {
       const token = await tokenThatMay(right as Right)
@@ -105,7 +105,7 @@ rights('each route opens to the tokens that may what it does, and to no other', 
   })
 })
 
-rights('a token ends by its age or by removal, and its holder hears which', async () => {
+rights('an expired token and a revoked token get different errors', async () => {
   await during(async ({ ask, node }) => {
     const withToken = (token: string) => ask('/v1/status', { headers: { authorization: `Bearer ${token}` } })
     const short = await node.access.tokens.add({ may: ['read'], lifetimeMs: -1 })
@@ -118,7 +118,7 @@ rights('a token ends by its age or by removal, and its holder hears which', asyn
   })
 })
 
-rights('a page hears at once why it is not let in, and nothing else; let in, it may call', async () => {
+rights('a foreign origin gets only the reason for its refusal until it is allowed', async () => {
   const headers = { origin: 'https://app.example' }
   await during(
     async ({ ask, node }) => {

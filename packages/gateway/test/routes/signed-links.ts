@@ -22,7 +22,7 @@ async function keepFolder(node: Lone, files: Record<string, string>): Promise<CI
 
 const links = suite('content links')
 
-links('a link opens what it is of, and nothing else; what is in it never runs', async () => {
+links('a link opens only its own content, in a sandbox', async () => {
   const node = loneNode()
   const serving = await serveNode(node, { freeReads: false, onStop: () => {} })
   try {

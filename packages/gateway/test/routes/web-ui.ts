@@ -9,7 +9,7 @@ const PAGE_BYTES_MAX = 150_000
 
 const page = suite('page')
 
-page('a browser gets the page at the address of the node, and a program what it always got', async () => {
+page('the root URL serves the web UI to browsers and JSON to programs', async () => {
   const serving = await serveNode(loneNode(), { onStop: () => {} })
   try {
     const program = await fetch(serving.url)

@@ -50,7 +50,7 @@ function statusOf(url: string, { method = 'GET', headers = {} }): Promise<number
   })
 }
 
-serve('a file is read whole, in ranges, and only when it is another than before', async () => {
+serve('a file supports whole, range and conditional requests', async () => {
   await withSite(async ({ node, url }) => {
     const root = await keepTree(node, { 'film.mp4': digits() })
     const film = `${url}/ipfs/${root}/film.mp4`
@@ -87,7 +87,7 @@ serve('a file is read whole, in ranges, and only when it is another than before'
   })
 })
 
-serve('content says its type by its name, else by how it begins', async () => {
+serve('the content type comes from the name, else from the leading bytes', async () => {
   await withSite(async ({ node, url }) => {
     const files: [name: string, content: string | Uint8Array, type: string][] = [
       ['a.css', 'b {}', 'text/css; charset=utf-8'],
@@ -127,7 +127,7 @@ serve('a directory is its index.html, or a listing in which names are text', asy
   })
 })
 
-serve('blocks come for who checks them: one, or those of a path, an entity or a range', async () => {
+serve('verifiable blocks are served singly, or for a path, entity or range', async () => {
   await withSite(async ({ node, url }) => {
     const root = await keepTree(node, { 'a/': '', 'a/film': digits(), 'a/same': '0', same: '0' })
     const blocksOf = async (path: string): Promise<string[]> => {
@@ -156,7 +156,7 @@ serve('blocks come for who checks them: one, or those of a path, an entity or a 
   })
 })
 
-serve('documents are told as they are, and their links followed', async () => {
+serve('documents are served unchanged, and their links are followed', async () => {
   await withSite(async ({ node, url }) => {
     const keep = (value: unknown): CID => {
       const bytes = dagCbor.encode(value)
@@ -226,7 +226,7 @@ serve('a file is put under a name, read there, and removed', async () => {
   })
 })
 
-serve('a change that takes long is answered before it is over, and then told as JSON', async () => {
+serve('a slow write gets its headers early and its result as JSON', async () => {
   const patience = { linesMs: 0, blanksMs: 0, signMs: 10 }
   await withSite(
     async ({ url, change }) => {
@@ -246,7 +246,7 @@ serve('a change that takes long is answered before it is over, and then told as 
   )
 })
 
-serve('who has no token changes nothing, and pages read only what they know the CID of', async () => {
+serve('writes need a token, and foreign pages can read only by CID', async () => {
   await withSite(
     async ({ node, url, change, roots }) => {
       await change('PUT', '/name/photos/a', 'one')

@@ -22,7 +22,7 @@ const healthy = (node: CairnNode, blocks: number) => async () => {
 }
 
 damage(
-  'with a bit turned in each replica in turn, under load, every read gives the right bytes',
+  'with a bit flipped in each replica in turn, under load, every read returns the right bytes',
   scoped(async (use) => {
     const net = use(await openNodes(4, { create: { open: false, replicas: 3 }, config: release }))
     const blocks = blocksOf(30)
@@ -102,7 +102,7 @@ damage(
 )
 
 damage(
-  'bits turned anywhere on two of three disks are all found in one scrub, and all healed',
+  'one scrub finds and repairs all bit flips on two of three disks',
   scoped(async (use) => {
     const net = use(await openNodes(3, { create: { open: false, replicas: 3 } }))
     const blocks = blocksOf(150, 20_000)
@@ -137,7 +137,7 @@ damage(
 )
 
 damage(
-  'a spare copy, whose place a newcomer has taken, need not come back',
+  'a corrupt surplus replica is not fetched again',
   scoped(async (use) => {
     const net = use(await openNodes(3, { create: { open: false, replicas: 3 } }))
     const blocks = blocksOf(30)
@@ -159,7 +159,7 @@ damage(
 )
 
 damage(
-  'what was found is remembered over a restart',
+  'the damage log survives a restart',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
     const [block] = blocksOf(1) as [Block]

@@ -38,7 +38,7 @@ departure(
 )
 
 departure(
-  'forced, it goes with nothing handed over, and the others make up for it',
+  'a forced leave hands nothing over, and the others repair the loss',
   scoped(async (use) => {
     const net = use(await openNodes(4))
     const blocks = blocksOf(30)
@@ -70,7 +70,7 @@ departure(
 )
 
 departure(
-  'it stays, and says what would be short, where the others can hold too few copies without it',
+  'a node stays and reports the shortage if the others can hold too few copies',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const blocks = blocksOf(5)
@@ -121,7 +121,7 @@ departure(
 )
 
 departure(
-  'gives up when nobody takes anything, or when told to, and goes on as a member that leaves',
+  'a stalled or aborted handover fails, and the node remains in the leaving state',
   scoped(async (use) => {
     // The other takes nothing for so long that the wait is over first.
     const slow = { config: { compareIntervalMs: 20_000, compareChangedMs: 20_000, compareIdleMs: 20_000 } }

@@ -21,7 +21,7 @@ function codeOf(texts: string[]): string {
 
 const losses = suite('losses')
 
-losses('nodes by name or by what their id begins with, zones by name, each member once', () => {
+losses('selectors match nodes by name or id prefix and zones by name, without duplicates', () => {
   const table: [string[], string][] = [
     [['node:amber-fox'], '12D3KooWAAAA'],
     [['node:12D3KooWB'], '12D3KooWBBBB'],
@@ -32,7 +32,7 @@ losses('nodes by name or by what their id begins with, zones by name, each membe
   for (const [texts, ids] of table) assert.is(codeOf(texts), ids)
 })
 
-losses('who is unknown, meant twice, or neither node nor zone is an error', () => {
+losses('an unknown, ambiguous or malformed selector is an error', () => {
   const table: [string, string][] = [
     ['node:iron-owl', 'BAD_REQUEST'],
     ['node:12D3KooW', 'BAD_REQUEST'],

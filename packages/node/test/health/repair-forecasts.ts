@@ -18,7 +18,7 @@ function watching(isSafe: () => Promise<boolean>) {
   return { told, forecasts: createForecasts({ events }, isSafe) }
 }
 
-forecasts('the first that was said is compared with what it took, once', async () => {
+forecasts('the first ETA is compared once with the actual duration', async () => {
   let looks = 0
   const { told, forecasts: all } = watching(async () => ++looks > 1)
   assert.is(all.last(), undefined)
@@ -33,7 +33,7 @@ forecasts('the first that was said is compared with what it took, once', async (
   assert.is(looks, 2)
 })
 
-forecasts('a node that has stopped looks no more', async () => {
+forecasts('polling ends when the node stops', async () => {
   let looks = 0
   const { told, forecasts: all } = watching(async () => {
     looks++

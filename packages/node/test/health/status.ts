@@ -14,7 +14,7 @@ const BLOCKS = 60
 const safety = suite('safety')
 
 safety(
-  'while a living member is silent nothing is called safe, and it is named',
+  'status is not healthy while an online node is silent, and names it',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const deeds = { lies: 0 }
@@ -45,7 +45,7 @@ safety(
 )
 
 safety(
-  'what was put a moment ago with all its receipts is short to nobody who is asked',
+  'a write with all receipts is never reported as under-replicated',
   scoped(async (use) => {
     const config = { settleMs: 2_000, compareIntervalMs: 250, compareChangedMs: 1_000 } // as people have it
     const net = use(await openNodes(4, { config }))
@@ -64,7 +64,7 @@ safety(
 )
 
 safety(
-  'what was put with a single copy is no risk, and is told of',
+  'blocks written with one copy are reported, but are not at risk',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     await uploadOn(net.at(0)).put(blocksOf(2))
@@ -81,7 +81,7 @@ safety(
 )
 
 safety(
-  'what became of a forecast is looked for where somebody waits for it, and nowhere else',
+  'a forecast is followed up only on the node that gave it out',
   scoped(async (use) => {
     const config = { repairDelayMs: 3_000 }
     const net = use(await openNodes(4, { config }))
@@ -100,7 +100,7 @@ safety(
 )
 
 safety(
-  'what was never stored is not being repaired, and of what was removed it is said that it goes',
+  'content that was never stored or was removed is not reported as under repair',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const [kept, never] = blocksOf(2) as [Block, Block]
@@ -122,7 +122,7 @@ safety(
 )
 
 safety(
-  'what a name keeps with one copy wants no more',
+  'a name with one replica is healthy with one copy',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const [one] = blocksOf(1) as [Block]

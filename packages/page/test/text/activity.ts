@@ -5,7 +5,7 @@ import { followed, type Point, rateOf } from '../../src/text/repair-history.ts'
 
 const story = suite('story')
 
-story('a loss is told in its steps, each once', () => {
+story('each step of a node failure is logged once', () => {
   const seen = (state: 'alive' | 'suspect' | 'dead') => [{ id: 'a', name: 'amber-fox', state }] as never
   const steps = ['alive', 'alive', 'suspect', 'dead', 'dead', 'alive'] as const
   const lines = steps.slice(1).flatMap((state, i) => memberLines(seen(steps[i] as 'alive'), seen(state), 1))
@@ -15,7 +15,7 @@ story('a loss is told in its steps, each once', () => {
   )
 })
 
-story('names that came, changed and went are told', () => {
+story('added, changed and removed names are logged', () => {
   const before = [
     { key: '1', name: 'photos', root: 'a' },
     { key: '2', name: 'notes', root: 'b' }

@@ -7,7 +7,7 @@ const short = { ...three, repairing: { blocks: 4, bytes: 4e6 } }
 
 const verdict = suite('verdict')
 
-verdict('says what is so, and no more', () => {
+verdict('each verdict has its tone, title, replica count and ETA', () => {
   const table = [
     [
       { ...three, verdict: 'healthy', reason: 'every block has 3 copies', byCopies: [0, 0, 0, 10] },
