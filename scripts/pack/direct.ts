@@ -13,6 +13,7 @@ const LATER_FILES = [
   'client/src/lazy-calls.ts',
   'client/src/names/ref-write.ts',
   'client/src/names/overlap.ts',
+  'client/src/names/ed25519-fallback.ts',
   'client/src/upload/car.ts',
   'client/src/upload/expect.ts',
   'client/src/encryption/encrypt-upload.ts',
@@ -80,7 +81,8 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
       })
       // SHA-512 stands in one file with SHA-256, which every page needs: what comes later has its own copy
       onResolve({ filter: /^@noble\/hashes\/sha2\.js$/ }, async ({ path, importer, ...how }) => {
-        if (!forPages || how.pluginData === OWN || !importer.endsWith('hashes.web.ts')) return undefined
+        if (!forPages || how.pluginData === OWN || !/(hashes\.web|ed25519-fallback)\.ts$/.test(importer))
+          return undefined
         const found = await resolve(path, { ...how, importer, pluginData: OWN })
         return { ...found, suffix: '?later' }
       })

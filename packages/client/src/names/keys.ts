@@ -47,7 +47,7 @@ export async function refKey(seed: Uint8Array): Promise<RefKey> {
 }
 
 /** Loaded only where Web Crypto is missing. */
-const fallback = async () => (await import('@noble/curves/ed25519.js')).ed25519
+const fallback = async () => (await import('./ed25519-fallback.ts')).loadEd25519()
 
 async function keyPair(seed: Uint8Array): Promise<{ sign: RefKey['sign']; publicKey: Uint8Array }> {
   if (crypto.subtle === undefined) {
