@@ -3,7 +3,7 @@
 /** The page of a node in a real browser: what people do there, and what must not happen to them. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createClient, linkText } from '@cairn/client'
+import { createClient, linkText, phraseOf } from '@cairn/client'
 import { serveFiles, serveNode } from '@cairn/gateway'
 import { createNode } from '@cairn/node'
 import axe from 'axe-core'
@@ -291,6 +291,56 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
       await page.waitForFunction(
         () => (document.querySelector<HTMLImageElement>('.viewer img')?.naturalWidth ?? 0) > 0
       )
+    })
+  } finally {
+    await api.close()
+    await node.stop()
+  }
+})
+
+page('encrypted files open after unlocking, and the owner manages buckets, keys and tokens', async () => {
+  const secret = new Uint8Array(32).fill(7)
+  const node = await createNode({ home: ':memory:' })
+  const api = await serveNode(node, { onStop: () => {} })
+  try {
+    const client = createClient({ url: api.url, token: node.token, secrets: [secret], encrypt: true })
+    await client.putDir([{ path: '2024/notes.txt', content: 'it rained' }], { ref: { name: 'diary' } })
+    await looking(await client.page(), async ({ page }) => {
+      const sent: string[] = []
+      page.on('request', (request) => sent.push(`${request.url()} ${request.postData()}`))
+      page.removeAllListeners('dialog')
+      page.on('dialog', (dialog) => void dialog.accept('photos'))
+      await page.locator('.names tbody a').click()
+      const unlock = async (key: Uint8Array): Promise<void> => {
+        await page.getByLabel('recovery phrase').fill(phraseOf(key))
+        await page.getByText('Unlock').click()
+      }
+      await unlock(new Uint8Array(32).fill(8))
+      await page.getByRole('alert').waitFor()
+      await unlock(secret)
+      await page.getByText('2024/notes.txt').waitFor()
+      const [saved] = await Promise.all([page.waitForEvent('download'), page.getByText('Save').click()])
+      assert.is(await readFile(await saved.path(), 'utf8'), 'it rained')
+      assert.not.match(sent.join(), phraseOf(secret).slice(0, 12))
+      assert.is(await page.getByText('Replace with files…').count(), 0)
+
+      await page.getByRole('link', { name: 'Files' }).click()
+      await page.getByRole('link', { name: 'diary' }).waitFor()
+      await page.getByText('Buckets, S3 keys and tokens').click()
+      await page.getByText('New bucket').click()
+      await page.getByRole('link', { name: 'photos' }).waitFor()
+      await page.getByText('New read-only token').click()
+      await page
+        .getByRole('button', { name: /^Revoke/ })
+        .last()
+        .waitFor()
+      await page.getByText('New S3 key').click()
+      const row = page.getByRole('listitem').filter({ hasText: 'read and write photos' })
+      await row.waitFor()
+      assert.match(await page.getByLabel('Secret').inputValue(), 'AWS_SECRET_ACCESS_KEY=')
+      assert.equal(await faults(page), [])
+      await row.getByRole('button').click()
+      await row.waitFor({ state: 'detached' })
     })
   } finally {
     await api.close()

@@ -4,6 +4,7 @@ import { route } from './state/browse.ts'
 import { open } from './state/session.ts'
 import { connectionError, mayPut, node, signInError } from './state/state.ts'
 import { clock } from './text/times.ts'
+import { Access } from './views/access.tsx'
 import { ActivityLog } from './views/activity.tsx'
 import { Browse } from './views/browse.tsx'
 import { Names } from './views/names.tsx'
@@ -49,6 +50,7 @@ function Everything() {
       <div class="columns">
         <div>
           {at === undefined ? <Names /> : <Browse at={at} />}
+          <Access />
           <ActivityLog />
         </div>
         <Nodes />

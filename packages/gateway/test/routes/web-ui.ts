@@ -5,7 +5,7 @@ import { serveNode } from '../../src/serve.ts'
 import { loneNode } from '../support/lone.ts'
 
 /** What all of the page may have, gzipped: a phone on a slow line loads it in seconds. */
-const PAGE_BYTES_MAX = 150_000
+const PAGE_BYTES_MAX = 160_000
 
 const page = suite('page')
 

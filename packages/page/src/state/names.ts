@@ -4,6 +4,7 @@ import { KEYS_BUCKET } from '@cairn/core'
 import { signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import { client, logActivity, status } from './state.ts'
+import { loadDecryptedNames } from './unlock.ts'
 
 export interface Named {
   /** `name:OWNER/NAME` or `pin:CID/LABEL`, which tells it from the others. */
@@ -37,6 +38,7 @@ export async function loadNames(): Promise<void> {
     do {
       again = false
       take(await listNames())
+      await loadDecryptedNames()
     } while (again)
   } catch (error) {
     logActivity({

@@ -4,7 +4,15 @@ import { parseRoute } from '../text/route.ts'
 import { route } from './browse.ts'
 import { loadNames } from './names.ts'
 import { follow } from './polling.ts'
-import { client, connectionError, token as currentToken, type Rights, rights, signInError } from './state.ts'
+import {
+  client,
+  connectionError,
+  token as currentToken,
+  encryptionKey,
+  type Rights,
+  rights,
+  signInError
+} from './state.ts'
 
 /** Where the browser keeps the token for this page alone: its origin is the node's address and port. */
 const KEPT_AS = 'cairn-token'
@@ -59,6 +67,7 @@ export async function signIn(token: string): Promise<void> {
 
 export function signOut(): void {
   localStorage.removeItem(KEPT_AS)
+  encryptionKey.value = undefined
   void enter(undefined)
 }
 

@@ -30,10 +30,14 @@ export async function openLink(address: string): Promise<Opened> {
   if (link === undefined) throw new RangeError(`not the address of a page: ${address}`)
   const { server, cid, secret, path } = link
   const client = createClient({ files: server, secrets: [secret] })
-  const title = path.at(-1) ?? 'Shared files'
+  return openFiles(client, [cid, ...path.slice(1)].join('/'), path.at(-1) ?? 'Shared files')
+}
+
+/** Lists the files below `where`, decrypted with the client's keys. */
+export async function openFiles(client: Client, where: string, title: string): Promise<Opened> {
   const files: SharedFile[] = []
   let isCut = false
-  for await (const entry of client.walk([cid, ...path.slice(1)].join('/'))) {
+  for await (const entry of client.walk(where)) {
     if (entry.type !== 'file') continue
     isCut = files.length === LISTED_MAX
     if (isCut) break

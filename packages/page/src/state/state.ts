@@ -12,6 +12,8 @@ export interface Rights {
 
 export const client = signal<Client | undefined>(undefined)
 export const token = signal<string | undefined>(undefined)
+/** Derived from the recovery phrase. It lives only in this tab's memory. */
+export const encryptionKey = signal<Uint8Array | undefined>(undefined)
 export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)
 export const status = signal<NodeStatus | undefined>(undefined)

@@ -1,11 +1,14 @@
 /** File browser for one name: its contents, actions and earlier versions. */
+import { CairnError } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
 import { type Content, contentAt, go, rootAt } from '../state/browse.ts'
 import { linkTo, savedAs } from '../state/links.ts'
 import { client } from '../state/state.ts'
+import { decryptedNames } from '../state/unlock.ts'
 import { isEncrypted } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route, titleOf } from '../text/route.ts'
+import { Encrypted } from './encrypted.tsx'
 import { Folder } from './folder.tsx'
 import { CopyLink } from './links.tsx'
 import { AddButtons, DropZone } from './upload.tsx'
@@ -15,36 +18,40 @@ import { Viewer } from './viewer.tsx'
 export function Browse({ at }: { at: Route }) {
   const root = rootAt(at)
   const here = hashOf(at)
-  const [read, setRead] = useState<{ of: string; content?: Content; error?: string }>()
+  const [read, setRead] = useState<{ of: string; content?: Content; error?: string; isLocked?: boolean }>()
   const { value: node } = client
   useEffect(() => {
     if (root === undefined || node === undefined) return
     const gone = new AbortController()
     contentAt(node, { root, path: at.path }, gone.signal).then(
       (content) => setRead({ of: here, content }),
-      (cause: Error) => {
-        if (!gone.signal.aborted) setRead({ of: here, error: cause.message })
+      (cause: unknown) => {
+        if (gone.signal.aborted) return
+        setRead(
+          CairnError.is(cause, 'WRONG_SECRET')
+            ? { of: here, isLocked: true }
+            : { of: here, error: (cause as Error).message }
+        )
       }
     )
     return () => gone.abort()
   }, [node, `${root}`, here])
   // Content that was read for the previous place is not shown here.
-  const { content, error } = read?.of === here ? read : {}
-  const encrypted = isEncrypted(content?.entries.map(({ name }) => name) ?? [])
-  const into = at.at === 'name' && at.path.length === 0 ? at.title : undefined
+  const { content, error, isLocked = false } = read?.of === here ? read : {}
+  const encrypted = isLocked || isEncrypted(content?.entries.map(({ name }) => name) ?? [])
+  const title = (encrypted && decryptedNames.value.get(`${root}`)) || titleOf(at)
+  // The web UI uploads in the clear, so it must not replace encrypted content.
+  const isReplaceable = at.at === 'name' && at.path.length === 0 && content !== undefined && !encrypted
+  const into = isReplaceable ? at.title : undefined
   return (
     <section class="panel" aria-labelledby="browse">
-      <Crumbs at={at} />
+      <Crumbs at={at} title={title} />
       <DropZone {...(into === undefined ? {} : { into })}>
         {content !== undefined && <Actions at={at} content={content} encrypted={encrypted} />}
         {error !== undefined && <p class="bad">{error}</p>}
-        {error === undefined && content === undefined && <p class="soft">Loading…</p>}
-        {encrypted && (
-          <p>
-            This is encrypted. On a computer that has the key, download it with <code>cairn get</code> or
-            create a link with <code>cairn share</code>.
-          </p>
-        )}
+        {error === undefined && content === undefined && !isLocked && <p class="soft">Loading…</p>}
+        {encrypted && <Encrypted key={here} root={`${root}`} title={title} />}
+        {isLocked && <Remove at={at} onDone={() => go(undefined)} />}
         {content?.type === 'directory' && !encrypted && <Folder key={here} at={at} content={content} />}
         {content !== undefined && content.type !== 'directory' && <Viewer at={at} content={content} />}
         {into !== undefined && <AddButtons into={into} />}
@@ -54,7 +61,7 @@ export function Browse({ at }: { at: Route }) {
   )
 }
 
-function Crumbs({ at }: { at: Route }) {
+function Crumbs({ at, title }: { at: Route; title: string }) {
   const steps = [at, ...at.path].map((_, i): Route => ({ ...at, path: at.path.slice(0, i) }))
   return (
     <nav class="crumbs" aria-label="Breadcrumb">
@@ -64,7 +71,7 @@ function Crumbs({ at }: { at: Route }) {
           {printable(titleOf(step))}
         </a>
       ))}
-      <h2 id="browse">{printable(titleOf(at))}</h2>
+      <h2 id="browse">{printable(title)}</h2>
     </nav>
   )
 }

@@ -2,6 +2,7 @@
 import { sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
 import { mayPut, status } from '../state/state.ts'
+import { decryptedNames } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { ago } from '../text/times.ts'
@@ -54,7 +55,9 @@ function Row({ named }: { named: Named }) {
   return (
     <tr>
       <th scope="row">
-        <a href={hashOf(placeOf(named))}>{printable(name)}</a>
+        <a href={hashOf(placeOf(named))}>
+          {printable((name === 'Encrypted' && decryptedNames.value.get(`${named.root}`)) || name)}
+        </a>
       </th>
       <td class="number">{bytes === undefined ? '' : sized(bytes)}</td>
       <td>

@@ -3,6 +3,7 @@ import { isError, sized } from '@cairn/core'
 import { useSignal } from '@preact/signals'
 import type { Opened, SharedFile } from '../state/shared.ts'
 import { type Kind, kindOf } from '../text/file-kinds.ts'
+import { printable } from '../text/printable.ts'
 
 /** A page or a script is never shown, only saved. */
 const SHOWN: readonly Kind[] = ['picture', 'film', 'sound']
@@ -10,19 +11,13 @@ const SHOWN: readonly Kind[] = ['picture', 'film', 'sound']
 const SAVING_MS = 60_000
 
 export function Shared({ opened }: { opened: Opened }) {
-  const { title, files, isCut } = opened
+  const { title } = opened
   return (
     <section class="panel names">
       <header>
         <h1>{title}</h1>
       </header>
-      {files.length === 0 && <p class="soft">This folder is empty.</p>}
-      <ul class="shared">
-        {files.map((file) => (
-          <Row key={file.name} file={file} opened={opened} />
-        ))}
-      </ul>
-      {isCut && <p class="soft">Showing the first {files.length} files.</p>}
+      <FileList opened={opened} />
       <p class="soft small">
         The files are decrypted in your browser; the server cannot read them. To download all of them, run
         cairn get with this address in quotes.
@@ -42,6 +37,21 @@ export function Unopened({ why }: { why: Error & { hint?: string } }) {
       <p class="bad sentence">{why.message}</p>
       {why.hint !== undefined && <p class="soft sentence">{why.hint}</p>}
     </section>
+  )
+}
+
+export function FileList({ opened }: { opened: Opened }) {
+  const { files, isCut } = opened
+  return (
+    <>
+      {files.length === 0 && <p class="soft">This folder is empty.</p>}
+      <ul class="shared">
+        {files.map((file) => (
+          <Row key={file.name} file={file} opened={opened} />
+        ))}
+      </ul>
+      {isCut && <p class="soft">Showing the first {files.length} files.</p>}
+    </>
   )
 }
 
@@ -69,7 +79,7 @@ function Row({ file, opened }: { file: SharedFile; opened: Opened }) {
   const isBusy = done.value !== undefined
   return (
     <li>
-      <span>{file.name}</span> <span class="soft">{sized(file.size)}</span>{' '}
+      <span>{printable(file.name)}</span> <span class="soft">{sized(file.size)}</span>{' '}
       {SHOWN.includes(kind) && shown.value === '' && (
         <button type="button" disabled={isBusy} onClick={() => fetched(show)}>
           {' '}
