@@ -2,7 +2,7 @@
  * Clock skew warnings, from the timestamps in peers' receipts. Lifetimes expire by each node's own clock, so
  * the operator should know when one is wrong.
  */
-import type { PeerId } from '@cairn/core'
+import { createLru, type PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { Clocks } from '../shell/subsystems.ts'
 
@@ -14,7 +14,10 @@ const AGAIN_MS = 24 * 3_600_000
 const TOLD_MAX = 1_000
 
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {
-  const told = new Map<PeerId, number>()
+  const told = createLru<PeerId, true>({
+    max: TOLD_MAX,
+    ttl: { ms: AGAIN_MS, nowMs: () => performance.now() }
+  })
   return {
     heard(peer, timeMs, nowMs = Date.now()) {
       const aheadMs = timeMs - nowMs
@@ -22,10 +25,8 @@ export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | '
         told.delete(peer)
         return
       }
-      if (nowMs - (told.get(peer) ?? Number.NEGATIVE_INFINITY) < AGAIN_MS) return
-      told.delete(peer)
-      told.set(peer, nowMs)
-      if (told.size > TOLD_MAX) told.delete(told.keys().next().value as PeerId)
+      if (told.get(peer) !== undefined) return
+      told.set(peer, true)
       const way = aheadMs > 0 ? 'ahead of' : 'behind'
       const what = `the clock of ${nameOf(peer)} is ${apart(Math.abs(aheadMs))} ${way} this machine's`
       log('warn', `${what}: correct the wrong clock, or data with a lifetime will expire at the wrong time`)
