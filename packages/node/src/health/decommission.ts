@@ -77,7 +77,9 @@ async function othersStay(shell: Shell): Promise<boolean> {
  * node stays.
  */
 async function handOverVotes(shell: Shell): Promise<void> {
-  if (!shell.claimer.shared) return
+  if (!shell.claimer.shared || dependentNames(shell).length === 0) return
+  // A configuration drops only voters that are off the roster. If this node stays, it rejoins the roster.
+  shell.dispatch({ type: 'ref-forget-nodes', ids: [shell.id] })
   for (const { owner, name } of dependentNames(shell)) {
     if (owner !== shell.claimer.id) continue
     await shell.refs.set(name, { root: 'same', settle: true }, shell.claimer).catch((error: Error) => {

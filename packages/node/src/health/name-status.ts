@@ -106,7 +106,7 @@ function describe(shell: Shell, found: RefProblem): NameProblem {
   const command = remedy(found)
   const message =
     problem === 'fork'
-      ? `${title}: two conflicting versions were acknowledged, and both are stored. To compare them, run`
+      ? `${title}: conflicting versions exist, and all are stored. To keep the current one, run`
       : `${title}: no quorum (${voters - offline.length} of ${counted(voters, 'voter')} online). ` +
         `Start ${offline.join(', ')}, or if lost for good, run`
   return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
