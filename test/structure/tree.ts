@@ -35,6 +35,7 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'anti-entropy',
     'mirrors',
     'refs',
+    'buckets',
     'audits',
     'gc',
     'safety'

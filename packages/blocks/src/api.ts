@@ -147,6 +147,8 @@ export interface Usage {
   capacity: number
   /** The last put was rejected for lack of space, and none has been freed since. This is not a fault. */
   full: boolean
+  /** The file system has no space left, whatever the capacity. */
+  diskFull?: true
   /** Puts and deletes are rejected, because the disk has failed or is mounted read-only. */
   readOnly: boolean
 }

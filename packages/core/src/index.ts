@@ -31,6 +31,15 @@ export { type Given, given } from './base/omit-undefined.ts'
 export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
 export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
+export {
+  type BatchStamp,
+  batchStatus,
+  DEDUP_KEY,
+  type RefVersion,
+  readDedup,
+  recordBatch,
+  writeDedup
+} from './buckets/dedup.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'

@@ -19,6 +19,8 @@ import type { RefAsked } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
 import { auditOf } from './blocks/audits.ts'
 import { claimExistingBlocks } from './blocks/claim-existing.ts'
+import { serveDeleteReserve } from './blocks/delete-reserve.ts'
+import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
@@ -56,6 +58,8 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
   const { id, network, home, core, transport, store } = shell
   const pins = createPins(shell)
   pins.start()
+  serveDeleteReserve(shell)
+  serveDownloadHolds(shell)
   void closed.then(pins.stop)
   let client: Client | undefined
   const face: CairnNode = {

@@ -203,7 +203,12 @@ export class DiskStore implements Store {
   /** Submits all operations or none. If they are all tombstones, a full store writes as many as fit. */
   async #submit(ops: readonly Op[], entries: readonly Entry[]): Promise<void> {
     const areEnds = entries.every(({ bytes, claims }) => bytes === undefined && isEnded(claims))
-    if (!areEnds) return await this.#writer.submit(ops, false)
+    if (!areEnds)
+      return await this.#writer.submit(
+        ops,
+        false,
+        entries.every(({ reserve }) => reserve)
+      )
     const calls: Promise<void>[] = []
     for (let i = 0; i < ops.length; i += END_OPS) {
       calls.push(this.#writer.submit(ops.slice(i, i + END_OPS), false))
@@ -332,7 +337,15 @@ export class DiskStore implements Store {
   usage(): Usage {
     const { used, capacity, full } = this.#room
     const { stuck, readOnly } = this.#writer
-    return { ...this.#totals, diskBytes: used, capacity, full: full || (stuck && !readOnly), readOnly }
+    const disk = this.#room.diskFull && !readOnly ? { diskFull: true as const } : {}
+    return {
+      ...this.#totals,
+      ...disk,
+      diskBytes: used,
+      capacity,
+      full: full || (stuck && !readOnly),
+      readOnly
+    }
   }
 
   scrubStatus(): ScrubStatus {

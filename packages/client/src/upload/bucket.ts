@@ -98,10 +98,12 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
   const { secrets } = encryption
+  // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
+  const committedRoot = async () => (await undefinedIfNotFound(means.refs.get(typed, { latest: true })))?.root
   let opened: Promise<EncryptedBucket> | undefined
   const sealed = (): Promise<EncryptedBucket> => {
-    opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket: createSealedBucket }) =>
-      createSealedBucket({ ...means, secrets, root: () => rootOf() }, name)
+    opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket }) =>
+      createEncryptedBucket({ ...means, secrets, root: committedRoot }, name)
     )
     return opened
   }

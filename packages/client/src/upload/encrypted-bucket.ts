@@ -27,8 +27,6 @@ import type { Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { wait } from '../nodes/wait.ts'
 
-/** For how long it is remembered whether a bucket is encrypted, ms. Another of the same name may be made. */
-const KIND_MS = 10_000
 /** How many changes are made together. Their nodes fit into one request. */
 const TOGETHER_MAX = 50
 /** How many changes may wait for those before them. */
@@ -89,15 +87,11 @@ async function secretAt(
   return (await openPart(secrets, root, bytes))?.secret
 }
 
+/** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
 function kindOf(means: EncryptedBucketDeps): () => Promise<Kind> {
-  let known: { kind: Kind; untilMs: number } | undefined
   return async () => {
-    if (known !== undefined && performance.now() < known.untilMs) return known.kind
     const root = await means.root()
-    if (root === undefined) return { isThere: false, secret: undefined }
-    const kind = { isThere: true, secret: await secretAt(means, root) }
-    known = { kind, untilMs: performance.now() + KIND_MS }
-    return kind
+    return { isThere: root !== undefined, secret: root && (await secretAt(means, root)) }
   }
 }
 

@@ -33,14 +33,20 @@ export interface Purpose {
   ack: Ack
   /** Whether the claims end. */
   ends: boolean
+  /** Full holders store the blocks in their reserved space. */
+  reserve?: boolean
   /** How often broken transfers were tried again. */
   resends: number
 }
 
 /** The members that can be asked, in the slot's order. It is looked at whenever one has answered. */
-export function writeTargets(holders: Holders, { ends }: Purpose, block: BlockWrite): readonly PeerId[] {
+export function writeTargets(
+  holders: Holders,
+  { ends, reserve }: Purpose,
+  block: BlockWrite
+): readonly PeerId[] {
   if (block.takersVersion !== holders.version) {
-    block.takers = (ends ? actingHolders : writeOrder)(holders, slotOf(block.key), block.wanted)
+    block.takers = (ends || reserve ? actingHolders : writeOrder)(holders, slotOf(block.key), block.wanted)
     block.takersVersion = holders.version
   }
   return block.takers

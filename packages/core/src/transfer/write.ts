@@ -49,7 +49,13 @@ export interface SettledBlock {
   reason: string | undefined
 }
 
+/** Grace period of a graceful put, ms. */
+const GRACE_MS = 1_000
+
 interface Put extends Purpose {
+  graceful: boolean
+  /** End of the grace period. Infinite until `ack` is met. */
+  graceUntilMs: number
   id: number
   blocks: Map<BlockKey, BlockWrite>
   /** Blocks that have fewer receipts than `ack` asks for. */
@@ -75,13 +81,15 @@ export interface Writes {
   readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs' | 'putTimeoutMs' | 'resendAfterMs'>
   readonly puts: Map<number, Put>
   readonly transfers: Map<number, Transfer>
+  /** Nodes that missed a grace period and have not answered since. Graceful puts do not wait for them. */
+  readonly lagging: Set<PeerId>
   readonly silence: WriteTimeouts
   nextTransfer: number
 }
 
 export function createWrites(self: PeerId, config: Writes['config']): Writes {
   const silence = createWriteTimeouts(config)
-  return { self, config, puts: new Map(), transfers: new Map(), silence, nextTransfer: 1 }
+  return { self, config, puts: new Map(), transfers: new Map(), lagging: new Set(), silence, nextTransfer: 1 }
 }
 
 export interface PutRequest {
@@ -89,6 +97,10 @@ export interface PutRequest {
   ack: Ack
   /** The put writes tombstones, which need no free space, so full holders receive it too. */
   ends?: boolean
+  /** Once `ack` is met, wait up to `GRACE_MS` for the remaining replicas, then leave them to repair. */
+  graceful?: boolean
+  /** The blocks lead to free space, so full holders receive them too. */
+  reserve?: boolean
   /** `bytes`: the bytes are sent to each holder. Without them members can only claim what they have. */
   entries: readonly { key: BlockKey; replicas: number; bytes?: boolean }[]
 }
@@ -109,6 +121,9 @@ export function startPut(
     id: request.put,
     ack: request.ack,
     ends: request.ends === true,
+    reserve: request.reserve === true,
+    graceful: request.graceful === true,
+    graceUntilMs: Number.POSITIVE_INFINITY,
     blocks,
     open: new Set(blocks.keys()),
     transfers: new Set(),
@@ -133,6 +148,7 @@ export function onAnswered(
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
   noteReply(writes.silence, transfer, transfer.to === writes.self, nowMs)
+  writes.lagging.delete(transfer.to)
   const touched: BlockWrite[] = []
   for (const { key, outcome, reason } of answer.items) {
     const block = put.blocks.get(key)
@@ -169,6 +185,7 @@ export function onSendEnded(
 export function writesForget(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
   forgetWriteTimeouts(writes.silence, peer)
+  writes.lagging.delete(peer)
   return dead.flatMap((transfer) => onSendEnded(writes, holders, { transfer, reason: 'died' }, nowMs))
 }
 
@@ -190,6 +207,7 @@ export function writesTick(writes: Writes, holders: Holders, nowMs: number): Wri
   if (!wasLast && oneIsAwaited(writes)) actions.push(...standIn(writes, holders, true, nowMs))
   for (const put of [...writes.puts.values()]) {
     if (nowMs >= put.deadlineMs) actions.push(...expire(writes, holders, put))
+    else if (!put.settled && nowMs >= put.graceUntilMs) actions.push(...endGrace(writes, holders, put))
     else if (!put.settled) actions.push(...lookAgain(writes, holders, put, nowMs))
   }
   return actions
@@ -225,6 +243,15 @@ function lookAgain(writes: Writes, holders: Holders, put: Put, nowMs: number): W
   return advance(writes, holders, put, open, nowMs)
 }
 
+function awaitedPeers(writes: Writes, put: Put): PeerId[] {
+  return [...put.transfers].map((id) => (writes.transfers.get(id) as Transfer).to)
+}
+
+function endGrace(writes: Writes, holders: Holders, put: Put): WriteAction[] {
+  for (const peer of awaitedPeers(writes, put)) if (peer !== writes.self) writes.lagging.add(peer)
+  return settle(writes, holders, put, [], true)
+}
+
 function expire(writes: Writes, holders: Holders, put: Put): WriteAction[] {
   const late = [...put.transfers]
   for (const id of late) writes.transfers.delete(id)
@@ -245,8 +272,8 @@ export function writesDeadline(writes: Writes): number {
   for (const transfer of writes.transfers.values()) {
     if (!transfer.stoodIn) next = Math.min(next, silentAtMs(writes.silence, transfer, isLast))
   }
-  for (const { deadlineMs, resendAtMs, settled } of writes.puts.values()) {
-    next = Math.min(next, deadlineMs, settled ? deadlineMs : resendAtMs)
+  for (const { deadlineMs, resendAtMs, graceUntilMs, settled } of writes.puts.values()) {
+    next = Math.min(next, deadlineMs, settled ? deadlineMs : Math.min(resendAtMs, graceUntilMs))
   }
   return next
 }
@@ -297,6 +324,10 @@ function advance(
     if (next === 'done') put.open.delete(block.key)
     if (next !== 'resend' || put.resendAtMs !== Number.POSITIVE_INFINITY) continue
     put.resendAtMs = nowMs + writes.config.resendAfterMs * 2 ** put.resends
+  }
+  if (put.graceful && !put.settled && put.open.size === 0) {
+    put.graceUntilMs = Math.min(put.graceUntilMs, nowMs + GRACE_MS)
+    if (awaitedPeers(writes, put).some((peer) => !writes.lagging.has(peer))) return actions
   }
   return [...actions, ...settle(writes, holders, put, [], false)]
 }

@@ -90,6 +90,7 @@ export const usage = shapeOf<Usage>()(
     diskBytes: number,
     capacity: number,
     full: flag,
+    diskFull: z.literal(true).optional(),
     readOnly: flag
   }),
   'DiskUsage'

@@ -1,4 +1,5 @@
 /** Responses of the file gateway: a resolved path in the negotiated format. */
+
 import type { OutgoingHttpHeaders } from 'node:http'
 import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -10,6 +11,7 @@ import { type Content, isUnchanged, sendContent, sendUnchanged } from './content
 import { disposition, needsContent, SNIFFED_BYTES, typeByName, typeOfContent } from './content-type.ts'
 import { canServeAs, documentOf } from './documents.ts'
 import { typeOf } from './formats.ts'
+import { held } from './held.ts'
 import { LISTING, listing, PREVIEW, preview } from './html.ts'
 import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
@@ -112,7 +114,7 @@ function tellCar(asked: FileRequest, found: Found): Promise<void> {
   return tellMade(asked, {
     etag: `${found.cid}.${carTag(car, way)}`,
     headers: { 'content-type': carType(car), ...saved(asked, `${found.cid}.car`) },
-    read: () => carBytes(found, car, asked.getBlock)
+    read: () => held(asked.site.files, found.cid, () => carBytes(found, car, asked.getBlock))
   })
 }
 
@@ -128,7 +130,7 @@ async function tellTar(asked: FileRequest, found: Found): Promise<void> {
   return tellMade(asked, {
     etag: `${cid}.x-tar`,
     headers: { 'content-type': typeOf('tar'), ...saved(asked, `${cid}.tar`) },
-    read: () => tarOf(cid, { files: site.files, getBlock, signal })
+    read: () => held(site.files, cid, () => tarOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 
@@ -138,7 +140,7 @@ async function tellZip(asked: FileRequest, found: Found): Promise<void> {
   return tellMade(asked, {
     etag: `${cid}.zip`,
     headers: { 'content-type': typeOf('zip'), ...saved(asked, `${asked.address.path.at(-1) ?? cid}.zip`) },
-    read: () => zipOf(cid, { files: site.files, getBlock, signal })
+    read: () => held(site.files, cid, () => zipOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 

@@ -69,4 +69,9 @@ export interface Files {
   join(parts: readonly { cid: CID; size: number }[], options?: FileOptions): Promise<StoredFile>
   /** The verified bytes, in order. @throws NO_PROVIDER, BAD_DAG */
   get(cid: CID, options?: GetFileOptions): AsyncIterable<Uint8Array>
+  /**
+   * Protects the blocks below `root` from garbage collection until the returned function is called, for a day
+   * at most. `get` does this while it is being read.
+   */
+  hold?(root: CID): () => void
 }

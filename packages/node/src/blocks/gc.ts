@@ -2,6 +2,7 @@
  * What collecting needs of the disk and of other members. It takes claims without their blocks, lists
  * unclaimed blocks, and deletes them when the core says so. The store keeps their ended claims.
  */
+
 import {
   type BlockKey,
   type CoreAction,
@@ -18,6 +19,7 @@ import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
+import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './reads.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
@@ -120,7 +122,12 @@ export async function listTombstoned(shell: Shell, action: ActionOf<'list-ended'
 }
 
 export async function collect(shell: Shell, { copies }: ActionOf<'collect'>): Promise<void> {
-  await attempt(shell, "what was removed can't be deleted", () => shell.store.collect(copies))
+  const held = await heldByDownloads(
+    shell,
+    copies.map(({ key }) => key)
+  )
+  const unused = copies.filter(({ key }) => !held.has(key))
+  await attempt(shell, 'cannot delete unclaimed blocks', () => shell.store.collect(unused))
   shell.dispatch({ type: 'collected', keys: copies.map(({ key }) => key) })
   shell.changed()
 }

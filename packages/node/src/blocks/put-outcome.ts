@@ -54,11 +54,13 @@ function tooFew(shell: Shell, failed: readonly SettledBlock[], cidOf: (key: Bloc
   const [first] = failed as [SettledBlock]
   if (failed.every(({ reason }) => reason?.includes(FULL_MARK))) {
     const why = said(shell, first.reason).replace(FULL_MARK, '')
+    const isDiskFull = shell.store.usage().diskFull === true && !why.includes('disk')
+    const disk = isDiskFull ? `; the disk of ${shell.nameOf(shell.id)} is full` : ''
     const hours = Math.max(1, Math.round(shell.core.config.uploadIdleFullMs / HOUR_MS))
-    return new CairnError('FULL', `there is no room for all of it: ${why}`, {
+    return new CairnError('FULL', `there is no room for all of it: ${why}${disk}`, {
       hint:
-        'add a member, or give one more capacity, and put it again: it goes on from there. ' +
-        `Without that, what came in part is let go after ${hours === 1 ? 'an hour' : `${hours} hours`}`
+        'delete data, free disk space, add a node or raise its capacity, then put again to resume. ' +
+        `Otherwise the partial upload is removed after ${hours === 1 ? 'an hour' : `${hours} hours`}`
     })
   }
   const named = failed

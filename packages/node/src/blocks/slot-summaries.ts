@@ -27,6 +27,9 @@ const PIECE = 1_024
 /** How often to look again, ms: blocks may have been deleted, or a read may have failed. */
 const LOOK_AGAIN_MS = 5_000
 
+/** For this long after the store was last full, garbage is collected without a grace period, ms. */
+const URGENT_GC_MS = 120_000
+
 export interface Summaries {
   changed(): void
   /** Somebody asks how safe the data is. A long put that has just ended is told as soon as a short one. */
@@ -81,6 +84,7 @@ export function startSummaries(
   let stopped = false
   let state = stateOf(store.usage())
   let isShort = false
+  let urgentUntilMs = Number.NEGATIVE_INFINITY
   const roots = new Map<PeerId, string>()
 
   const look = (): void => {
@@ -91,10 +95,13 @@ export function startSummaries(
     }
     const before = state
     state = stateOf(usage)
+    if (state === 'full') urgentUntilMs = nowMs() + URGENT_GC_MS
+    if (nowMs() < urgentUntilMs && store.endedTotal().blocks > 0) dispatch({ type: 'collect-now' })
     if (state === before) return
     if (state === 'room' || before === 'room')
       dispatch({ type: 'describe', facts: { full: state !== 'room' } })
     log(...SAID[state])
+    if (usage.diskFull) log('warn', 'the disk is full before the capacity is reached: free disk space')
   }
   const read = async (): Promise<void> => {
     dirty = false

@@ -2,17 +2,19 @@
  * Stores blocks that others push, that repair brings, or that are put here. Says of each block whether it is
  * held, and so durable, or why not.
  */
+
 import { type BlockKey, FULL_MARK, isDeleting } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
+import { withReserve } from './delete-reserve.ts'
 
 /** Stores entries, one for each key, and says in their order what became of each, once it is durable. */
 export async function storeEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
   const absent = new Set<BlockKey>()
   try {
-    if (entries.length > 0) await shell.store.put(entries, absent)
+    if (entries.length > 0) await shell.store.put(withReserve(shell, entries), absent)
     return { items: entries.map(({ key }) => ({ key, outcome: absent.has(key) ? 'absent' : 'held' })) }
   } catch (error) {
     const { code, message } = asCairnError(error)

@@ -29,6 +29,7 @@ import { openUploadJournal } from '../home/upload-journal.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
+import { announceReserved } from './delete-reserve.ts'
 import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { keepEntries } from './storing.ts'
@@ -47,6 +48,8 @@ interface Put {
   bytes: number
   /** Its claims end. Nobody relies on that, so what members say of it needs no proof. */
   ends: boolean
+  /** Holders store its blocks in the space reserved for deletes. */
+  reserve: boolean
   resolve(blocks: SettledBlock[]): void
   reject(error: unknown): void
   settled: boolean
@@ -156,7 +159,7 @@ export function replicasOf(
 async function putBlocks(state: State, asked: Asked, options: Options): Promise<Outcome> {
   const shell = state.shell()
   const { upload, blocks, keys } = asked
-  const { signal, ack = 'all' } = options
+  const { signal, ack = 'all', graceful = false, reserve = false } = options
   const replicas = replicasOf(shell, asked, options)
   const claim = options.claim ?? (await ownClaim(state, upload, { keys, replicas }))
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
@@ -172,7 +175,7 @@ async function putBlocks(state: State, asked: Asked, options: Options): Promise<
     const entries = [...put.entries.values()].map(({ key, bytes }) => {
       return { key, replicas, bytes: bytes !== undefined }
     })
-    shell.dispatch({ type: 'put', put: id, ack, ends: !claim.live, entries })
+    shell.dispatch({ type: 'put', put: id, ack, ends: !claim.live, graceful, reserve, entries })
     const outcome = outcomeOf(shell, await settled, { ...put, replicas })
     return put.receipts === undefined ? outcome : { ...outcome, receipts: [...put.receipts] }
   } finally {
@@ -190,12 +193,13 @@ async function ownClaim(
   return { ...claimOf(shell(), idOf(shell(), upload, begun)), sequence: UPLOAD_LIVE, live: true }
 }
 
-function beginPut(state: State, entries: Put['entries'], { receipts, onReleased, claim }: Options) {
+function beginPut(state: State, entries: Put['entries'], { receipts, onReleased, claim, reserve }: Options) {
   const { promise: settled, resolve, reject } = Promise.withResolvers<SettledBlock[]>()
   const put: Put = {
     entries,
     bytes: bytesOf(entries),
     ends: claim?.live === false,
+    reserve: reserve === true,
     resolve,
     reject,
     settled: false,
@@ -215,8 +219,9 @@ function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: P
   const { transfer, to, keys } = action
   put.users++
   const entries = keys.map((key) => put.entries.get(key) as Sent)
-  const sending =
+  const start = () =>
     to === shell.id ? shell.during(keepOwn(shell, entries, put)) : sendTo(shell, action, entries, put)
+  const sending = put.reserve ? announceReserved(shell, to, keys).then(start) : start()
   const ended = (): void => {
     put.users--
     release(put)

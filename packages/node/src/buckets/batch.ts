@@ -1,75 +1,73 @@
 /**
- * A batch: changes of several callers of one node. One vote makes it, or it is not made at all. The name's
- * metadata notes the latest batches that were made. So a node that never heard what became of its batch can
- * have it made again, by whoever orders the changes now, and it is only made if it was not made before.
+ * Batch: the writes of several callers on one node, committed atomically. Its outcome is stored as bits in
+ * the bucket's deduplication table, so a batch that is sent again gets its original answer.
  */
-import { randomBytes } from 'node:crypto'
-import { CairnError } from '@cairn/core'
+import { type BatchStamp, CairnError, fromRefName, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 
-export interface Batch {
-  /** Eight random letters. */
-  readonly id: string
-  /** For each caller, the changes that must be made together. */
+export interface Batch extends BatchStamp {
+  /** Another copy may be in flight, so the batch is recorded even if it changes nothing. */
+  readonly resent: boolean
+  /** For each caller, the changes that are applied together. */
   readonly callers: readonly (readonly Change[])[]
 }
 
-/** For each caller, in order, why its changes were not made. Undefined if they were. */
+/** For each caller, in order, why its changes were refused. Undefined if they were applied. */
 export type Outcome = readonly (CairnError | undefined)[]
 
-/** How many callers of one batch may be refused. The note of a batch has a bit for each. */
-export const CONDITIONAL_CALLERS_MAX = 50
-const ID_BYTES = 6
-/** The key of the notes in a name's metadata. */
-export const NOTES = 'changes'
-/**
- * The most bytes of a value in a name's metadata. It has room for 50 batches, which is more than are made
- * while a member is found dead.
- */
-const NOTES_BYTES_MAX = 512
+/** `expired`: the batch's base is too old, and no copy that went this way was applied. */
+export type Reply =
+  | { type: 'committed'; outcome: Outcome; version: RefVersion }
+  | { type: 'expired' }
+  | { type: 'failed'; error: CairnError }
 
-export function newBatch(callers: Batch['callers']): Batch {
-  return { id: randomBytes(ID_BYTES).toString('base64url'), callers }
-}
+/** Conditional callers per batch. Each takes one bit in the deduplication table. */
+export const CONDITIONAL_CALLERS_MAX = 50
 
 export function isConditional(changes: readonly Change[]): boolean {
   return changes.some(({ ifMatch, ifNoneMatch }) => ifMatch !== undefined || ifNoneMatch !== undefined)
 }
 
-/** What became of the batch, if it is among the latest that were made. */
-export function madeBefore(notes: string | undefined, { id, callers }: Batch): Outcome | undefined {
-  const note = (notes ?? '').split(' ').find((one) => one.startsWith(id))
-  if (note === undefined) return undefined
-  const refused = BigInt(`0x${note.slice(id.length) || '0'}`)
-  let bit = 0n
-  return callers.map((changes) => {
-    if (!isConditional(changes)) return undefined
-    return ((refused >> bit++) & 1n) === 1n ? refusedBefore() : undefined
-  })
+export function isRemoval(changes: readonly Change[]): boolean {
+  return changes.every(({ object }) => object === undefined)
 }
 
-/** The notes with those of batches that are made now. The oldest are dropped. */
-export function notesWith(
-  notes: string | undefined,
-  made: readonly { batch: Batch; outcome: Outcome }[]
-): string {
-  const all = [...made.map(noteOf), ...(notes ?? '').split(' ')].join(' ').trim()
-  return all.length <= NOTES_BYTES_MAX ? all : all.slice(0, all.lastIndexOf(' ', NOTES_BYTES_MAX))
-}
-
-function noteOf({ batch: { id, callers }, outcome }: { batch: Batch; outcome: Outcome }): string {
-  let refused = 0n
-  let bit = 0n
+/** Bit 0: the cluster was full, so only removals were applied. Then one bit per conditional caller. */
+export function outcomeBits({ callers }: Batch, outcome: Outcome): bigint {
+  let bits = outcome.some((error) => error?.code === 'FULL') ? 1n : 0n
+  let bit = 1n
   for (const [i, changes] of callers.entries()) {
     if (!isConditional(changes)) continue
-    if (outcome[i] !== undefined) refused |= 1n << bit
+    if (outcome[i] !== undefined) bits |= 1n << bit
     bit++
   }
-  return refused === 0n ? id : id + refused.toString(16)
+  return bits
 }
 
-function refusedBefore(): CairnError {
-  return new CairnError('PRECONDITION_FAILED', 'it was not changed: the object is not what was expected', {
-    hint: 'read it again, and change what it is now'
+export function outcomeFromBits({ callers }: Batch, bits: bigint): Outcome {
+  let bit = 1n
+  return callers.map((changes) => {
+    const isRefused = isConditional(changes) && ((bits >> bit++) & 1n) === 1n
+    if ((bits & 1n) === 1n && !isRemoval(changes)) {
+      return new CairnError('FULL', 'the object was not stored: the cluster is full', {
+        hint: 'delete objects, or add capacity'
+      })
+    }
+    if (!isRefused) return undefined
+    return new CairnError('PRECONDITION_FAILED', 'the object was not changed: the precondition failed', {
+      hint: 'read the object again and retry'
+    })
   })
+}
+
+/** A copy of the batch may have been applied, so a definite refusal becomes "outcome unknown". */
+export function inDoubt(name: string, reply: Reply): Reply {
+  if (reply.type === 'committed') return reply
+  const cause = reply.type === 'failed' ? reply.error : undefined
+  // The sender handles WRONG_SECRET by committing the batch itself.
+  if (cause?.code === 'TOO_FEW_REPLICAS' || cause?.code === 'WRONG_SECRET') return reply
+  const why = cause?.message ?? 'its confirmation was lost'
+  const message = `the outcome of the write to ${fromRefName(name)} is unknown: ${why}`
+  const hint = 'read the object to see whether the write took effect'
+  return { type: 'failed', error: new CairnError('TOO_FEW_REPLICAS', message, { hint, cause }) }
 }

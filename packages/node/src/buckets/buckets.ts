@@ -3,10 +3,17 @@
  * to is read anew for each call, as a majority of its voters has it. `leader.ts` says who makes changes.
  */
 import { type Block, emptyBucket, emptySealedBucket, getObject, pageOf } from '@cairn/blocks'
-import { BUCKET_CREATED, CairnError, fromRefName, toRefName } from '@cairn/core'
+import {
+  BUCKET_CREATED,
+  CairnError,
+  DEDUP_KEY,
+  fromRefName,
+  readDedup,
+  toRefName,
+  writeDedup
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, NodeBuckets } from '../api/buckets.ts'
-import type { Files } from '../api/files.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
@@ -17,18 +24,12 @@ import { createFlattener } from './flatten.ts'
 import { createBucketLeader } from './leader.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
 
-/** For how long it is remembered whether a bucket is encrypted, ms. Another of the same name may be made. */
-const KIND_MS = 10_000
-/** For how many buckets that is remembered. */
-const KINDS_MAX = 1_000
-
 export function createBuckets(shell: Shell): NodeBuckets {
   const { refs, claimer } = shell
   const contents = createBucketTrees(shell)
   const votes: Committer = createCommitter(shell, contents, (name) => folding.due(name))
   const folding = createFlattener(shell, contents, votes)
   const orders = createBucketLeader(shell, votes)
-  const kinds = new Map<string, { files: Files | undefined; untilMs: number }>()
 
   return {
     async list() {
@@ -40,7 +41,8 @@ export function createBuckets(shell: Shell): NodeBuckets {
       if (found?.root !== undefined) return false
       const { root, blocks: nodes } = await newBucket(shell, encrypt)
       const to = { root, before: root, nodes }
-      const metadata = { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id }
+      const dedup = writeDedup(readDedup(undefined, found ?? { epoch: 0, sequence: 0 }))
+      const metadata = { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id, [DEDUP_KEY]: dedup }
       try {
         // What is removed is to free its room, also when nothing else changes after it.
         await votes.point(name, to, { ifSequence: found?.sequence ?? 0, metadata, keep: 0 })
@@ -51,18 +53,10 @@ export function createBuckets(shell: Shell): NodeBuckets {
       }
     },
     async encrypted(typed) {
-      const name = toRefName(typed)
-      const known = kinds.get(name)
-      if (known !== undefined && performance.now() < known.untilMs) return known.files
-      const ref = await votes.known(name).catch((error: unknown) => {
-        if (!CairnError.is(error, 'NOT_FOUND')) throw error
-      })
-      if (ref === undefined) return undefined
-      const secret = await contents.secretOf(ref)
-      const files = secret && createFiles(shell, secret)
-      if (kinds.size >= KINDS_MAX) kinds.clear()
-      kinds.set(name, { files, untilMs: performance.now() + KIND_MS })
-      return files
+      // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
+      const ref = await votes.look(toRefName(typed))
+      const secret = ref?.root && (await contents.secretOf({ ...ref, root: ref.root }))
+      return secret && createFiles(shell, secret)
     },
     async remove(typed) {
       const name = toRefName(typed)

@@ -1,10 +1,13 @@
-/** A bucket that a client has changed itself, since it is encrypted: its name is pointed to the new root. */
+/** Commit of an encrypted bucket's tree that a client built: compare-and-swap on the root. */
 import { type Block, cidOf, readNode } from '@cairn/blocks'
 import { BUCKET_CREATED, CairnError, fromRefName } from '@cairn/core'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { Shell } from '../shell/shell.ts'
-import { madeBefore, NOTES, notesWith } from './batch.ts'
 import { blocksOf, type Committer } from './committer.ts'
+
+/** Metadata key with the ids of the latest client commits, newest first, and its size limit. */
+const COMMIT_IDS = 'changes'
+const COMMIT_IDS_BYTES_MAX = 512
 
 export async function replaceBucket(
   shell: Shell,
@@ -16,8 +19,8 @@ export async function replaceBucket(
   if (!blocks.some(({ cid }) => cid.equals(root))) throw notOfBucket(`${root} did not come with them`)
   const found = await votes.look(name)
   const there = found?.root === undefined ? undefined : found
-  const batch = { id, callers: [] }
-  if (madeBefore(there?.metadata[NOTES], batch) !== undefined) return
+  const ids = there?.metadata[COMMIT_IDS] ?? ''
+  if (ids.split(' ').includes(id)) return
   if (`${there?.root}` !== `${before}`) {
     throw new CairnError('REF_STALE', `${fromRefName(name)} was changed meanwhile`, {
       hint: 'read it again, and change what it is now'
@@ -25,11 +28,17 @@ export async function replaceBucket(
   }
   const about = there?.metadata ?? { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id }
   const to = { root, before: before ?? root, nodes: blocks, files: await blocksOf(shell, filesAt(files)) }
-  await votes.point(name, to, {
+  const all = `${id} ${ids} `
+  const latest = all.slice(0, all.lastIndexOf(' ', COMMIT_IDS_BYTES_MAX)).trim()
+  const asked = {
     ifSequence: found?.sequence ?? 0,
-    metadata: { ...about, [NOTES]: notesWith(about[NOTES], [{ batch, outcome: [] }]) },
-    // As of any bucket: what is removed is to free its room.
+    metadata: { ...about, [COMMIT_IDS]: latest },
+    // Buckets retain no earlier versions, so that deleting frees space.
     ...(there === undefined ? { keep: 0 } : {})
+  }
+  await votes.point(name, to, asked).catch((error: unknown) => {
+    if (!CairnError.is(error, 'FULL') || there === undefined || files.length > 0) throw error
+    return votes.point(name, { ...to, reserve: true }, asked) // a commit without files only deletes
   })
 }
 

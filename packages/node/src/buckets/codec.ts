@@ -1,4 +1,4 @@
-/** A batch and its outcome as members send them to each other. */
+/** Wire format of a forwarded batch and its reply. */
 import { checkKey, cidOf, decodeFacts, encodeFacts, FACTS_BYTES_MAX, keptAs, parseCid } from '@cairn/blocks'
 import {
   bytes,
@@ -16,7 +16,7 @@ import {
 } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import { CARRIED_BYTES_MAX } from '../api/files.ts'
-import type { Batch, Outcome } from './batch.ts'
+import type { Batch, Reply } from './batch.ts'
 
 const KEY_BYTES_MAX = 2_048
 const CID_CHARS_MAX = 160
@@ -33,9 +33,14 @@ const changeCodec = struct({
   object: optional(struct({ cid: text(CID_CHARS_MAX), size: varint, facts: bytes(FACTS_BYTES_MAX) })),
   bytes: optional(bytes(CARRIED_BYTES_MAX))
 })
+const versionCodec = struct({ epoch: varint, sequence: varint })
 const batchCodec = struct({
   name: text(REF_NAME_BYTES_MAX),
-  id: text(16),
+  session: text(16),
+  serial: varint,
+  base: versionCodec,
+  resent: varint,
+  relay: varint,
   callers: list(list(changeCodec, CHANGES_MAX), CHANGES_MAX)
 })
 const errorCodec = struct({
@@ -43,14 +48,17 @@ const errorCodec = struct({
   message: text(MESSAGE_BYTES_MAX),
   hint: optional(text(MESSAGE_BYTES_MAX))
 })
-/** Without an outcome the whole batch failed. */
-const outcomeCodec = struct({
+/** With neither `failed` nor `version`, the batch has expired. */
+const replyCodec = struct({
   failed: optional(errorCodec),
+  version: optional(versionCodec),
   refused: list(optional(errorCodec), CHANGES_MAX)
 })
 
-export function encodeBatch(name: string, { id, callers }: Batch): Uint8Array {
-  return encode(batchCodec, { name, id, callers: callers.map((changes) => changes.map(changeMessage)) })
+/** @param relay the receiver passes the batch on to the leader */
+export function encodeBatch(name: string, batch: Batch, relay: boolean): Uint8Array {
+  const callers = batch.callers.map((changes) => changes.map(changeMessage))
+  return encode(batchCodec, { ...batch, name, callers, resent: Number(batch.resent), relay: Number(relay) })
 }
 
 function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: carried }: Change) {
@@ -85,11 +93,11 @@ export function checkChanges(changes: readonly Change[]): void {
 }
 
 /** @throws CairnError BAD_MESSAGE, BAD_CID, BAD_DAG, BAD_NAME */
-export function decodeBatch(message: Uint8Array): { name: string; batch: Batch } {
-  const { name, id, callers } = decode(batchCodec, message)
-  const batch = { id, callers: callers.map((changes) => changes.map(changeOf)) }
+export function decodeBatch(message: Uint8Array): { name: string; batch: Batch; relay: boolean } {
+  const { name, callers, resent, relay, ...stamp } = decode(batchCodec, message)
+  const batch = { ...stamp, resent: resent > 0, callers: callers.map((changes) => changes.map(changeOf)) }
   for (const changes of batch.callers) checkChanges(changes)
-  return { name, batch }
+  return { name, batch, relay: relay > 0 }
 }
 
 function changeOf({
@@ -108,10 +116,13 @@ function changeOf({
   }
 }
 
-export function encodeOutcome(outcome: Outcome | CairnError): Uint8Array {
-  if (CairnError.is(outcome)) return encode(outcomeCodec, { failed: errorMessage(outcome), refused: [] })
-  const refused = (outcome as Outcome).map((error) => error && errorMessage(error))
-  return encode(outcomeCodec, { failed: undefined, refused })
+export function encodeReply(reply: Reply): Uint8Array {
+  const committed = reply.type === 'committed' ? reply : undefined
+  return encode(replyCodec, {
+    failed: reply.type === 'failed' ? errorMessage(reply.error) : undefined,
+    version: committed?.version,
+    refused: committed?.outcome.map((error) => error && errorMessage(error)) ?? []
+  })
 }
 
 function errorMessage({ code, message, hint }: CairnError) {
@@ -122,11 +133,12 @@ function errorMessage({ code, message, hint }: CairnError) {
   }
 }
 
-/** @throws what failed there; CairnError BAD_MESSAGE */
-export function decodeOutcome(answer: Uint8Array): Outcome {
-  const { failed, refused } = decode(outcomeCodec, answer)
-  if (failed !== undefined) throw errorOf(failed)
-  return refused.map((error) => error && errorOf(error))
+/** @throws CairnError BAD_MESSAGE */
+export function decodeReply(answer: Uint8Array): Reply {
+  const { failed, version, refused } = decode(replyCodec, answer)
+  if (failed !== undefined) return { type: 'failed', error: errorOf(failed) }
+  if (version === undefined) return { type: 'expired' }
+  return { type: 'committed', version, outcome: refused.map((error) => error && errorOf(error)) }
 }
 
 function errorOf({ hint, ...about }: Decoded<typeof errorCodec>): CairnError {

@@ -1,19 +1,28 @@
 /**
- * Puts batches to the vote, all that wait for a bucket together. Whoever loses a vote applies its batches to
- * what won: so they are made one after the other, whoever orders them, and also while two members do.
+ * Group commit for buckets: applies all waiting batches to the latest tree and swaps the ref by
+ * compare-and-swap. After a conflict it applies them to the winner's tree, so concurrent leaders are safe.
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Block, getObject, keptAs, settle } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import {
+  batchStatus,
+  CairnError,
+  DEDUP_KEY,
+  fromRefName,
+  readDedup,
+  recordBatch,
+  writeDedup
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { coalesce } from '../base/coalesce.ts'
+import { asCairnError } from '../base/errors.ts'
 import { blocksBelow } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
-import { type Batch, madeBefore, NOTES, notesWith, type Outcome } from './batch.ts'
+import { type Batch, inDoubt, isRemoval, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
 /**
@@ -29,15 +38,24 @@ const LOOKS_MAX = 5
 const LOOK_APART_MS = 5
 /** For how many names it is remembered what the last vote left, at some 2 KiB each. */
 const LAST_MAX = 1_000
-/** After how many lost votes a batch is given up. */
-const TRIES_MAX = 20
-/** How many tries may end because no majority can be reached. */
-const OPEN_TRIES_MAX = 3
-/**
- * After a lost vote, a random wait of up to this long for each that was lost, ms. Else the same members meet
- * again.
- */
-const APART_MS = 20
+/** Time after which a commit stops retrying conflicts, or waiting for reserved space, ms. */
+const RETRY_MS_MAX = 30_000
+/** Attempts that may fail for lack of a quorum. */
+const NO_QUORUM_TRIES_MAX = 3
+/** Upper bound of the random backoff per conflict so far, and its cap, ms. */
+const BACKOFF_MS = 20
+const BACKOFF_MS_MAX = 200
+/** Pause while garbage collection refills the space reserved for deletes, ms. */
+const RESERVE_WAIT_MS = 1_000
+
+/** State of one commit across its attempts. */
+interface Round {
+  readonly batches: readonly Batch[]
+  /** Batches in a failed proposal, which another node may still have completed. */
+  readonly proposed: Set<Batch>
+  /** Set once the cluster is found full. From then on only removals are applied, using reserved space. */
+  full: CairnError | undefined
+}
 
 export interface NewRoot {
   readonly root: CID
@@ -45,6 +63,8 @@ export interface NewRoot {
   readonly nodes: readonly Block[]
   /** Blocks of files, with their bytes where they are stored nowhere yet. */
   readonly files?: readonly Pending[]
+  /** The update frees space, so full nodes accept its blocks. */
+  readonly reserve?: boolean
 }
 
 export interface Committer {
@@ -56,8 +76,8 @@ export interface Committer {
   known(name: string): Promise<BucketRef>
   /** Points the name to a new root. What that has beyond the one before is stored and claimed with it. */
   point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
-  /** The outcome of each batch. @throws what `latest` does; then nothing, or all of it, may have been made */
-  make(name: string, batches: readonly Batch[]): Promise<Outcome[]>
+  /** Commits the batches, and returns a reply for each. */
+  commit(name: string, batches: readonly Batch[]): Promise<Reply[]>
 }
 
 /** @param overBase is told of names whose bucket lies over a directory, after each change */
@@ -86,70 +106,111 @@ export function createCommitter(
     known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
     point: (name, { nodes, files = [], ...roots }, asked) => {
       const made = nodes.map((block) => ({ ...block, verified: true as const }))
-      // What a client was told to be stored has all of its copies: here as where files are stored first.
-      const ack = files.some(({ bytes }) => bytes !== undefined) ? ('all' as const) : undefined
-      const added = { ...roots, blocks: [...made, ...files], ack }
+      const added = {
+        ...roots,
+        blocks: [...made, ...files],
+        ack: 'quorum' as const,
+        graceful: files.some(({ bytes }) => bytes !== undefined)
+      }
       return refs.set(name, { ...asked, root: roots.root, settle: true }, claimer, { added })
     },
-    async make(name, batches) {
-      for (let tries = 1; ; tries++) {
-        const known = last.get(name)
-        last.delete(name)
-        const ref = known ?? (await votes.latest(name))
-        try {
-          const { outcomes, after } = await tryOnce(ref, batches)
-          if (after === undefined && known !== undefined) continue // it may be long past
-          if (after !== undefined) last.set(name, after)
-          if (last.size > LAST_MAX) last.delete(last.keys().next().value as string)
-          return outcomes
-        } catch (error) {
-          // A vote whose end is not known may have been won: then the name's notes tell.
-          const isOpen = CairnError.is(error, 'TOO_FEW_REPLICAS') && tries <= OPEN_TRIES_MAX
-          if (!(isOpen || wasLost(error)) || tries >= TRIES_MAX) throw error
-          await wait(randomInt(APART_MS * tries))
+    async commit(name, batches) {
+      const round: Round = { batches, proposed: new Set(), full: undefined }
+      const replies = await compareAndSwap(name, round).catch((cause: unknown) =>
+        batches.map((): Reply => ({ type: 'failed', error: asCairnError(cause) }))
+      )
+      return replies.map((reply, i) =>
+        round.proposed.has(batches[i] as Batch) ? inDoubt(name, reply) : reply
+      )
+    }
+  }
+
+  const compareAndSwap = async (name: string, round: Round): Promise<Reply[]> => {
+    const untilMs = performance.now() + RETRY_MS_MAX
+    for (let tries = 1, noQuorum = 0; ; tries++) {
+      const cached = last.get(name)
+      last.delete(name)
+      const ref = cached ?? (await votes.latest(name))
+      try {
+        const { replies, after } = await tryOnce(ref, round)
+        if (after !== undefined) last.set(name, after)
+        if (last.size > LAST_MAX) last.delete(last.keys().next().value as string)
+        // Only a successful swap proves that a cached version was current.
+        if (replies !== undefined && (after !== undefined || cached === undefined)) return replies
+      } catch (error) {
+        if (performance.now() >= untilMs) throw error
+        if (CairnError.is(error, 'FULL')) {
+          if (!round.batches.some(({ callers }) => callers.some(isRemoval))) throw error
+          if (round.full !== undefined) await wait(RESERVE_WAIT_MS)
+          round.full = asCairnError(error)
+          continue
         }
+        const isOpen = CairnError.is(error, 'TOO_FEW_REPLICAS')
+        if (isOpen ? ++noQuorum > NO_QUORUM_TRIES_MAX : !wasLost(error) && cached === undefined) throw error
+        await wait(randomInt(Math.min(BACKOFF_MS_MAX, BACKOFF_MS * tries)))
       }
     }
   }
 
-  /** @returns the name's new record, if the batches changed it */
+  /** Returns the new version if the ref was swapped, and no replies if another attempt must follow. */
   const tryOnce = async (
     ref: BucketRef,
-    batches: readonly Batch[]
-  ): Promise<{ outcomes: Outcome[]; after: BucketRef | undefined }> => {
+    { batches, proposed, full }: Round
+  ): Promise<{ replies?: Reply[]; after?: BucketRef }> => {
     const { name, metadata, sequence: ifSequence } = ref
-    const before = batches.map((batch) => madeBefore(metadata[NOTES], batch))
-    const open = batches.filter((_, i) => before[i] === undefined)
+    const before = readDedup(metadata[DEDUP_KEY], ref)
+    // Recording each batch at once catches copies and superseded batches within this round.
+    let table = before
+    const open = batches.filter((batch) => {
+      if (batchStatus(table, batch).type !== 'new') return false
+      table = recordBatch(table, batch, 0n)
+      return true
+    })
     const opened = await contents.open(ref)
     const { root, getBlock } = opened
     const callers = open.flatMap((batch) => batch.callers)
-    const { changes, refused } = await settle(callers, (key) => getObject(root, key, getBlock))
-    let done = 0
-    const made = open.map((batch) => {
-      const outcome = refused.slice(done, done + batch.callers.length)
-      done += batch.callers.length
-      return { batch, outcome }
-    })
-    const outcomes = batches.map((batch, i) => {
-      return before[i] ?? (made.find((one) => one.batch === batch)?.outcome as Outcome)
-    })
+    const refusedFull = callers.map((changes) => (isRemoval(changes) ? undefined : full))
+    const admitted = callers.map((changes, i) => (refusedFull[i] === undefined ? changes : []))
+    const { changes, refused } = await settle(admitted, (key) => getObject(root, key, getBlock))
+    const errors = refused.map((error, i) => refusedFull[i] ?? error)
+    const outcomes = new Map(open.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
+    for (const [batch, outcome] of outcomes) table = recordBatch(table, batch, outcomeBits(batch, outcome))
+    const repliesAt = ({ epoch, sequence }: BucketRef): Reply[] =>
+      batches.map((batch) => {
+        const status = batchStatus(table, batch)
+        const outcome =
+          outcomes.get(batch) ??
+          (status.type === 'committed' ? outcomeFromBits(batch, status.outcome) : undefined)
+        return outcome ? { type: 'committed', outcome, version: { epoch, sequence } } : { type: 'expired' }
+      })
+    const swap = async (to: NewRoot, dedup: string): Promise<BucketRef> => {
+      const asked = { ifSequence, metadata: { ...metadata, [DEDUP_KEY]: dedup } }
+      return { ...(await votes.point(name, to, asked)), root: to.root }
+    }
     const changed = await contents.change(opened, changes)
-    if (changed.root.equals(root)) return { outcomes, after: undefined }
+    const isSame = changed.root.equals(root)
+    // A re-sent batch that changes nothing is still recorded: a delayed copy could otherwise apply later.
+    const hasCopies = batches.some(({ resent }) => resent) && open.length > 0
+    if (isSame && !hasCopies) return { replies: repliesAt(ref) }
+    const unchanged = { root: ref.root, before: ref.root, nodes: [] }
+    // Without a table, a conflict in the first commit would leave its outcome unknown.
+    if (metadata[DEDUP_KEY] === undefined) return { after: await swap(unchanged, writeDedup(before)) }
+    const stored = changes.flatMap(({ object, bytes }) => (object ? { cid: keptAs(object.cid), bytes } : []))
+    const files = isSame ? [] : await blocksOf(shell, stored)
     const to = {
       root: changed.root,
       before: ref.root,
       nodes: changed.blocks,
-      files: await blocksOf(
-        shell,
-        changes.flatMap(({ object, bytes }) => (object ? { cid: keptAs(object.cid), bytes } : []))
-      )
+      files,
+      reserve: full !== undefined
     }
-    const after = await votes.point(name, to, {
-      ifSequence,
-      metadata: { ...metadata, [NOTES]: notesWith(metadata[NOTES], made) }
+    const after = await swap(isSame ? unchanged : to, writeDedup(table)).catch((error: unknown) => {
+      // FULL comes from storing the blocks, which precedes the proposal.
+      if (!CairnError.is(error, 'FULL')) for (const batch of open) proposed.add(batch)
+      throw error
     })
     if (opened.isOverBase) overBase(name)
-    return { outcomes, after: { ...after, root: changed.root } }
+    return { replies: repliesAt(after), after }
   }
   return votes
 }

@@ -72,7 +72,7 @@ export async function flattenBucket(
     const { root, getBlock } = await contents.open(ref)
     const folded = await withoutBase(root, tree, getBlock)
     if (folded === undefined) break // something else was put under the name
-    const to = { root: folded.root, before: ref.root, nodes: folded.blocks }
+    const to = { root: folded.root, before: ref.root, nodes: folded.blocks, reserve: true }
     try {
       await votes.point(name, to, { ifSequence: ref.sequence, metadata: ref.metadata })
       break

@@ -1,74 +1,105 @@
 /**
- * Who makes a bucket's changes: the first living holder of its name's slot. The others hand it their batches,
- * so that changes from everywhere share votes, and few votes are lost. If that one can't be reached, or never
- * answers, the next holder makes them, and not each member its own: while a voter is dead, two members that
- * order changes split the votes that are left. What is put into an encrypted bucket is made here, since no
- * other member is told how to read it.
+ * Bucket leader: the first online holder of the ref's slot. Other nodes forward their batches to it, through
+ * a relay if they cannot reach it. This only reduces contention; safety comes from compare-and-swap on the
+ * ref and from the deduplication table. Encrypted objects are committed locally, where the key is.
  */
+import { randomBytes } from 'node:crypto'
 import { cidOf, isEncrypted, isInlined } from '@cairn/blocks'
-import { CairnError, livingSlotCarriers, type PeerId, refId } from '@cairn/core'
+import {
+  CairnError,
+  createLru,
+  fromRefName,
+  livingSlotCarriers,
+  type PeerId,
+  type RefVersion,
+  refId
+} from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
-import { QUESTION_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type Batch, newBatch, type Outcome } from './batch.ts'
-import { checkChanges, decodeBatch, decodeOutcome, encodeBatch, encodeOutcome } from './codec.ts'
+import { type Batch, inDoubt, type Outcome, type Reply } from './batch.ts'
+import { checkChanges, decodeBatch, decodeReply, encodeBatch, encodeReply } from './codec.ts'
 import type { Committer } from './committer.ts'
+import { createForwarder, FORWARD_BYTES_MAX } from './forwarding.ts'
 import { type BatchQueue, batchQueue, type ChangeQueue, changeQueue } from './queue.ts'
 
-/** The subject of members' questions about this. */
-const SUBJECT = 'changes of a bucket'
+const SESSION_BYTES = 6
+/** Buckets whose latest version is cached, for stamping batches. */
+const VERSIONS_MAX = 1_000
+/** How often a batch that was certainly not applied gets a newer base. */
+const STAMPS_MAX = 3
 
 export interface BucketLeader {
-  /** Resolves once the changes are made. @throws PRECONDITION_FAILED, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
+  /** Resolves once committed. @throws PRECONDITION_FAILED, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
   change(name: string, changes: readonly Change[]): Promise<void>
 }
 
-export function createBucketLeader(shell: Shell, votes: Committer): BucketLeader {
-  const { claimer, core, transport, crypto } = shell
-  const handing = new Map<string, ChangeQueue>()
-  const making = new Map<string, BatchQueue>()
+export function createBucketLeader(shell: Shell, committer: Committer): BucketLeader {
+  const { claimer, core, crypto } = shell
+  const outgoing = new Map<string, ChangeQueue>()
+  const incoming = new Map<string, BatchQueue>()
+  const versions = createLru<string, RefVersion>({ max: VERSIONS_MAX })
+  const session = randomBytes(SESSION_BYTES).toString('base64url')
+  let serial = 0
 
-  /** The first holder that was not tried in vain. Undefined if that is this node. */
-  const ordererOf = (name: string, silent: ReadonlySet<PeerId>): PeerId | undefined => {
+  const commitHere = (name: string, batch: Batch): Promise<Reply> =>
+    queueOf(incoming, name, () => batchQueue((batches) => committer.commit(name, batches))).add(batch)
+
+  /** The node to send to next. Undefined if this node should commit. */
+  const route = (name: string, tried: ReadonlySet<PeerId>, mayRelay: boolean) => {
     const id = refId({ owner: claimer.id, name }, crypto.sha256)
-    const first = livingSlotCarriers(core.refs.table, core.holders, id).find((peer) => !silent.has(peer))
-    return first === shell.id ? undefined : first
+    const holders = livingSlotCarriers(core.refs.table, core.holders, id).filter(
+      (peer) => forwarder.stateOf(peer) !== 'outdated'
+    )
+    const usable = holders.filter((peer) => !tried.has(peer) && forwarder.stateOf(peer) === 'reachable')
+    const relay = mayRelay && usable[0] !== holders[0]
+    const peer = relay ? usable.find((one) => one !== shell.id) : usable[0]
+    return peer === undefined || peer === shell.id ? undefined : { peer, relay }
   }
-  const makeHere = (name: string, batch: Batch): Promise<Outcome> =>
-    queueOf(making, name, () => batchQueue((batches) => votes.make(name, batches))).add(batch)
-  const handOver = async (name: string, batch: Batch): Promise<Outcome | undefined> => {
-    const silent = new Set<PeerId>()
-    let message: Uint8Array | undefined
-    for (;;) {
-      const orderer = ordererOf(name, silent)
-      if (orderer === undefined) return undefined
-      message ??= encodeBatch(name, batch)
-      if (message.length > QUESTION_BYTES_MAX) return undefined
-      try {
-        const answer = await transport.ask(orderer, SUBJECT, message)
-        return answer && decodeOutcome(answer)
-      } catch (error) {
-        if (CairnError.is(error, 'WRONG_SECRET')) return undefined
-        if (!CairnError.is(error, 'UNREACHABLE')) throw error
-        silent.add(orderer)
+  const deliver = async (name: string, first: Batch, mayRelay: boolean): Promise<Reply> => {
+    const tried = new Set<PeerId>()
+    let batch = first
+    let reply: Reply | undefined
+    while (reply === undefined) {
+      const next = route(name, tried, mayRelay)
+      const message = next && encodeBatch(name, batch, next.relay)
+      if (next === undefined || message === undefined || message.length > FORWARD_BYTES_MAX) break
+      tried.add(next.peer)
+      const answer = await forwarder.send(next.peer, message)
+      if (answer === 'silent') batch = { ...batch, resent: true }
+      else if (answer !== 'outdated') reply = decodeReply(answer)
+      if (mayRelay && reply?.type === 'failed' && reply.error.code === 'WRONG_SECRET') {
+        // The leader cannot read the bucket. A relay may have sent a copy elsewhere before.
+        reply = await commitHere(name, { ...batch, resent: batch.resent || next.relay })
+        if (next.relay) return inDoubt(name, reply)
       }
     }
+    reply ??= await commitHere(name, batch)
+    return batch.resent ? inDoubt(name, reply) : reply
   }
-  const make = async (name: string, callers: Batch['callers']): Promise<Outcome> => {
-    const batch = newBatch(callers)
-    const isForHere = callers.some((changes) =>
-      changes.some(({ object }) => object && isEncrypted(object.cid))
-    )
-    return (isForHere ? undefined : await handOver(name, batch)) ?? (await makeHere(name, batch))
+  const submit = async (name: string, callers: Batch['callers']): Promise<Outcome> => {
+    const isLocal = callers.some((changes) => changes.some(({ object }) => object && isEncrypted(object.cid)))
+    for (let stamps = 0; stamps < STAMPS_MAX; stamps++) {
+      const { epoch, sequence } = versions.get(name) ?? (await committer.latest(name))
+      versions.delete(name)
+      const batch = { session, serial: ++serial, base: { epoch, sequence }, resent: false, callers }
+      const reply = await (isLocal ? commitHere(name, batch) : deliver(name, batch, true))
+      if (reply.type === 'failed') throw reply.error
+      if (reply.type === 'expired') continue
+      versions.set(name, reply.version)
+      return reply.outcome
+    }
+    throw new CairnError('BUSY', `${fromRefName(name)} was not changed: it has too many concurrent writers`, {
+      hint: 'retry in a moment'
+    })
   }
-  shell.answerers.set(SUBJECT, async (_, message) => {
-    const { name, batch } = decodeBatch(message)
+  const forwarder = createForwarder(shell, async (message) => {
+    const { name, batch, relay } = decodeBatch(message)
     try {
       shell.usable()
-      return encodeOutcome(await makeHere(name, batch))
+      return encodeReply(await (relay ? deliver(name, batch, false) : commitHere(name, batch)))
     } catch (error) {
-      return encodeOutcome(asCairnError(error))
+      return encodeReply({ type: 'failed', error: asCairnError(error) })
     }
   })
   return {
@@ -76,14 +107,12 @@ export function createBucketLeader(shell: Shell, votes: Committer): BucketLeader
       shell.usable()
       const changes = asked.map(withBytes)
       checkChanges(changes)
-      await queueOf(handing, name, () => changeQueue((callers) => make(name, callers))).add(changes)
+      await queueOf(outgoing, name, () => changeQueue((callers) => submit(name, callers))).add(changes)
     }
   }
 }
 
-/**
- * What carries its bytes in its CID, as an empty folder of a directory does, is copied as a file of a block.
- */
+/** Turns an object inlined in its CID, such as an empty folder, into a one-block file. */
 function withBytes(change: Change): Change {
   const { object } = change
   if (object === undefined || !isInlined(object.cid)) return change
@@ -91,7 +120,7 @@ function withBytes(change: Change): Change {
   return { ...change, object: { ...object, cid: cidOf(bytes) }, bytes }
 }
 
-/** The bucket's queue. Those in which nothing waits are forgotten. */
+/** Returns the bucket's queue, and drops the idle queues of other buckets. */
 function queueOf<Q extends { isIdle(): boolean }>(queues: Map<string, Q>, name: string, open: () => Q): Q {
   const queue = queues.get(name) ?? open()
   for (const [other, { isIdle }] of queues) if (isIdle()) queues.delete(other)

@@ -4,7 +4,7 @@
  */
 import { CairnError } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
-import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome } from './batch.ts'
+import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome, type Reply } from './batch.ts'
 
 /** How many changes may wait here for one bucket. S3 removes up to 1,000 objects in one request. */
 const CHANGES_WAITING_MAX = 20_000
@@ -151,12 +151,12 @@ const carriedBytes = (changes: readonly Change[]): number =>
   changes.reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0)
 
 export interface BatchQueue {
-  add(batch: Batch): Promise<Outcome>
+  add(batch: Batch): Promise<Reply>
   isIdle(): boolean
 }
 
-export function batchQueue(make: (batches: readonly Batch[]) => Promise<readonly Outcome[]>): BatchQueue {
-  const queue = gathering<Batch, Outcome>((batches) => batches.length, make)
+export function batchQueue(make: (batches: readonly Batch[]) => Promise<readonly Reply[]>): BatchQueue {
+  const queue = gathering<Batch, Reply>((batches) => batches.length, make)
   return {
     async add(batch) {
       if (queue.waiting() >= BATCHES_WAITING_MAX) throw tooMany(queue.waiting())

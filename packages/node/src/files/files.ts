@@ -1,4 +1,5 @@
 /** Whole files, put and got by this process: bytes to blocks on their holders, and back to verified bytes. */
+
 import { randomBytes } from 'node:crypto'
 import {
   type Block,
@@ -21,6 +22,7 @@ import {
   type StoredFile
 } from '../api/files.ts'
 import { asCairnError } from '../base/errors.ts'
+import { holdDownload } from '../blocks/download-holds.ts'
 import { checkServed } from '../blocks/serving-policy.ts'
 import type { Shell } from '../shell/shell.ts'
 import { putInBatches } from './batches.ts'
@@ -53,7 +55,8 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
       shell.uploads.put(
         id,
         blocks.map((block) => ({ ...block, verified: true as const })),
-        { ...options, onReleased: () => giveBack(blocks) }
+        // By default a cut link must not stall the write: a quorum, then a grace period for the rest.
+        { ack: 'quorum', graceful: options.ack === undefined, ...options, onReleased: () => giveBack(blocks) }
       )
     return { put, release: () => endUpload(shell, id) }
   }
@@ -138,12 +141,19 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
       const release = blocks.length === 0 ? async () => {} : await keep(blocks, options)
       return { cid: root.cid, size: root.size, md5: new Uint8Array(), release }
     },
-    get: (cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) =>
-      readFile(cid, (of) => plainBlock(of, signal), {
-        readAhead,
-        done: reuse ? blockBuffers.give : undefined,
-        ...(range === undefined ? {} : { offset: range.start, length: range.end - range.start + 1 })
-      })
+    async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) {
+      const release = holdDownload(shell, cid)
+      try {
+        yield* readFile(cid, (of) => plainBlock(of, signal), {
+          readAhead,
+          done: reuse ? blockBuffers.give : undefined,
+          ...(range === undefined ? {} : { offset: range.start, length: range.end - range.start + 1 })
+        })
+      } finally {
+        release()
+      }
+    },
+    hold: (root) => holdDownload(shell, root)
   }
   return files
 }

@@ -141,12 +141,22 @@ async function claimTrees(shell: Shell, holding: Holding): Promise<void> {
   }
 }
 
-function putter(shell: Shell, holding: Holding, added: Pick<Added, 'ack' | 'onStored'> = {}): Putter {
-  const { ack = 'quorum', onStored } = added
+function putter(
+  shell: Shell,
+  holding: Holding,
+  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'> = {}
+): Putter {
+  const { ack = 'quorum', onStored, graceful = false, reserve = false } = added
   const { kind, id, sequence, live, replicas, alone } = holding
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const put = (blocks: readonly Pending[]) =>
-    shell.uploads.put(uploadFor(holding), blocks, { replicas, ack: alone ? 'one' : ack, claim })
+    shell.uploads.put(uploadFor(holding), blocks, {
+      replicas,
+      ack: alone ? 'one' : ack,
+      claim,
+      graceful,
+      reserve
+    })
   return async (whole) => {
     const batch = alone ? await claimHere(shell, holding, whole) : whole
     if (batch.length === 0) return

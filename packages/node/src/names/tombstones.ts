@@ -3,6 +3,7 @@
  * resume and an ended root means a finished tree. Leaves, and then their parents, go in slot order, so that
  * each batch changes few slots for anti-entropy to compare.
  */
+
 import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
 import { type BlockKey, CairnError, claimantOf, type HeldClaim, type TreeClaims } from '@cairn/core'
@@ -11,6 +12,7 @@ import type { OnWork } from '../api/node.ts'
 import { openSpool, type Spool } from '../base/spool.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
 import { knownClaims } from '../blocks/known-claims.ts'
+import { isOutOfSpace } from '../blocks/slot-summaries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createFound, type Found, findBelow, uploadFor } from './trees.ts'
 
@@ -77,7 +79,7 @@ export function createTombstoneWriter(shell: () => Shell, home: string): Tombsto
         if (notBeforeMs.size > WALKS_MAX) notBeforeMs.delete([...notBeforeMs.keys()][0] as string)
       }
     },
-    isDue: (id) => performance.now() >= (notBeforeMs.get(id) ?? 0)
+    isDue: (id) => performance.now() >= (notBeforeMs.get(id) ?? 0) || isOutOfSpace(shell().store.usage())
   }
 }
 

@@ -36,12 +36,19 @@ export interface Reads {
 
 export type Settled = CoreAction & { type: 'put-settled' }
 
+export interface WriteMode {
+  /** Once `ack` is met, waits about a second for the remaining replicas. */
+  readonly graceful?: boolean
+  /** The blocks lead to free space, so full nodes store them in the space reserved for deletes. */
+  readonly reserve?: boolean
+}
+
 export interface Uploads {
   /** Puts blocks. For those without bytes, it only claims them. */
   put(
     upload: string,
     blocks: readonly Pending[],
-    options?: PutOptions & { claim?: Claimant }
+    options?: PutOptions & WriteMode & { claim?: Claimant }
   ): Promise<Outcome>
   /** Claims blocks that are held already, or ends claims on them. */
   claim(
@@ -80,7 +87,7 @@ export interface Pending {
 }
 
 /** The blocks that one root has and another has not, so that a small change of a large tree costs little. */
-export interface Added {
+export interface Added extends WriteMode {
   readonly root: CID
   /** The other root. Undefined where the blocks are all that there is below `trees`. */
   readonly before?: CID

@@ -16,22 +16,22 @@ votes('the next change of a name need not ask for the last one, of a thousand na
     refs: {
       async get({ name }: { name: string }) {
         asked.push(name)
-        return { name, root: rootOf(0), metadata: {}, sequence: 1 }
+        return { name, root: rootOf(0), metadata: { dedup: '0' }, sequence: 1 }
       },
-      set: async (name: string) => ({ name, root: rootOf(made), metadata: {}, sequence: 2 })
+      set: async (name: string) => ({ name, root: rootOf(made), metadata: { dedup: '0' }, sequence: 2 })
     }
   } as unknown as Shell
   const contents = {
     open: async ({ root }: { root: unknown }) => ({ root }),
     change: async () => ({ root: rootOf(++made), blocks: [] })
   } as unknown as BucketTrees
-  const { make } = createCommitter(shell, contents)
+  const { commit } = createCommitter(shell, contents)
   const names = Array.from({ length: 1_001 }, (_, i) => `${i}`)
-  for (const name of names) await make(name, [])
+  for (const name of names) await commit(name, [])
   assert.equal(asked, names)
-  await make('1000', [])
+  await commit('1000', [])
   assert.is(asked.length, names.length)
-  await make('0', [])
+  await commit('0', [])
   assert.is(asked.at(-1), '0')
 })
 

@@ -1,65 +1,130 @@
+/** Forwarding and commits of real leaders over an in-memory ref and a network that delays messages. */
 import { createHash } from 'node:crypto'
-import { CairnError, createHolders, type PeerId, placeMember } from '@cairn/core'
+import { cidOf, emptyBucket, getObject } from '@cairn/blocks'
+import { CairnError, createHolders, livingSlotCarriers, type PeerId, placeMember, refId } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Committer } from '../../src/buckets/committer.ts'
-import { createBucketLeader } from '../../src/buckets/leader.ts'
+import type { Change } from '../../src/api/buckets.ts'
+import { createCommitter } from '../../src/buckets/committer.ts'
+import { type BucketLeader, createBucketLeader } from '../../src/buckets/leader.ts'
+import { createBucketTrees } from '../../src/buckets/trees.ts'
 import type { Shell } from '../../src/shell/shell.ts'
+import type { Added } from '../../src/shell/subsystems.ts'
+import { codeOf } from '../support/peers.ts'
 
-const orders = suite('who makes the changes of a bucket')
+const leader = suite('bucket leader')
 
-const ids = ['a', 'b', 'c', 'd'] as PeerId[]
+const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest()
+type Deliver = () => Promise<Uint8Array | undefined>
 
-/** Each member's orders. Who is in `gone` can't be reached, and nobody has noticed yet. */
-function members(gone: ReadonlySet<PeerId>) {
+function put(key: string, size: number): Change {
+  const bytes = new Uint8Array(size)
+  return { key, bytes, object: { cid: cidOf(bytes), size, etag: '0'.repeat(32), modifiedMs: 1 } }
+}
+
+function cluster() {
   const holders = createHolders(1_000)
-  for (const id of ids) {
+  for (const id of ['a', 'b', 'c'] as PeerId[]) {
     const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
     placeMember(holders, { ...facts, id, full: false, version: '1', incarnation: 0, state: 'alive' }, 0)
   }
-  const table = { carried: new Map(), read: new Map(), replicas: 3 }
-  const makers: PeerId[] = []
-  const answerers = new Map(ids.map((id): [PeerId, Shell['answerers']] => [id, new Map()]))
-  const all = ids.map((id) => {
-    const shell = {
-      id,
-      claimer: { id: 'shared' },
-      core: { refs: { table }, holders },
-      crypto: { sha256: (bytes: Uint8Array) => createHash('sha256').update(bytes).digest() },
-      answerers: answerers.get(id),
-      usable: () => {},
-      transport: {
-        ask: async (to: PeerId, subject: string, content: Uint8Array) => {
-          if (gone.has(to)) throw new CairnError('UNREACHABLE', `lost the connection to ${to}`)
-          return await answerers.get(to)?.get(subject)?.(id, content)
-        }
-      }
-    }
-    const make: Committer['make'] = async (_, batches) => {
-      makers.push(id)
-      return batches.map(({ callers }) => callers.map(() => undefined))
-    }
-    return createBucketLeader(shell as unknown as Shell, { make } as Committer)
-  })
-  return { all, makers }
-}
-
-/** Has each living node ask for a change, and returns the members that made them. */
-async function makersOf(gone: ReadonlySet<PeerId>): Promise<Set<PeerId>> {
-  const { all, makers } = members(gone)
-  const living = all.filter((_, i) => !gone.has(ids[i] as PeerId))
-  await Promise.all(living.map(({ change }, i) => change('photos', [{ key: `${i}` }])))
-  return new Set(makers)
-}
-
-orders('it is one member, also while the first ones can not be reached', async () => {
-  const gone = new Set<PeerId>()
-  for (let left = 3; left > 0; left--) {
-    const [maker, ...others] = await makersOf(gone)
-    assert.equal(others, [], `without ${[...gone]}`)
-    assert.not(gone.has(maker as PeerId))
-    gone.add(maker as PeerId)
+  const table = { carried: new Map(), read: new Map(), replicas: 3 } as Shell['core']['refs']['table']
+  const ids = livingSlotCarriers(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
+  const empty = emptyBucket()
+  const blocks = new Map([[`${empty.cid}`, empty.bytes]])
+  const get = async (cid: CID) => blocks.get(`${cid}`) as Uint8Array
+  let ref = { name: 'b', root: empty.cid, epoch: 0, sequence: 1, metadata: {} }
+  const answerers = ids.map((): Shell['answerers'] => new Map())
+  const world = {
+    committers: new Set<number>(),
+    isFull: false,
+    link: (_from: number, _to: number, deliver: Deliver) => deliver(),
+    sizeOf: async (key: string) => (await getObject(ref.root, key, get))?.size,
+    write: (node: number, change: Change) => (nodes[node] as BucketLeader).change('b', [change])
   }
+  const nodes = ids.map((id, i) => {
+    const set = async (
+      _: string,
+      asked: { ifSequence: number },
+      __: unknown,
+      { added }: { added: Added }
+    ) => {
+      if (world.isFull && !added.reserve && added.blocks.length > 0) throw new CairnError('FULL', 'full')
+      for (const { cid, bytes } of added.blocks) if (bytes) blocks.set(`${cid}`, bytes)
+      if (asked.ifSequence !== ref.sequence) throw new CairnError('REF_STALE', 'stale')
+      world.committers.add(i)
+      ref = { ...ref, ...asked, sequence: ref.sequence + 1 }
+      return ref
+    }
+    const ask = (peer: PeerId, subject: string, content: Uint8Array) => {
+      const to = ids.indexOf(peer)
+      return world.link(i, to, async () => answerers[to]?.get(subject)?.(id, content))
+    }
+    const shell = {
+      ...{ id, claimer: { id: 'shared' }, core: { refs: { table }, holders }, crypto: { sha256 } },
+      ...{ answerers: answerers[i], usable() {}, reads: { get }, secrets: async () => [] },
+      ...{ refs: { get: async () => ref, set }, transport: { ask } }
+    } as unknown as Shell
+    return createBucketLeader(shell, createCommitter(shell, createBucketTrees(shell)))
+  })
+  return world
+}
+
+const lost = () => Promise.reject(new CairnError('UNREACHABLE', 'lost'))
+
+for (const [what, change] of [
+  ['put', put('key', 1)],
+  ['delete of an absent key', { key: 'key' }],
+  ['refused conditional put', { ...put('key', 1), ifMatch: '*' }]
+] as const) {
+  leader(`a delayed ${what} is not applied after its caller was answered`, async () => {
+    const world = cluster()
+    const delayed: Deliver[] = []
+    world.link = (_, to, deliver) => (to === 0 && delayed.push(deliver) ? lost() : deliver())
+    await codeOf(world.write(2, change))
+    await world.write(1, put('key', 2))
+    for (let i = 0; i < 60; i++) await world.write(1, put('other', i))
+    assert.ok(delayed.length > 0)
+    for (const deliver of delayed) await deliver()
+    assert.is(await world.sizeOf('key'), 2)
+  })
+}
+
+leader('a batch whose reply was lost gets its original outcome', async () => {
+  const world = cluster()
+  world.link = async (from, to, deliver) => {
+    const answer = await deliver()
+    if (from !== 2 || to !== 0) return answer
+    for (let i = 0; i < 60; i++) await world.write(0, put('key', 2 + i))
+    return lost()
+  }
+  await world.write(2, { ...put('key', 1), ifNoneMatch: '*' })
+  assert.is(await world.sizeOf('key'), 61)
 })
 
-orders.run()
+leader('a cut link is bypassed through a relay, and the leader stays the only committer', async () => {
+  const world = cluster()
+  world.link = (from, to, deliver) => (from + to === 1 ? new Promise(() => {}) : deliver())
+  await Promise.all([0, 1, 2].map((node) => world.write(node, put(`${node}`, 1))))
+  assert.is(await world.sizeOf('1'), 1)
+  assert.equal([...world.committers], [0])
+})
+
+leader('a leader that does not know the RPC is skipped', async () => {
+  const world = cluster()
+  world.link = async (_, to, deliver) => (to === 0 ? undefined : deliver())
+  await Promise.all([1, 2].map((node) => world.write(node, put(`${node}`, 1))))
+  assert.equal([...world.committers], [1])
+})
+
+leader('a full cluster applies the deletes of a batch and refuses its puts', async () => {
+  const world = cluster()
+  await world.write(2, put('old', 1))
+  world.isFull = true
+  const writes = [put('new', 1), { key: 'old' }].map((change) => codeOf(world.write(2, change)))
+  assert.equal(await Promise.all(writes), ['FULL', 'resolved'])
+  assert.equal([await world.sizeOf('old'), await world.sizeOf('new')], [undefined, undefined])
+})
+
+leader.run()

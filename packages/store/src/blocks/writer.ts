@@ -7,7 +7,7 @@
 import { type BlockKey, CairnError } from '@cairn/core'
 import { newSegment, type SegmentRow } from '../catalog/catalog.ts'
 import type { Row } from '../catalog/row.ts'
-import { fullError, storeError } from '../segments/disk-errors.ts'
+import { diskFullError, fullError, storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES, segmentPage } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
 import type { Purpose } from '../segments/room.ts'
@@ -28,6 +28,8 @@ const QUEUE_MAX = 65_536
 interface Job {
   ops: readonly Op[]
   urgent: boolean
+  /** It may use the space reserved for deletes. */
+  reserve?: boolean
   /** Seal the active segment, even if it is short. */
   seal: boolean
   resolve: () => void
@@ -102,8 +104,8 @@ export class Writer {
   }
 
   /** Resolves once durable and indexed. A full store accepts only urgent operations and tombstones. */
-  submit(ops: readonly Op[], urgent: boolean): Promise<void> {
-    return this.#enqueue({ ops, urgent, seal: false })
+  submit(ops: readonly Op[], urgent: boolean, reserve = false): Promise<void> {
+    return this.#enqueue({ ops, urgent, reserve, seal: false })
   }
 
   /** Seals the active segment so that it can be compacted, and starts a new one. */
@@ -111,7 +113,7 @@ export class Writer {
     return this.#enqueue({ ops: [], urgent: true, seal: true })
   }
 
-  #enqueue(job: Pick<Job, 'ops' | 'urgent' | 'seal'>): Promise<void> {
+  #enqueue(job: Pick<Job, 'ops' | 'urgent' | 'reserve' | 'seal'>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closing) throw new RangeError('the store is closed')
       if (this.#refusal.fence !== undefined) throw this.#refusal.fence
@@ -217,7 +219,8 @@ export class Writer {
       const need = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
       job.ends = effects.every(isEnd)
       if (need > 0 && !this.#context.room.admits(need, purposeOf(job))) {
-        throw fullError(this.#context.room.capacity)
+        const { diskFull, capacity } = this.#context.room
+        throw diskFull ? diskFullError() : fullError(capacity)
       }
     } catch (cause) {
       job.reject(cause)
@@ -303,7 +306,7 @@ export class Writer {
     if (error.code === 'READ_ONLY') this.#refusal.readOnly = true
     const again = error.code === 'FULL' && (await room.release(files.directory).catch(() => false))
     for (const job of failed.reverse()) {
-      if (again && (job.urgent || job.ends) && !job.retried)
+      if (again && purposeOf(job) !== 'keep' && !job.retried)
         this.#queue.unshift({ ...job, left: 0, planned: false, retried: true })
       else job.reject(error)
     }
@@ -379,6 +382,6 @@ function isEnd({ bytes, claims }: Effect): boolean {
   return bytes === undefined && claims.every(({ claim }) => !claim.live)
 }
 
-function purposeOf({ urgent, ends }: Job): Purpose {
-  return urgent ? 'free' : ends ? 'end' : 'keep'
+function purposeOf({ urgent, ends, reserve }: Job): Purpose {
+  return urgent ? 'free' : ends ? 'end' : reserve ? 'delete' : 'keep'
 }

@@ -21,6 +21,8 @@ export interface Entry {
   claims: readonly HeldClaim[]
   /** The caller has just verified the bytes against the key, so they are not hashed again. */
   verified?: true
+  /** The block is part of a delete. If all entries of a put are, a full store uses its reserve for them. */
+  reserve?: true
   /** Age of the tombstones among the claims, as reported by other nodes, ms. Default 0. */
   endedForMs?: number
 }

@@ -56,6 +56,12 @@ function meaning(cause: unknown): { code: ErrorCode; said: string } {
   return { code: 'DISK_FAILED', said }
 }
 
+export function diskFullError(): CairnError {
+  return new CairnError('FULL', 'the disk is full, although this node is below its capacity', {
+    hint: 'remove other files from the disk; the node then accepts data again'
+  })
+}
+
 export function fullError(capacity: number): CairnError {
   return new CairnError('FULL', `this node has used all of its ${sized(capacity)}`, {
     hint: 'nothing is lost, and other nodes store new data; to store more here: cairn start --capacity SIZE'

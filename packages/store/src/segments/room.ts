@@ -36,8 +36,14 @@ const BALLAST_HEAD_BYTES = 64
  */
 const ENDS = 1 / 256
 
-/** The purpose of a write: blocks and live claims, tombstones, or operations that free space. */
-export type Purpose = 'keep' | 'end' | 'free'
+/**
+ * Fraction of the segment reserved for compaction that deletes may borrow. What they write is mostly garbage
+ * at once, so compaction returns it. Borrowing also serves a store that an earlier version filled.
+ */
+const BORROWED = 1 / 4
+
+/** Purpose of a write: new data, the tree nodes of a delete, tombstones, or freeing space at once. */
+export type Purpose = 'keep' | 'delete' | 'end' | 'free'
 
 export class Room {
   readonly capacity: number
@@ -95,6 +101,11 @@ export class Room {
     return this.#ballast === 0 ? 0 : this.capacity - this.#reserve - this.used
   }
 
+  /** The file system has no space for the ballast. */
+  get diskFull(): boolean {
+    return this.#ballast === 0
+  }
+
   get full(): boolean {
     return this.#ballast === 0 || (this.#refused > 0 && this.free < this.#refused)
   }
@@ -102,16 +113,18 @@ export class Room {
   /** Whether `bytes` more may be written. */
   admits(bytes: number, purpose: Purpose): boolean {
     if (purpose === 'free') return this.opening || this.used + bytes <= this.capacity
-    if (purpose === 'end') return this.#admitsEnd(bytes)
+    if (purpose === 'end') return this.#admitsEnd(bytes, 0)
+    if (purpose === 'delete') return this.#admitsEnd(bytes, this.capacity * ENDS)
     const admitted = bytes <= this.free
     if (!admitted) this.#refused = bytes
     else if (bytes >= this.#refused) this.#refused = 0
     return admitted
   }
 
-  #admitsEnd(bytes: number): boolean {
-    if (this.#ballast > 0) return bytes <= this.#unreserved
-    if (bytes > this.#forEnds) return false
+  /** @param spared bytes that must remain for tombstones */
+  #admitsEnd(bytes: number, spared: number): boolean {
+    if (this.#ballast > 0) return bytes + spared <= this.#unreserved + this.segmentBytesMax * BORROWED
+    if (bytes + Math.min(spared, this.#ballastBytes / 4) > this.#forEnds) return false
     this.#forEnds -= bytes
     return true
   }

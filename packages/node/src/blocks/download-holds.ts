@@ -1,0 +1,122 @@
+/**
+ * Holds that protect running downloads from garbage collection. A hold is a root in the memory of the serving
+ * node, so reading costs no message and no write. Before a node deletes blocks it asks the online nodes which
+ * of them they hold, and skips those until its next full sweep.
+ */
+import { cidOfKey, dagBlocks, folderOf, keptAs } from '@cairn/blocks'
+import { type BlockKey, blockKeyCodec, CairnError, decode, encode, list, type PeerId } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { type CidSet, cidSet } from '../base/cid-set.ts'
+import { asCairnError } from '../base/errors.ts'
+import { within } from '../base/within.ts'
+import type { Shell } from '../shell/shell.ts'
+import { isLeaf, NOTHING } from './dag.ts'
+
+const SUBJECT = 'download holds'
+/** Limits per node: held roots, their blocks in total (about 40 MB), and the lifetime of a hold in ms. */
+const ROOTS_MAX = 4_096
+const BLOCKS_MAX = 1_000_000
+const HOLD_MS_MAX = 24 * 3_600_000
+/** Nodes asked per collection. In a larger network only the grace period protects downloads on the others. */
+const ASKED_MAX = 32
+/** Time to list the held blocks, and for a peer to answer, ms. */
+const LIST_MS = 1_000
+const ANSWER_MS = 3_000
+const KEYS_MAX = 8_192
+const keysCodec = list(blockKeyCodec, KEYS_MAX)
+
+interface Hold {
+  readonly root: CID
+  readonly blocks: CidSet
+  downloads: number
+  untilMs: number
+  /** The walk that fills `blocks`. It starts when a collector first asks. */
+  listed: Promise<void> | undefined
+}
+
+const holdsOf = new WeakMap<Shell['store'], Map<string, Hold>>()
+
+/** Holds all blocks below `cid` until the returned function is called. */
+export function holdDownload({ store }: Shell, cid: CID): () => void {
+  const holds = holdsOf.get(store) ?? new Map<string, Hold>()
+  holdsOf.set(store, holds)
+  const root = keptAs(folderOf(cid)?.bucket ?? cid)
+  const id = `${root}`
+  if (holds.size >= ROOTS_MAX && !holds.has(id)) return () => {}
+  let blocks: CidSet | undefined
+  const hold: Hold = holds.get(id) ?? {
+    root,
+    get blocks() {
+      blocks ??= cidSet()
+      return blocks
+    },
+    downloads: 0,
+    untilMs: 0,
+    listed: undefined
+  }
+  holds.set(id, hold)
+  hold.downloads++
+  hold.untilMs = performance.now() + HOLD_MS_MAX
+  let isHeld = true
+  return () => {
+    if (isHeld && --hold.downloads === 0 && holds.get(id) === hold) holds.delete(id)
+    isHeld = false
+  }
+}
+
+export function serveDownloadHolds(shell: Shell): void {
+  if (shell.network.genesis !== undefined) return
+  shell.answerers.set(SUBJECT, async (_, message) =>
+    encode(keysCodec, await heldHere(shell, decode(keysCodec, message)))
+  )
+}
+
+/** The keys that a download needs, on this node or on another node of a private network. */
+export async function heldByDownloads(shell: Shell, keys: readonly BlockKey[]): Promise<Set<BlockKey>> {
+  const online = [...shell.core.holders.standing].filter(([id, { living }]) => living && id !== shell.id)
+  const peers = shell.network.genesis === undefined ? online.slice(0, ASKED_MAX) : []
+  const held = new Set<BlockKey>()
+  for (let at = 0; at < keys.length; at += KEYS_MAX) {
+    const some = keys.slice(at, at + KEYS_MAX)
+    const answers = [heldHere(shell, some), ...peers.map(([peer]) => heldBy(shell, peer, some))]
+    for (const key of (await Promise.all(answers)).flat()) held.add(key)
+  }
+  return held
+}
+
+/** A node that cannot be reached is not reading from this one, so it holds nothing here. */
+async function heldBy(shell: Shell, peer: PeerId, keys: BlockKey[]): Promise<readonly BlockKey[]> {
+  try {
+    const answer = await within(ANSWER_MS, shell.transport.ask(peer, SUBJECT, encode(keysCodec, keys)))
+    return answer === undefined ? [] : decode(keysCodec, answer)
+  } catch (error) {
+    if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', asCairnError(error).message)
+    return []
+  }
+}
+
+async function heldHere(shell: Shell, keys: readonly BlockKey[]): Promise<BlockKey[]> {
+  const holds = holdsOf.get(shell.store) ?? new Map<string, Hold>()
+  for (const [id, { untilMs }] of holds) if (performance.now() >= untilMs) holds.delete(id)
+  const all = [...holds.values()]
+  if (all.length === 0) return []
+  const budget = { blocks: BLOCKS_MAX - all.reduce((sum, { blocks }) => sum + blocks.size, 0) }
+  for (const hold of all) hold.listed ??= listBlocks(shell, hold, budget)
+  // While a walk is incomplete, any key may belong to it.
+  if ((await within(LIST_MS, Promise.all(all.map(({ listed }) => listed)))) === undefined) return [...keys]
+  return keys.filter((key) => {
+    const cid = cidOfKey(key, 'raw')
+    return all.some(({ blocks }) => blocks.has(cid))
+  })
+}
+
+async function listBlocks(shell: Shell, { root, blocks }: Hold, budget: { blocks: number }): Promise<void> {
+  const get = async (cid: CID) => (isLeaf(cid) ? NOTHING : await shell.reads.get(cid))
+  try {
+    for await (const { cid } of dagBlocks(root, get, { unread: true })) {
+      if (blocks.add(cid) && --budget.blocks <= 0) return
+    }
+  } catch (error) {
+    shell.log('warn', `the download of ${root} is only partly protected: ${asCairnError(error).message}`)
+  }
+}

@@ -1,0 +1,91 @@
+// limit: 240 s
+/** Buckets on real nodes while they are re-created, full, or being garbage collected. */
+import { randomBytes } from 'node:crypto'
+import { CairnError } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { CairnNode } from '../../src/api/node.ts'
+import { eventually, openNodes, sameBytes } from '../support/nodes.ts'
+import { codeOf } from '../support/peers.ts'
+import { scoped } from '../support/scope.ts'
+
+const lifecycle = suite('bucket lifecycle')
+const MIB = 1024 * 1024
+
+async function put(node: CairnNode, key: string, content: Uint8Array) {
+  const source = (async function* () {
+    yield content
+  })()
+  const { cid, size, bytes, release } = await node.files.put(source, { carried: true })
+  const object = { cid, size, etag: '0'.repeat(32), modifiedMs: 1 }
+  await node.buckets.change('b', [{ key, object, ...(bytes && { bytes }) }]).finally(release)
+  return cid
+}
+
+lifecycle(
+  'no node takes a bucket for plain once it was re-created as encrypted',
+  scoped(async (use) => {
+    const net = use(await openNodes(1, { secrets: [new Uint8Array(randomBytes(32))] }))
+    const other = await net.add()
+    await net.gathered()
+    await net.at(0).buckets.create('b')
+    for (const node of net.nodes) assert.is(await node.buckets.encrypted('b'), undefined)
+    await net.at(0).buckets.remove('b')
+    await net.at(0).buckets.create('b', { encrypt: true })
+    assert.ok(await net.at(0).buckets.encrypted('b'))
+    assert.is(await codeOf(other.buckets.encrypted('b')), 'WRONG_SECRET')
+  })
+)
+
+lifecycle(
+  'a full cluster takes deletes, and the space returns without a command',
+  scoped(async (use) => {
+    const capacity = 32 * MIB
+    const net = use(await openNodes(1, { capacity }))
+    for (let i = 0; i < 2; i++) await net.add({ capacity })
+    await net.gathered()
+    await net.at(0).buckets.create('b')
+    const keys: string[] = []
+    for (const size of [MIB, 100_000, 4_000]) {
+      try {
+        for (;;) {
+          await put(net.at(0), `${keys.length}`, randomBytes(size))
+          keys.push(`${keys.length}`)
+        }
+      } catch (error) {
+        if (!CairnError.is(error, 'FULL')) throw error
+      }
+    }
+    for (const [i, key] of keys.entries()) await net.at(i % 3).buckets.change('b', [{ key }])
+    const isFreed = async () => net.nodes.every((node) => node.stored().diskBytes < capacity / 2)
+    await eventually(isFreed, 'the space returns', 120_000)
+  })
+)
+
+lifecycle(
+  'a download finishes although its object is deleted and collected, also from other nodes',
+  scoped(async (use) => {
+    const net = use(await openNodes(2, { create: { open: false, replicas: 1 } }))
+    await net.at(0).buckets.create('b')
+    const content = randomBytes(32 * MIB)
+    const cid = await put(net.at(0), 'key', content)
+    const unread = await put(net.at(0), 'unread', randomBytes(100_000))
+    const parts: Uint8Array[] = []
+    const isStored = async (of: typeof cid) =>
+      (await Promise.all(net.nodes.map((node) => node.sizes([of])))).flat().some((size) => size !== undefined)
+    const collected = (of: typeof cid, what: string) =>
+      eventually(async () => {
+        await Promise.all(net.nodes.map((node) => node.gc({ now: true })))
+        return !(await isStored(of))
+      }, what)
+    for await (const part of net.at(1).files.get(cid)) {
+      if (parts.push(part) > 1) continue
+      await net.at(0).buckets.change('b', [{ key: 'key' }, { key: 'unread' }])
+      await collected(unread, 'the object that nobody reads is collected')
+    }
+    assert.ok(sameBytes(Buffer.concat(parts), content))
+    await collected(cid, 'the hold ends with the download')
+  })
+)
+
+lifecycle.run()
