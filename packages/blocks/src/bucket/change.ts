@@ -1,6 +1,6 @@
 /**
- * Changes of a bucket: the nodes that hold the changed keys are cut anew, level by level, up to the root.
- * What it costs follows from the number of changes, not from that of the objects.
+ * Copy-on-write update of a bucket's prolly tree. Nodes with changed keys are re-chunked level by level up to
+ * the root, so the cost depends on the number of changes, not of objects.
  */
 import { CID } from 'multiformats/cid'
 import type { Block, GetBlock } from '../dag/cid.ts'

@@ -1,6 +1,6 @@
 /**
- * The entries of a directory in the order of keys. Each page of a listing needs the same directories, so the
- * last ones are remembered: as bytes, which take a sixth of what as many objects would.
+ * Index of a directory's entries in key order. Successive pages of a listing need the same directories, so
+ * recent ones are cached as bytes, which take a sixth of the memory of objects.
  */
 import { fromUtf8, toUtf8 } from '@cairn/core'
 import { CID } from 'multiformats/cid'

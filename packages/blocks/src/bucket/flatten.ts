@@ -1,7 +1,7 @@
 /**
- * A bucket that needs its base no longer: all objects of that get entries in the bucket's own tree. So what
- * is removed from a directory frees its room. For a large one that takes long, and others change the bucket
- * meanwhile: so the base is read first, by itself, and what lay over it then comes last, in little time.
+ * Flattening of an overlay: every object of the base directory gets an entry in the bucket's own tree, so
+ * that deleted files free their space. The base is converted first, which is slow; the overlay's changes are
+ * applied last, which is fast, so concurrent writes rarely conflict.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,7 +1,6 @@
 /**
- * Folders of a bucket, for those who read directories: what the keys with one prefix have in common. A folder
- * has no block. It goes by a CID that only this process can follow: named elsewhere it is not found, and
- * never taken for something else.
+ * Virtual folders of a bucket: the keys that share a prefix, for directory readers. A folder has no block.
+ * Its CID resolves only in this process; elsewhere it is not found, and never mistaken for other content.
  */
 import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'

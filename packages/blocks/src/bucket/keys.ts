@@ -1,6 +1,5 @@
 /**
- * Keys of objects: their order, which of them are legal, and how a directory of UnixFS spells them, whose
- * names may hold neither slash nor NUL.
+ * Object keys: ordering, validation, and escaping as UnixFS names, which may contain neither slash nor NUL.
  */
 import { CairnError } from '@cairn/core'
 import { badDag, textLength } from '../dag/dag-pb.ts'

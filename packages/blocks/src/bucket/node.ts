@@ -1,7 +1,7 @@
 /**
- * A node of a bucket's tree: objects by key, or the nodes below by the first key of each. Where one node ends
- * and the next begins follows from the objects alone, so that the same objects make the same tree, whatever
- * the order in which they came, and a change writes one path anew. `docs/bucket-format.md` has every byte.
+ * Node of a bucket's prolly tree: objects by key, or child nodes by their first key. Chunk boundaries depend
+ * only on the entries, so the same objects give the same tree in any insertion order, and a change rewrites
+ * one path. `docs/bucket-format.md` specifies the encoding.
  */
 import { CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

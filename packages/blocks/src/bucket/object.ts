@@ -1,4 +1,4 @@
-/** An object of a bucket: a file under a key, and what is kept of it beside its bytes. */
+/** Bucket object: a file under a key, and the encoding of its metadata. */
 import { CairnError, fromHex, toHex, toUtf8 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'

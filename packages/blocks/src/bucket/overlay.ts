@@ -1,7 +1,7 @@
 /**
- * The base of a bucket: the directory that was put under its name before anything was changed by key. Its
- * files are objects of the bucket, but for the keys that the bucket's own tree has. So the first change of a
- * large directory costs what every other does.
+ * Overlay of a bucket on its base, the directory put under the name before the first write by key. The base's
+ * files are objects unless the bucket's own tree has their key, so the first write to a large directory costs
+ * no more than any other.
  */
 import { CairnError, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,6 +1,6 @@
 /**
- * Objects of a bucket as files in directories, in the order in which a tree is walked. Keys can be what no
- * path is (`a//b`, `../a`, `a` beside `a/b`): such an object is left out, and told of.
+ * Bucket objects as files and directories, in traversal order. Keys that are not valid paths (`a//b`, `../a`,
+ * `a` beside `a/b`) are skipped and reported.
  */
 import { CairnError } from '@cairn/core'
 import { utf8 } from '../dag/dag-pb.ts'

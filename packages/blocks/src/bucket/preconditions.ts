@@ -1,6 +1,6 @@
 /**
- * Which changes of many callers are made: one caller's after the other's, each judged by what those before it
- * have left, and either all of a caller's changes or none.
+ * Evaluation of conditional writes in a batch. Callers are applied in order, each against the state left by
+ * the earlier ones, and each caller's changes apply atomically.
  */
 import { CairnError } from '@cairn/core'
 import type { ObjectChange } from './change.ts'

@@ -1,4 +1,4 @@
-/** Which keys a listing wants. What it passes over grows while it is told. */
+/** Key range of a listing. The skipped part grows as results are emitted. */
 import { compareKeys, HIDDEN } from './keys.ts'
 
 export interface Range {

@@ -1,6 +1,6 @@
 /**
- * Objects of a bucket, found by key and listed in the order of their keys. A page costs what is
- * on it: what is told as one, or not at all, is passed over without being read.
+ * Lookup and ordered listing of bucket objects. A page costs only what it contains: subtrees under a common
+ * prefix or outside the range are skipped unread.
  */
 import type { CID } from 'multiformats/cid'
 import type { GetBlock } from '../dag/cid.ts'

@@ -1,6 +1,6 @@
 /**
- * A name as a store of values under keys, which any number of programs may change at once: each change is one
- * of its own, and none undoes another's.
+ * Key-value API over a name. Any number of programs may write concurrently: each write commits separately,
+ * and none overwrites another key's change.
  */
 import { bucketOver, getObject, parseCid, readNode, type StoredObject, walkObjects } from '@cairn/blocks'
 import { CairnError, given, toRefName } from '@cairn/core'

@@ -1,6 +1,6 @@
 /**
- * Changes of encrypted buckets, made here: nodes get files and trees that they can't read. Whoever loses to
- * another change makes its own again, on what that left.
+ * Client-side commits to encrypted buckets: nodes receive only encrypted files and tree nodes. After a
+ * compare-and-swap conflict the changes are applied again to the winner's tree.
  */
 import {
   applyChanges,

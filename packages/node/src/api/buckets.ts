@@ -1,6 +1,6 @@
 /**
- * Names, seen as buckets of objects. A bucket is a name that belongs to the whole network; what any way of
- * putting keeps under the name is an object here, and the other way round.
+ * Bucket API types. A bucket is a network-owned name viewed as objects under keys: files put under the name
+ * are its objects, and the reverse.
  */
 import type { Condition, Page, PageOptions as PageAsked, StoredObject } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-/** Whole files, put and got inside this process: what S3, files by URL and embedded nodes are built on. */
+/** In-process file API types, used by S3, the file gateway and embedded nodes. */
 import type { Ack } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 

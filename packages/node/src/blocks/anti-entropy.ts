@@ -1,6 +1,6 @@
 /**
- * What comparing asks of the store: the keys of slots, and which of another member's keys are here. All slots
- * of a question are read in one walk over the index. Slot by slot, that was most of a repair's work.
+ * Store queries for anti-entropy: the keys of slots, and the presence of a peer's keys. All slots of a
+ * request are read in one pass over the index, because reading them one by one dominated repair.
  */
 import { type BlockKey, type CoreAction, claimsDigest, isEnded } from '@cairn/core'
 import type { BlockHead } from '@cairn/store'

@@ -1,6 +1,6 @@
 /**
- * What audits need of the disk. It reads, verifies and hashes ranges of blocks: our own copies or, to judge
- * what another member signed, any copy. It also tells listeners what was found.
+ * Disk I/O for storage audits: reads, verifies and hashes ranges of a local replica, or of any replica to
+ * check a peer's signed proof. Reports faults to event listeners.
  */
 import { randomBytes, randomInt } from 'node:crypto'
 import { cidOfKey } from '@cairn/blocks'

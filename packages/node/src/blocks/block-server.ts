@@ -1,6 +1,6 @@
 /**
- * What this node does with blocks that others push or want. Claims are checked, and blocks are verified and
- * made durable. One receipt covers everything that a frame brought.
+ * Server side of block transfers. Pushed blocks and their claims are verified and made durable before one
+ * receipt is signed for the whole frame.
  */
 import {
   type BlockKey,

@@ -1,4 +1,4 @@
-/** Claims blocks that may already be held, for a client that sends only what is not. */
+/** Claims on blocks that may already be stored, so that a client uploads only the missing ones. */
 import { keyOf } from '@cairn/blocks'
 import { actingHolders, type BlockKey, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

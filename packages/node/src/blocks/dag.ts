@@ -1,4 +1,4 @@
-/** Reads a DAG as far as possible. A block that no member gives is reported, and the walk goes on. */
+/** Best-effort DAG traversal: an unavailable block is reported, and the traversal continues. */
 import { type Block, CODECS, dagBlocks, type Folder, isInlined, linksOf, walkObjects } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

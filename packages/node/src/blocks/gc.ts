@@ -1,6 +1,6 @@
 /**
- * What collecting needs of the disk and of other members. It takes claims without their blocks, lists
- * unclaimed blocks, and deletes them when the core says so. The store keeps their ended claims.
+ * Disk and network I/O for garbage collection: fetches claims without their blocks, lists unclaimed blocks,
+ * and deletes those that core selects. The store retains their tombstones.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Asks members which claims they know on a block. These decide whether it is kept or collected. */
+/** Lookup of a block's claims on its holders. The claims decide whether it is retained or collected. */
 import {
   actingHolders,
   type BlockKey,

@@ -1,6 +1,6 @@
 /**
- * What core needs to let go of blocks whose owners are long gone: who claims what, and the end of such
- * copies.
+ * Disk I/O for lease expiry: lists blocks by owner, and deletes the replicas whose owners have been offline
+ * too long.
  */
 import { type CoreAction, counted, type OwnedCopy, type PeerId } from '@cairn/core'
 import type { BlockHead } from '@cairn/store'

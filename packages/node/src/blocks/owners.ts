@@ -1,4 +1,4 @@
-/** Who claims what on this disk. The index has claimants alone: their owners are read from proofs. */
+/** Owners of the claims in the local store. The index has only claimants, so owners are read from proofs. */
 import { type BlockKey, ownerOfClaim, type PeerId } from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'
 

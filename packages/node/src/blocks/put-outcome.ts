@@ -1,4 +1,4 @@
-/** What the caller of a put is told: how many receipts its blocks have, or why there are too few. */
+/** Result of a put for its caller: receipt counts, or an error that explains why there are too few. */
 import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, FULL_MARK, type PeerId, type SettledBlock } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

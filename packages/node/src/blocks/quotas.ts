@@ -1,7 +1,6 @@
 /**
- * How much this node keeps of each owner's data in a public network. Core judges (`overQuota`); here is what
- * it judges by. Blocks that others push are added as they come. Now and then all is counted anew, since
- * blocks are let go of, too.
+ * Per-owner usage in a public network, the input of core's `overQuota`. Pushed blocks are added as they
+ * arrive; a periodic recount accounts for deletions.
  */
 import { chargeOf, overQuota, ownerOfClaim, type PeerId, type QuotaScene, SLOTS } from '@cairn/core'
 import type { BlockHead, Entry, Store } from '@cairn/store'

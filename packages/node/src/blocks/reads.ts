@@ -1,6 +1,6 @@
 /**
- * Blocks on their way to this node. The bytes of a read go to its readers, those of a repair into the store.
- * Both are verified before. The core decides which member is asked, and which one next.
+ * Inbound block transfers for reads and repair. Every block is verified before it reaches a reader or the
+ * store. Core selects the replicas to ask.
  */
 
 import { cidOfKey, keyOf } from '@cairn/blocks'

@@ -1,4 +1,4 @@
-/** Receipts as a node makes them and passes them on: what they name, and the lists that prove them later. */
+/** Signing of receipts, and the item lists needed to verify them later. */
 import {
   encode,
   encodeReceipt,

@@ -1,4 +1,4 @@
-/** Whether a block that is on this disk is given to who asks for it, as the owner of this node has it. */
+/** Serving policy: the operator's rules for giving out locally stored blocks. */
 import { keyOf } from '@cairn/blocks'
 import { actingHolders, type BlockKey, CairnError, type PeerId, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

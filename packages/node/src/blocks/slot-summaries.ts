@@ -1,4 +1,4 @@
-/** Tells the core which slots changed on disk, and whether there is room, gathered and in bounded pieces. */
+/** Debounced reports to core of changed slots and of free space, in bounded pieces. */
 import type { Usage } from '@cairn/blocks'
 import { type CoreEvent, isError, type PeerId } from '@cairn/core'
 import type { Store } from '@cairn/store'

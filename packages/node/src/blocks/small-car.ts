@@ -1,4 +1,4 @@
-/** The blocks of a CAR that is whole in memory, each compared with its CID. */
+/** Parser for a CAR held in memory. Every block is verified against its CID. */
 import { type Block, readCar } from '@cairn/blocks'
 
 /** @throws CairnError BAD_CAR, BLOCK_CORRUPT, BAD_CID */

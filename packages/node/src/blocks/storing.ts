@@ -1,6 +1,5 @@
 /**
- * Stores blocks that others push, that repair brings, or that are put here. Says of each block whether it is
- * held, and so durable, or why not.
+ * Local writes of pushed, repaired and uploaded blocks. A block is reported as held only once it is durable.
  */
 
 import { type BlockKey, FULL_MARK, isDeleting } from '@cairn/core'

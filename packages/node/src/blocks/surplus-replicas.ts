@@ -1,6 +1,6 @@
 /**
- * What letting go of copies needs of the disk: copies are listed, read again before they are promised, and
- * deleted. The core decides what may be deleted. The store makes sure that the claims are still the same.
+ * Disk I/O for trimming surplus replicas: lists them, verifies a replica before promising to retain it, and
+ * deletes those that core selects, provided that their claims are unchanged.
  */
 import { hash } from 'node:crypto'
 import {

@@ -1,6 +1,6 @@
 /**
- * Blocks on their way to their holders. This keeps the bytes of a put until its last transfer is over, sends
- * what the core says to the members that it says, and checks their receipts. The core counts them.
+ * Outbound block transfers. Retains a put's bytes until its last transfer ends, sends blocks to the holders
+ * that core selects, and verifies their receipts. Core counts the receipts.
  */
 
 import { createHash } from 'node:crypto'

@@ -1,6 +1,6 @@
 /**
- * Names that belong to the network, as buckets of objects, called what people call them. What a name points
- * to is read anew for each call, as a majority of its voters has it. `leader.ts` says who makes changes.
+ * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
+ * quorum for the ref, so they are linearizable; writes go through the leader (`leader.ts`).
  */
 import { type Block, emptyBucket, emptySealedBucket, getObject, pageOf } from '@cairn/blocks'
 import {

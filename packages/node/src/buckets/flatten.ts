@@ -1,6 +1,6 @@
 /**
- * A bucket over a directory that was put gets a tree of its own, some time after its first change by key:
- * then what is removed from it frees its room. Nobody waits for that. Until then both are read as one.
+ * Background flattening of a bucket that overlays a directory. Some time after the first write by key, the
+ * bucket gets a tree of its own, so that deleted files free their space. No request waits for it.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { treeOfBase, withoutBase } from '@cairn/blocks'

@@ -1,6 +1,6 @@
 /**
- * What waits for a bucket: while a vote is under way the next changes gather, so that many share one. Changes
- * of this node's callers become batches, and batches of several members are made together.
+ * Group commit queues of a bucket. Writes accumulate while a commit is in flight: those of this node's
+ * callers form a batch, and the batches of several nodes form a commit. A lone writer waits for nobody.
  */
 import { CairnError } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'

@@ -1,7 +1,6 @@
 /**
- * What a name points to, as a tree of objects: a bucket as it is, and what was put as a file or directory as
- * the base of a new one. Nodes that were read lately are remembered, since each change and each page begins
- * at the root.
+ * Bucket trees behind an LRU cache of their nodes, because every read and write starts at the root. A ref
+ * that points to a file or directory is opened as an empty bucket that overlays it.
  */
 import {
   applyChanges,

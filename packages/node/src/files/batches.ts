@@ -1,4 +1,4 @@
-/** The blocks of a long file, put in batches of which some are on their way at once. */
+/** Pipelined upload of a large file's blocks, in batches bounded by the file's memory share. */
 import type { Block, Root } from '@cairn/blocks'
 import type { MemoryShare } from './memory-share.ts'
 

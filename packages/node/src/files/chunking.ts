@@ -1,4 +1,4 @@
-/** The blocks of a file that comes in piece by piece, and its MD5, both hashed on other threads. */
+/** Chunking of a streamed file. Block hashes and the MD5 are computed on worker threads. */
 import { type Block, type ByteSource, CHUNK_BYTES, fileOver, type Root } from '@cairn/blocks'
 import { leavesAhead, openSum, sha256Soon } from '@cairn/blocks/hashing'
 import type { PutFileOptions } from '../api/files.ts'

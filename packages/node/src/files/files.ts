@@ -1,4 +1,4 @@
-/** Whole files, put and got by this process: bytes to blocks on their holders, and back to verified bytes. */
+/** In-process file API: stores a byte stream as blocks on their holders, and reads verified bytes back. */
 
 import { randomBytes } from 'node:crypto'
 import {

@@ -1,6 +1,6 @@
 /**
- * Files that a bucket's change carries. Most objects of many applications are so short: they are gathered and
- * hashed at once, without the threads, places and chunks that long files need.
+ * Inlined payloads: small files that travel with their bucket commit. They are buffered and hashed in one
+ * step, without worker threads, memory shares or chunking.
  */
 import { hash } from 'node:crypto'
 import { type ByteSource, cidOf } from '@cairn/blocks'

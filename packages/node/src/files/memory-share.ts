@@ -1,6 +1,6 @@
 /**
- * How much memory each file that comes in may take. Alone it has as much on its way as keeps the disks of all
- * holders busy. Beside others it has a share, so that their number does not matter.
+ * Memory shares of concurrent uploads. A single file may keep the disks of all holders busy; several files
+ * divide a fixed total, so memory does not grow with their number.
  */
 
 const MIB = 1024 * 1024

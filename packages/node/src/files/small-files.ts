@@ -1,6 +1,6 @@
 /**
- * One upload for many small files. Each change of claims costs a signature and each write a sync, whatever
- * the number of blocks: so what is put while others are on their way goes with the next, all together.
+ * Batching of one-block files into a shared upload. A claim update costs one signature and a write one sync
+ * regardless of the block count, so files that arrive during an upload share the next one.
  */
 import type { Block } from '@cairn/blocks'
 import type { FileOptions } from '../api/files.ts'
