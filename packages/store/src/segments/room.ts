@@ -61,6 +61,8 @@ export class Room {
   #retryAtMs = 0
   /** Bytes of the released ballast that tombstones may use. The rest is for operations that free space. */
   #forEnds = 0
+  /** Deletes are borrowing from the compaction reserve, so their tombstones may too. */
+  #isLending = false
   /** While the store opens, its few writes are admitted even if the capacity was lowered. */
   opening = false
 
@@ -113,6 +115,8 @@ export class Room {
   /** Whether `bytes` more may be written. */
   admits(bytes: number, purpose: Purpose): boolean {
     if (purpose === 'free') return this.opening || this.used + bytes <= this.capacity
+    if (purpose === 'delete') this.#isLending = true
+    else if (this.free > 0) this.#isLending = false
     if (purpose === 'end') return this.#admitsEnd(bytes, 0)
     if (purpose === 'delete') return this.#admitsEnd(bytes, this.capacity * ENDS)
     const admitted = bytes <= this.free
@@ -123,7 +127,8 @@ export class Room {
 
   /** @param spared bytes that must remain for tombstones */
   #admitsEnd(bytes: number, spared: number): boolean {
-    if (this.#ballast > 0) return bytes + spared <= this.#unreserved + this.segmentBytesMax * BORROWED
+    const lent = this.#isLending || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
+    if (this.#ballast > 0) return bytes + spared <= this.#unreserved + lent
     if (bytes + Math.min(spared, this.#ballastBytes / 4) > this.#forEnds) return false
     this.#forEnds -= bytes
     return true

@@ -46,6 +46,17 @@ rooms('a full store accepts tombstones, and keeps the reserve for compaction', (
   })
 )
 
+rooms('deletes borrow part of the reserve, and leave space for their tombstones', () =>
+  withRoom(CAPACITY_MIN, async (room) => {
+    room.segments = room.free
+    assert.is(room.admits(1_000_000, 'delete'), true)
+    room.segments += 1_000_000
+    assert.is(room.admits(100_000, 'delete'), false)
+    assert.is(room.admits(100_000, 'end'), true)
+    assert.is(room.admits(3_000_000, 'free'), true)
+  })
+)
+
 rooms('a store is full until the rejected size fits', () =>
   withRoom(CAPACITY_MIN, async (room) => {
     room.segments = room.free
