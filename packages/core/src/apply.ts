@@ -81,7 +81,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       ]
     case 'list-failed':
       onListFailed(reconciler.listings, event.token)
-      surveys.lookups.open.delete(event.token) // the asker gives up after its timeout
+      surveys.lookups.open.delete(event.token) // the requester times out
       return []
     case 'looked-up':
       return [

@@ -38,7 +38,7 @@ import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
 import { membersKnown, mirrorScene, refScene, seatScene, viewOf, withSeats } from './views.ts'
 import { isGossip } from './wire.ts'
 
-/** When the next `tick` is wanted. */
+/** When the next `tick` is due. */
 export function coreDeadline(core: Core): number {
   return Math.min(membershipDeadline(core.membership), core.dataDueMs + core.stalledMs)
 }
@@ -136,8 +136,8 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
   if (event.type !== 'message') return 'all'
   if (isGossip(event.message)) return 'nothing'
   const { type } = event.message
-  if (core.auditing.faults.cases.length > 0) return 'all' // every message shows that its sender lives
-  if (type === 'ref-compare') return 'nothing' // only looks up and answers
+  if (core.auditing.faults.cases.length > 0) return 'all' // any message proves that its sender is alive
+  if (type === 'ref-compare') return 'nothing' // read-only: it only replies
   const isView = core.reconciler.viewVersion === core.holders.version
   return isView && (type === 'compare' || type === 'agree') ? 'comparing' : 'all'
 }
@@ -147,8 +147,8 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
  * arrived meanwhile are still queued, and would otherwise seem late.
  */
 function dataTime(core: Core, nowMs: number): number {
-  // Members are probed all the time, so their deadline is never far away. One late event must not count
-  // twice.
+  // Probing is continuous, so the membership deadline is never far away. `steppedMs` prevents counting one
+  // stall twice.
   const lateMs = nowMs - Math.max(core.steppedMs, membershipDeadline(core.membership))
   if (lateMs > core.config.gapMs) core.stalledMs += lateMs
   core.steppedMs = nowMs
@@ -177,7 +177,10 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   ]
 }
 
-/** Members that disappeared together, and how long only last copies are repaired. Undefined when all are. */
+/**
+ * The number of members lost together, and how much longer repair is limited to last replicas. Undefined if
+ * repair is not paused.
+ */
 export function repairPausedFor(core: Core): { members: number; ms: number } | undefined {
   const { gone, untilMs } = core.holders.brake
   const ms = untilMs - (core.steppedMs - core.stalledMs)
@@ -198,12 +201,12 @@ export function mayLeave(
   return departureOf({ reconciler, holders, isFirst }, new Set(silent))
 }
 
-/** What a member that leaves has not yet handed over. */
+/** The blocks that a leaving member has not yet handed over. */
 export function leftToHandOver(core: Core): Count {
   return mayLeave(core).left
 }
 
-/** Whether a copy is being deleted, so that nothing that arrives for it may be acknowledged. */
+/** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
 export function isDeleting({ freeing, rounds }: Core, key: BlockKey): boolean {
   return isBeingReleased(freeing, key) || rounds?.lapses.going.has(key) === true
 }

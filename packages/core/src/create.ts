@@ -20,17 +20,14 @@ import { createFetches } from './transfer/fetch.ts'
 import { createWrites } from './transfer/write.ts'
 import type { Core, CoreOptions } from './types.ts'
 
-/** The network of a node without refs: nothing is signed for it. */
+/** Placeholder network id for a node without refs. Nothing is signed for it. */
 const NO_NETWORK = '0'.repeat(2 * NETWORK_ID_BYTES)
 
-/** How long a witness lets a dial take: as long as so many probes, but at least so many ms. */
+/** A witness's dial timeout: this many probe timeouts, with a minimum in ms. */
 const REACH_PROBES = 10
 const REACH_LEAST_MS = 4_000
 
-/**
- * @throws RangeError for a configuration that cannot work, CairnError BAD_CONFIG for facts that no member may
- * have
- */
+/** @throws RangeError for an invalid configuration, CairnError BAD_CONFIG for invalid node metadata */
 export function createCore(options: CoreOptions, nowMs: number): Core {
   const { id, crypto, life, random } = options
   const { network } = options.refs ?? { network: NO_NETWORK }

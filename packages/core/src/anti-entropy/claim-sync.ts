@@ -20,10 +20,10 @@ import { peerOf, type Reconciler } from './state.ts'
  */
 export type TakeOutcome = 'taken' | 'partly' | 'revived' | 'failed'
 
-/** Stands for the digest of a block's claims where it is not known. */
+/** Placeholder for an unknown claims digest. */
 export const UNKNOWN_CLAIMS = ''
 
-/** What the disk knows of a block that is held or was collected. */
+/** The store's record of a held or collected block. */
 export interface KnownClaims {
   held: boolean
   replicas: number
@@ -32,23 +32,23 @@ export interface KnownClaims {
 
 export type ClaimSyncAction =
   | { type: 'send'; to: PeerId; message: ClaimSyncMessage }
-  /** Ask this member for its claims on these, and keep them; answer `claims-taken`, whatever came of it. */
+  /** Fetch and store this member's claims on these blocks. Always reply with `claims-taken`. */
   | ({ type: 'take-claims'; transfer: number; from: PeerId; keys: BlockKey[] } & Aged)
-  /** See what is known of these, held or collected; answer `claims-known`. */
+  /** Look up these blocks, held or collected. Reply with `claims-known`. */
   | { type: 'know-claims'; token: number; keys: BlockKey[] }
 
 interface Aged {
-  /** For blocks that are unknown here: how long ago their claims ended, ms. */
+  /** Tombstone ages of blocks that are unknown here, ms. */
   endedForMs: ReadonlyMap<BlockKey, number>
 }
 
 export interface ClaimSync {
-  /** Blocks whose claims are to be asked for, by member, with the digest of their claims there. */
+  /** Queued claim fetches by member, with that member's claims digest for each block. */
   readonly waiting: Map<PeerId, Map<BlockKey, string>>
   readonly taking: Map<number, { from: PeerId; blocks: Map<BlockKey, string> }>
   /** Union of the two above. Claims that several peers report are fetched from the first. */
   readonly pending: Map<BlockKey, string>
-  /** Of these, for blocks that are unknown here: how long ago their claims ended, ms. */
+  /** Tombstone ages of the pending blocks that are unknown here, ms. */
   readonly endedForMs: Map<BlockKey, number>
   /** `more-claims` notices that are waiting for a store lookup. */
   readonly told: Map<number, { from: PeerId; blocks: Claimed[] }>
@@ -78,7 +78,7 @@ export function claimsDiffer(
   }
 }
 
-/** Asks each member for the next of its claims, one request at a time. */
+/** Requests the next batch of claims from each member, with one request in flight per member. */
 export function claimSyncTick(state: ClaimSync): ClaimSyncAction[] {
   const actions: ClaimSyncAction[] = []
   for (const [from, waiting] of state.waiting) {
@@ -111,7 +111,7 @@ interface Context {
   fetches: Fetches
 }
 
-/** The claims were taken, or not. A block that they revive is wanted back, if it belongs here. */
+/** Handles the result of a claim fetch. A revived block is fetched if this member should hold it. */
 export function onClaimsTaken(
   state: ClaimSync,
   { reconciler, holders, fetches }: Context,
@@ -133,7 +133,7 @@ export function onClaimsTaken(
   }
 }
 
-/** Another member knows of more claims. The disk is asked what is known here of those blocks. */
+/** Handles a `more-claims` notice by looking up its blocks in the store. */
 export function onMoreClaims(
   state: ClaimSync,
   from: PeerId,
@@ -147,7 +147,7 @@ export function onMoreClaims(
   return [{ type: 'know-claims', token, keys: blocks.map(({ key }) => key) }]
 }
 
-/** The disk has answered. Where a block is known here under other claims, these are asked for. */
+/** Handles the result of that lookup: queues a claim fetch for each known block whose claims differ. */
 export function onNoticeLookedUp(
   state: ClaimSync,
   reconciler: Reconciler,

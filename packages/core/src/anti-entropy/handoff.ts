@@ -19,17 +19,17 @@ export function noteSurplus({ strays }: Reconciler, place: Place, fingerprint: s
   return true
 }
 
-/** Makes the next offer due at once, unless the member took nothing of the last one. */
+/** Makes the next offer due at once, unless the peer ignored the last one. */
 export function offerSoon(peer: Peer): void {
   if (peer.unheeded === 0) peer.offerDueMs = Number.NEGATIVE_INFINITY
 }
 
-/** Forgets what a member said that it holds. */
+/** Discards a member's handoff confirmations. */
 export function unsettle({ strays }: Reconciler, id: PeerId): void {
   for (const { settled } of strays.values()) settled.delete(id)
 }
 
-/** What a member said that it has is offered to it again after this, in case it has lost it. An estimate. */
+/** A confirmed place is offered again after this, ms, in case the member has lost it. An estimate. */
 const SETTLED_MS = 300_000
 
 /**
@@ -39,7 +39,7 @@ const SETTLED_MS = 300_000
 export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = state.config
   const offer: SlotSummary[] = []
-  // A member that leaves also needs to hear from full members that they have everything.
+  // A leaving member needs confirmations from full members too.
   const isLeaving = !holders.standing.has(state.self)
   const takes = isLeaving || holders.standing.get(peer.id)?.full === false
   for (const [place, { settled }] of takes ? state.strays : []) {
@@ -55,7 +55,7 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   }
   const isIdle = peer.offered.size === 0
   peer.offered.clear()
-  // If there is nothing to offer, this need not be due: any change brings a comparison, which looks again.
+  // With nothing to offer, the idle interval suffices: any change starts a round, which checks again.
   const waitMs = Math.min(compareChangedMs * 2 ** peer.unheeded, compareIdleMs)
   peer.offerDueMs = nowMs + (isIdle ? compareIdleMs : waitMs)
   if (!isIdle) peer.unheeded++

@@ -22,7 +22,7 @@ import {
 } from './messages.ts'
 import type { Held, Peer, Reconciler } from './state.ts'
 
-/** Our places in a group that are shared with a member, in the order of slots. */
+/** The places in a group that are shared with a peer, in slot order. */
 export function sharedIn(
   held: Held,
   holders: Holders,
@@ -103,7 +103,7 @@ export function partDigests(
   return digests
 }
 
-/** The slots of those parts of a group that differ, beginning at a slot. */
+/** The slot spans of a group's differing parts, starting at `fromSlot`. */
 export function differingParts(
   group: number,
   { mine, theirs }: { mine: Uint8Array; theirs: Uint8Array },
@@ -122,8 +122,8 @@ export function differingParts(
 }
 
 /**
- * 32 bits of a fingerprint. Each round takes others, so two fingerprints that agree by chance in one round
- * are told apart in the next.
+ * 32 bits of a fingerprint. Each round uses different bits, so a collision in one round is resolved in the
+ * next.
  */
 export function markOf(fingerprint: string, round: number): number {
   const at = 2 * (round % (FINGERPRINT_BYTES - 3))
@@ -149,9 +149,9 @@ function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): 
 }
 
 /**
- * The spans to look into next, from `cursor` on and back to the beginning: as many differing groups as one
- * message can name. `round` says that they include every group that differs. A full message begins at the
- * cursor in any case: the other learns that all groups between those that it names are the same.
+ * The next spans to examine, from `cursor` and wrapping around: as many differing groups as fit one message.
+ * `round` is true if they cover all differing groups. A full message always starts at the cursor, because the
+ * peer treats the groups between the listed ones as equal.
  */
 export function differingSpans(mine: Uint8Array, theirs: Uint8Array, cursor: number) {
   const spans: Span[] = []
@@ -173,7 +173,7 @@ export function isSameGroup(mine: Uint8Array, theirs: Uint8Array, group: number)
   return true
 }
 
-/** Whether spans have the form that an honest member gives them: each in a group, rising, no slot twice. */
+/** Whether spans are well formed: each within one group, ascending and disjoint. */
 export function areValidSpans(spans: readonly Span[]): boolean {
   const ends = new Map<number, number>()
   for (const { from, to } of spans) {

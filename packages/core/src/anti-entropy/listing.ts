@@ -21,19 +21,18 @@ import {
 } from './messages.ts'
 import type { Held, Listing, Listings, Peer } from './state.ts'
 
-/** A page that does not come within this is given up, ms. As long as a comparison may take. */
+/** Timeout of a page, ms. The same as that of a round. */
 const LISTING_TIMEOUT_MS = 5_000
 /**
- * Blocks that a listing found missing are being fetched. Their slot is not listed again within this, unless
- * it changes, ms. Long enough to fetch thousands of blocks, and short enough for a block that repair has
- * dropped. An estimate.
+ * Minimum interval before an unchanged slot is listed again while its missing blocks are fetched, ms. Long
+ * enough to fetch thousands of blocks, and short enough to recover one that repair dropped. An estimate.
  */
 const LISTED_MS = 5_000
-/** A member names the keys that it has only if the other has this many, and it lacks at most half. */
+/** A member sends marks of its own keys only if the peer has at least this many and it lacks at most half. */
 const DELTA_MIN_KEYS = 4
 /**
- * Where the part of a key that marks are taken from begins, in hex digits: after the hash function, its
- * length and the slot. No digest is shorter than 32 bytes.
+ * Offset of the key bytes used for marks, in hex digits: after the hash code, length and slot. Every digest
+ * has at least 32 bytes.
  */
 const KEY_MARK_FROM = 8
 const KEY_MARK_WINDOWS = 32 - 2 - KEY_MARK_BYTES + 1
@@ -43,8 +42,8 @@ export function createListings(tokens = createTokens()): Listings {
 }
 
 /**
- * Notes that a slot is to be listed. Returns false if that is under way already, or if too many slots wait.
- * @param blocks how many the member says that it has there
+ * Queues a listing of a slot. Returns false if one is in progress or the queue is full.
+ * @param blocks the block count that the peer reported
  */
 export function queueList(
   peer: Peer,
@@ -61,13 +60,13 @@ export function queueList(
   return true
 }
 
-/** Whether a slot was listed a moment ago, so that its missing blocks are still being fetched. */
+/** Whether a slot was listed so recently that its missing blocks are still being fetched. */
 export function wasListed({ listed }: Peer, place: Place, fingerprint: string, nowMs: number): boolean {
   const last = listed.get(place)
   return last?.fingerprint === fingerprint && nowMs < last.untilMs
 }
 
-/** What this member holds, and what it knows of the others. */
+/** Local summaries and per-peer state. */
 export interface ListScene extends Held {
   readonly listings: Listings
   readonly peers: ReadonlyMap<PeerId, Peer>
@@ -80,7 +79,7 @@ export function askListings(
   { mayAsk, nowMs }: { mayAsk: boolean; nowMs: number }
 ): CompareAction[] {
   for (const [place, { untilMs }] of peer.listing) {
-    if (untilMs > nowMs) break // they are in the order of their times
+    if (untilMs > nowMs) break // ordered by deadline
     peer.listing.delete(place)
   }
   if (!mayAsk || peer.toList.size === 0) return []
@@ -134,8 +133,8 @@ function requestDelta({ to, slots }: { to: PeerId; slots: readonly Asked[] }, no
 }
 
 /**
- * Eight bytes that stand for a key and its claims. Another nonce takes other bytes of the key, so keys that
- * were made to share a mark share it for one nonce only.
+ * An eight-byte mark of a key and its claims. The nonce selects the key bytes, so a crafted collision works
+ * for one nonce only.
  */
 export function keyMark({ key, claims }: Pick<Listed, 'key' | 'claims'>, nonce: number): Uint8Array {
   const at = KEY_MARK_FROM + 2 * (nonce % KEY_MARK_WINDOWS)
@@ -144,19 +143,19 @@ export function keyMark({ key, claims }: Pick<Listed, 'key' | 'claims'>, nonce: 
   return mark.map((byte, i) => byte ^ (of[i] ?? 0))
 }
 
-/** When the oldest page is given up. */
+/** The deadline of the oldest pending page. */
 export function listingDeadline({ listing }: Peer): number {
   for (const { untilMs } of listing.values()) return untilMs
   return Number.POSITIVE_INFINITY
 }
 
-/** A member is gone: its listings end. */
+/** Cancels the listings of a member that died or left. */
 export function forgetListings(listings: Listings, peer: Peer): void {
   for (const [token, { from }] of listings.lookups) if (from === peer.id) listings.lookups.delete(token)
   for (const [token, { to }] of listings.own) if (to === peer.id) listings.own.delete(token)
 }
 
-/** Another member asks for the keys of some slots. */
+/** Serves a peer's request for the keys of some slots. */
 export function serveList(
   listings: Listings,
   { mine }: Held,
@@ -178,7 +177,7 @@ export function serveList(
 
 type Lists = readonly (readonly (Listed & { replicas: number })[])[]
 
-/** The store has answered `list-slots`. Each page tells only blocks with the N that was asked for. */
+/** Handles the reply to `list-slots`. A page contains only blocks with the requested replication factor. */
 export function onListed(scene: ListScene, listed: { token: number; lists: Lists }): CompareAction[] {
   const { listings, mine } = scene
   const own = listings.own.get(listed.token)
@@ -195,8 +194,8 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
     const all = listed.lists[i] ?? []
     const next = all.length === LIMITS.pageKeys ? all.at(-1)?.key : undefined
     const entries = all.filter(({ replicas }) => replicas === asked.replicas)
-    // An empty page promises that there is nothing. So a slot that should have blocks and lists none gets no
-    // page: its listing has failed.
+    // An empty page asserts that the slot is empty. If a slot should have blocks but lists none, the listing
+    // failed, so no page is sent.
     const isBlank = asked.after === undefined && entries.length === 0 && next === undefined
     if (isBlank && mine.has(placeOf(asked))) return
     const rest = next === undefined ? withoutPeerKeys(scene, served, { asked, entries }) : entries
@@ -232,7 +231,7 @@ function withoutPeerKeys(
   return rest
 }
 
-/** As many pages in each message as fit. */
+/** Packs pages into as few messages as the limits allow. */
 function packed(pages: readonly Page[]): Page[][] {
   const messages: Page[][] = []
   let keys = Number.POSITIVE_INFINITY
@@ -249,13 +248,13 @@ function packed(pages: readonly Page[]): Page[][] {
   return messages
 }
 
-/** The store could not be read, so no page is sent. The asker asks again after its timeout. */
+/** Handles a failed store read. No page is sent, and the requester retries after its timeout. */
 export function onListFailed({ served, own }: Listings, token: number): void {
   served.delete(token)
-  own.delete(token) // our own question comes again after its timeout
+  own.delete(token) // our own request is retried after its timeout
 }
 
-/** Pages that another member sends. Only those that we asked for are taken. */
+/** Handles pages from a peer, ignoring unsolicited ones. */
 export function onListing(
   listings: Listings,
   peer: Peer,
@@ -283,14 +282,14 @@ function takePage(peer: Peer, page: Page, { token, nowMs }: { token: number; now
   return true
 }
 
-/** The listing gets its full time again, and so moves behind all others. */
+/** Restarts a listing's timeout, which moves it to the end of the map. */
 function wait(peer: Peer, place: Place, listing: Listing, nowMs: number): void {
   listing.untilMs = nowMs + LISTING_TIMEOUT_MS
   peer.listing.delete(place)
   peer.listing.set(place, listing)
 }
 
-/** Whether a page's keys are of its slot, rising, and after the one asked for; and it goes on after them. */
+/** Whether a page's keys belong to its slot, ascend from `after`, and do not pass `next`. */
 function isInOrder({ slot, after, entries, next }: Page): boolean {
   let last = after
   for (const { key } of entries) {
@@ -352,7 +351,7 @@ export function onLookedUp(
 
 type Settled = MessageOf<'settled'>['summaries'][number]
 
-/** What a page shows: blocks and claims that are missing here, and claims that the member lacks. */
+/** Compares a page with the store: blocks and claims that we lack, and claims that the peer lacks. */
 function diffPage(peer: Peer, { entries }: Page, found: ReadonlyMap<BlockKey, { claims: string }>) {
   const missing = entries.filter(({ key }) => !found.has(key))
   const differing: Claimed[] = []
@@ -366,16 +365,16 @@ function diffPage(peer: Peer, { entries }: Page, found: ReadonlyMap<BlockKey, { 
   return { missing, differing, behind }
 }
 
-/** Whether a member has claims on a block that we have not taken from it. */
+/** Whether the peer has claims on a block that we have not merged. */
 function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
   const known = claims.get(theirs.key)
   if (known?.digest === theirs.claims) return !known.taken
-  if (claims.size >= LIMITS.claimsPerMember) claims.clear() // each of them is then transferred once more
+  if (claims.size >= LIMITS.claimsPerMember) claims.clear() // costs one more transfer of each
   claims.set(theirs.key, { digest: theirs.claims, taken: false })
   return true
 }
 
-/** The last page of a slot was seen. */
+/** Completes a listing after its last page. */
 function finishListing(peer: Peer, place: Place, listing: Listing, nowMs: number): Settled[] {
   const { missing, behind, fingerprint, offered } = listing
   if (fingerprint === undefined) return []
@@ -386,8 +385,7 @@ function finishListing(peer: Peer, place: Place, listing: Listing, nowMs: number
   }
   peer.listed.delete(place)
   if (peer.covered.size >= LIMITS.placesPerMember) peer.covered.clear()
-  // A member that lacks claims is listed again until it has them, because the message about them may get
-  // lost.
+  // A peer that lacks claims is listed again until it has them, because the notice may be lost.
   if (!behind) peer.covered.set(place, fingerprint)
   return offered ? [{ ...fromPlace(place), fingerprint, blocks: 0, bytes: 0 }] : []
 }

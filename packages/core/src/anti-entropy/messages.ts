@@ -32,7 +32,7 @@ export const PARTS = 16
 export const PART_SLOTS = GROUP_SLOTS / PARTS
 export const PARTS_BYTES = PARTS * GROUP_DIGEST_BYTES
 
-/** Bytes of the mark that stands for a key and its claims when a member asks for the keys of a slot. */
+/** Size of a key mark, which represents a key and its claims in a list request. */
 export const KEY_MARK_BYTES = 8
 
 const summary = struct({
@@ -51,47 +51,47 @@ const asked = struct({
   slot: u16,
   replicas: replicasCodec,
   after: optional(blockKeyCodec),
-  /** Marks of the keys that the asker has, which the answer leaves out. See `keyMark`. */
+  /** Marks of the requester's keys, which the reply omits. See `keyMark`. */
   have: optional(bytes(LIMITS.pageKeys * KEY_MARK_BYTES))
 })
-/** A slot whose keys are asked for. */
+/** One slot of a list request. */
 export type Asked = Decoded<typeof asked>
 
 const page = struct({
   slot: u16,
   replicas: replicasCodec,
   after: optional(blockKeyCodec),
-  /** The slot's fingerprint when the page was begun. The member had all of that then. */
+  /** The slot's fingerprint when the store began to read the page. */
   fingerprint: hex(FINGERPRINT_BYTES),
   entries: list(struct({ key: blockKeyCodec, size: varint, claims: hex(8) }), LIMITS.pageKeys),
   next: optional(blockKeyCodec)
 })
 export type Page = Decoded<typeof page>
 
-/** 32 bits of a slot's fingerprint. `markOf` says which. */
+/** 32 bits of a slot's fingerprint, selected by `markOf`. */
 const mark = struct({ slot: u16, replicas: replicasCodec, mark: u32 })
 
 export const COMPARE_MESSAGES = {
   /**
-   * "This is the hash of all that we share, as I see it. `known` is your hash of when I last knew every
-   * difference between us."
+   * Opens a round with the sender's root hash over the shared slots. `known` is the receiver's root when the
+   * sender last knew all differences.
    */
   compare: tagged(20, {
     round: varint,
     root: hex(FINGERPRINT_BYTES),
     known: optional(hex(FINGERPRINT_BYTES))
   }),
-  /** "Mine is the same." With `still`: "Mine differs, and it is the one that you know." */
+  /** Reply: the roots are equal. With `still`: they differ, but the sender's root is still `known`. */
   agree: tagged(21, { round: varint, still: bool }),
-  /** "Mine differs. These are the hashes of my groups." */
+  /** Reply: the roots differ. Carries the sender's group hashes. */
   groups: tagged(22, { round: varint, digests: fixed(GROUPS * GROUP_DIGEST_BYTES) }),
-  /** "These groups differ. These are the hashes of their parts, beginning at a slot." */
+  /** The part hashes of the differing groups, starting at slot `from`. */
   parts: tagged(28, {
     round: varint,
     from: u16,
     groups: list(struct({ group: u8, digests: fixed(PARTS_BYTES) }), LIMITS.groupsPerRound)
   }),
-  /** "They differ in these slots, and I share this with you there." `all`: nothing had to be cut. */
+  /** The differing spans, and marks of the sender's shared slots in them. `all`: nothing was truncated. */
   marks: tagged(29, {
     round: varint,
     spans: list(span, LIMITS.spansPerMessage),
@@ -99,8 +99,8 @@ export const COMPARE_MESSAGES = {
     all: bool
   }),
   /**
-   * "In these slots only this differs, and I have this there." An entry without blocks says that there is
-   * nothing. `answer` asks for the same in return. `whole`: every difference has now been told.
+   * The sender's summaries of the only places in these spans that differ. A summary without blocks means an
+   * empty place. `answer` requests the receiver's summaries. `whole`: all differences have now been reported.
    */
   slots: tagged(23, {
     round: varint,
@@ -109,13 +109,13 @@ export const COMPARE_MESSAGES = {
     answer: bool,
     whole: bool
   }),
-  /** "Which keys do you have in these slots?" `nonce` says which bytes of a key its mark has. */
+  /** Requests the keys of these slots. `nonce` selects the key bytes used for marks. */
   list: tagged(24, { nonce: varint, slots: list(asked, LIMITS.slotsListed) }),
-  /** A page of each slot: the keys after the one that was asked for, and where to go on if there are more. */
+  /** One page per slot: the keys after `after`, and a `next` cursor if more remain. */
   listing: tagged(25, { pages: list(page, LIMITS.pagesPerMessage) }),
-  /** "I have surplus replicas of these. Do you have all of them?" */
+  /** Offers surplus replicas, and asks whether the receiver has all of them. */
   offer: tagged(26, { summaries: list(summary, LIMITS.slotsPerMessage) }),
-  /** "I have all that you offered there, by these fingerprints." */
+  /** Confirms that the sender has all offered blocks of the places with these fingerprints. */
   settled: tagged(27, { summaries: list(summary, LIMITS.slotsPerMessage) })
 }
 
@@ -125,18 +125,18 @@ export type MessageOf<K extends CompareMessage['type']> = Extract<CompareMessage
 
 export type CompareAction =
   | { type: 'send'; to: PeerId; message: CompareMessage }
-  /** List what this store has of each slot, after a key, at most `limit` each; answer with `listed`. */
+  /** List up to `limit` stored blocks of each slot, after a key. Reply with `listed`. */
   | {
       type: 'list-slots'
       token: number
       slots: readonly Pick<Asked, 'slot' | 'after'>[]
       limit: number
     }
-  /** See which of these the store has; answer with `looked-up`. */
+  /** Look up these keys in the store. Reply with `looked-up`. */
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /** A claim synchronisation notice. */
   | { type: 'send'; to: PeerId; message: ClaimSyncMessage }
-  /** This member has other claims on these blocks than we have. */
+  /** The member's claims on these blocks differ from ours. */
   | { type: 'differing'; from: PeerId; blocks: Claimed[] }
   | { type: 'missing'; from: PeerId; slot: number; replicas: number; entries: Listed[] }
 
@@ -158,7 +158,7 @@ export const claimed = struct({ key: blockKeyCodec, claims: hex(8) })
 export type Claimed = Decoded<typeof claimed>
 
 export const CLAIM_SYNC_MESSAGES = {
-  /** "I know of claims on these blocks that you do not have." */
+  /** Notice that the sender has claims on these blocks that the receiver lacks. */
   'more-claims': tagged(52, { blocks: list(claimed, LIMITS.claimedTold) })
 }
 

@@ -8,11 +8,11 @@ import { type Place, placeOf } from '../placement/place.ts'
 import { REST_MS_PER_PLACE } from './scheduler.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** Members have compared what is new within 1.4 s when idle; a loaded machine takes longer. */
+/** Base grace period, ms. Idle members reconcile a new write within 1.4 s; a loaded machine takes longer. */
 const FRESH_MS = 3_000
 /**
- * How much longer it may take for each thousand places until all were compared with everybody, ms. While all
- * change, that is eight rounds with each of some five members, and a rest after each.
+ * Additional grace per thousand places, ms. When all of them change, a full pass takes eight rounds with each
+ * of about five peers, with a pause after each round.
  */
 const PASS_MS = 8 * 5 * 1_000 * REST_MS_PER_PLACE
 
@@ -41,7 +41,7 @@ export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: n
   const fresh = state.fresh.get(place)
   const isOpen = ({ differing, changed }: Peer): boolean =>
     differing.has(place)
-      ? (differing.get(place)?.blocks ?? 0) <= blocksBefore // else it was only ahead of us
+      ? (differing.get(place)?.blocks ?? 0) <= blocksBefore // otherwise the peer was only ahead of us
       : fresh !== undefined && changed.has(place)
   if (blocksBefore === 0 || ![...state.peers.values()].some(isOpen)) {
     state.fresh.delete(place)
@@ -52,7 +52,7 @@ export function noteFresh(state: Reconciler, value: SlotSummary, blocksBefore: n
 /** Records a holder's differing block count for a place. */
 export function notePeerCount(state: Reconciler, place: Place, blocks: number, nowMs: number): void {
   const fresh = state.fresh.get(place)
-  // If it has more, it is the one that reports the place.
+  // A holder with more blocks reports the place itself.
   if (fresh === undefined || blocks > (state.mine.get(place)?.blocks ?? 0)) return
   const cameMs = blocks < fresh.blocks ? fresh.sinceMs : fresh.lastMs
   if (nowMs >= cameMs + propagationMs(state)) state.fresh.delete(place)
@@ -60,7 +60,7 @@ export function notePeerCount(state: Reconciler, place: Place, blocks: number, n
 
 export function forgetFresh(state: Reconciler, nowMs: number): void {
   for (const [place, { sinceMs }] of state.fresh) {
-    if (nowMs < sinceMs + graceMs(state)) return // the oldest are first
+    if (nowMs < sinceMs + graceMs(state)) return // ordered oldest first
     state.fresh.delete(place)
   }
 }

@@ -53,7 +53,7 @@ export function createReconciler(
   return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...turns }
 }
 
-/** The store reports slots that changed. */
+/** Applies the store's summaries of changed slots. */
 export function onSummaries(
   state: Reconciler,
   holders: Holders,
@@ -93,14 +93,14 @@ function noteChanged(state: Reconciler, peer: Peer, place: Place, fingerprint: s
   peer.answering?.touched.add(place)
   if (peer.differing.get(place)?.fingerprint === fingerprint) {
     peer.differing.delete(place)
-    if (peer.differing.size === 0) peer.fruitless = 0 // it soon needs to know that we agree
+    if (peer.differing.size === 0) peer.fruitless = 0 // confirm the agreement to the peer soon
     return
   }
   if (peer.differing.has(place) || peer.changed.size >= LIMITS.placesPerMember) return
   if (state.knownActing.get(place)?.includes(peer.id)) peer.changed.set(place, state.version)
 }
 
-/** A copy was lost, so this member no longer has all that others have of the slot. */
+/** After the loss of a replica, discards the record that we hold everything that peers have of the place. */
 export function invalidateCoverage(state: Reconciler, place: Place): void {
   for (const peer of state.peers.values()) {
     peer.covered.delete(place)
@@ -109,13 +109,13 @@ export function invalidateCoverage(state: Reconciler, place: Place): void {
   }
 }
 
-/** A block was fetched from a member and stored, together with its claims there. */
+/** Records that a block was fetched from a member and stored with that member's claims. */
 export function onTaken(state: Reconciler, from: PeerId, key: BlockKey): void {
   const known = state.peers.get(from)?.claims.get(key)
   if (known !== undefined) known.taken = true
 }
 
-/** Something changed: the next comparison begins as soon as the interval allows. */
+/** Records a change, so that the next round starts as soon as the interval allows. */
 function bumpVersion(state: Reconciler): void {
   state.version++
   state.nextTurnMs = Math.min(state.nextTurnMs, state.lastTurnMs + state.config.compareIntervalMs)
@@ -135,12 +135,12 @@ function updateOwnership(state: Reconciler, holders: Holders, place: Place, valu
   const others = acting.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   const added = others.filter(({ id }) => !before?.includes(id))
   for (const peer of added) markDiffering(peer, place, undefined) // unknown until it is compared
-  // A place that is new here is most likely new to the other holders, too, and is being sent to them.
+  // A place that is new here is probably new to the other holders too, and still being written to them.
   if (before === undefined || others.some(({ differing }) => !differing.has(place))) return
   for (const peer of added) peer.isLastHope = true
 }
 
-/** Applies a change in which member holds what. */
+/** Applies a change of placement. */
 export function onView(state: Reconciler, holders: Holders): void {
   if (state.viewVersion === holders.version) return
   state.viewVersion = holders.version
@@ -212,7 +212,7 @@ export function reconcileTick(
   return actions
 }
 
-/** The members to compare with: in a small network all of them, else those that share places with us. */
+/** The anti-entropy partners: all members in a small network, otherwise those that share places with us. */
 function partnersOf(state: Reconciler, holders: Holders): Peer[] {
   const living = livingMembers(holders)
   if (living.length <= LIMITS.compareAll) {
@@ -238,7 +238,7 @@ function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: numb
   return actions
 }
 
-/** Handles one message of a comparison. */
+/** Handles one anti-entropy message. */
 export function onCompareMessage(
   state: Reconciler,
   holders: Holders,
@@ -309,7 +309,7 @@ function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: nu
   finishSweep(peer)
 }
 
-/** A round has ended: the next comparison need not wait for its timeout. */
+/** Ends a round, so that the next one need not wait for the timeout. */
 function endRound(state: Reconciler, peer: Peer): void {
   peer.round = undefined
   peer.isLastHope = false

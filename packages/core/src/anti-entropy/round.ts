@@ -28,10 +28,13 @@ import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type 
 import { notePeerCount } from './recent-writes.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** After this, ms, a member is asked again for all differences, even if its root is the same. An estimate. */
+/**
+ * Interval after which a peer must report all differences again even if its root is unchanged, ms. An
+ * estimate.
+ */
 const KNOWN_MS = 30_000
 /**
- * A member with more blocks in a slot waits this long for the other to ask, ms. Above a round. An estimate.
+ * How long the member with more blocks waits for the other's list request, ms. An estimate, above one round.
  */
 const MORE_MS = 1_000
 /**
@@ -51,7 +54,7 @@ function sharing({ state, peer }: RoundScene, group: number) {
   return { self: state.self, sha256: state.sha256, peer: peer.id, group }
 }
 
-/** The other member's groups, in answer to our root. We send the hashes of the parts of those that differ. */
+/** Handles the peer's group hashes: replies with the part hashes of the differing groups. */
 export function onGroups(scene: RoundScene, message: MessageOf<'groups'>): CompareAction[] {
   const { state, holders, peer, nowMs } = scene
   const { round } = peer
@@ -74,7 +77,7 @@ export function onGroups(scene: RoundScene, message: MessageOf<'groups'>): Compa
   return [{ type: 'send', to: peer.id, message: { type: 'parts', round: round.id, from, groups } }]
 }
 
-/** The hashes of the other member's parts. We send marks of what we share in those that differ. */
+/** Handles the peer's part hashes: replies with marks of the shared slots in the differing parts. */
 export function onParts(scene: RoundScene, message: MessageOf<'parts'>): CompareAction[] {
   const { state, holders, peer } = scene
   const { answering } = peer
@@ -97,9 +100,9 @@ export function onParts(scene: RoundScene, message: MessageOf<'parts'>): Compare
 }
 
 /**
- * The slots that a `parts` message shows to be the same. It names the groups that differ one after the other,
- * and all of them unless it is full.
- * @param spans the parts of those that differ
+ * The slots that a `parts` message shows to be equal. The message lists the differing groups in order, and
+ * lists all of them unless it is full.
+ * @param spans the differing parts
  */
 function sameSlots({ from, groups }: MessageOf<'parts'>, spans: readonly Span[]): (slot: number) => boolean {
   const differs = inSpans(spans)
@@ -111,7 +114,7 @@ function sameSlots({ from, groups }: MessageOf<'parts'>, spans: readonly Span[])
   }
 }
 
-/** Marks of what the other member shares with us. Where they differ, we say what we have. */
+/** Handles the peer's slot marks: replies with our summaries of the slots that differ. */
 export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): CompareAction[] {
   const { state, peer, nowMs } = scene
   const { round } = peer
@@ -140,7 +143,7 @@ export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): Compare
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
-/** Our summaries of the places whose marks differ. Where we have nothing, a summary has no blocks. */
+/** Our summaries of the places whose marks differ. An empty place gets a summary without blocks. */
 function differingIn(scene: RoundScene, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
   const { state, holders, peer } = scene
   const isIn = inSpans(spans)
@@ -182,15 +185,15 @@ function advanceCursor(
   if (isRound) finishSweep(peer)
 }
 
-/** All differences were looked through. If none led to a listing, the next comparison may wait longer. */
+/** Ends a sweep over all differences. If it started no listing, the next round backs off. */
 export function finishSweep(peer: Peer): void {
   peer.fruitless = peer.foundSome ? 0 : peer.fruitless + 1
   peer.foundSome = false
 }
 
 /**
- * What the other member has where we differ. `answer`: it wants to know ours.
- * @returns undefined if this is not an answer to anything
+ * Handles the peer's summaries of the differing slots. With `answer`, replies with ours.
+ * @returns undefined if the message is unsolicited or malformed
  */
 export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): CompareAction[] | undefined {
   const { state, holders, peer, nowMs } = scene
@@ -215,7 +218,7 @@ export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): Compare
   }
   if (message.whole && answering) peer.known = { root: answering.root, untilMs }
   peer.answering = undefined
-  peer.comparedMs = nowMs // as good as a round that we began
+  peer.comparedMs = nowMs // counts as a round of our own
   const summaries = there
     .filter((value) => areActing(holders, value, [state.self, peer.id]))
     .map((value) => state.mine.get(placeOf(value)) ?? emptySummary(placeOf(value)))
@@ -262,7 +265,7 @@ export function noteShrunk({ fewer }: Reconciler, place: Place, nowMs: number): 
 
 export function expireShrunk({ fewer }: Reconciler, nowMs: number): void {
   for (const [place, sinceMs] of fewer) {
-    if (nowMs < sinceMs + ENDING_MS) return // the oldest are first
+    if (nowMs < sinceMs + ENDING_MS) return // ordered oldest first
     fewer.delete(place)
   }
 }
@@ -278,7 +281,7 @@ function inSpans(spans: readonly Span[]): (slot: number) => boolean {
   return (slot) => byGroup.get(groupOf(slot))?.some(({ from, to }) => slot >= from && slot <= to) === true
 }
 
-/** Removes places where both have the same, except for those that changed here meanwhile. */
+/** Removes the places found equal, except those that changed locally during the round. */
 function dropWhere(
   { differing, changed }: Peer,
   isSame: (place: Place) => boolean,
@@ -298,7 +301,7 @@ export function areActing(
   return ids.every((id) => acting.includes(id))
 }
 
-/** Whether the other may have blocks that we lack. While we are full, we ask for none. */
+/** Whether to list a slot in which the peer may have blocks that we lack. A full member lists nothing. */
 export function wantsList(state: Reconciler, holders: Holders, peer: Peer, theirs: SlotSummary): boolean {
   if (theirs.blocks === 0 || holders.standing.get(state.self)?.full !== false) return false
   return peer.covered.get(placeOf(theirs)) !== theirs.fingerprint
@@ -313,7 +316,7 @@ export function markDiffering(peer: Peer, place: Place, theirs: SlotSummary | un
   peer.changed.delete(place)
 }
 
-/** The other member has to tell all differences again. */
+/** Requires the peer to report all differences again. */
 export function forgetKnown(peer: Peer): void {
   peer.known = undefined
   peer.sweep = undefined

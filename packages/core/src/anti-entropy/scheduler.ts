@@ -5,12 +5,12 @@
 import type { DataConfig } from '../base/config.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** When to compare with a member: soon if it differs or has not seen our latest changes, else later. */
+/** When the next round with a peer is due: sooner if it differs or has not seen our latest changes. */
 export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version'>, peer: Peer): number {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = config
   let waitMs = peer.agreedVersion === version ? compareIdleMs : Math.min(compareChangedMs, compareIdleMs)
   if (peer.differing.size > 0) {
-    // A difference that leads to nothing is looked at less and less often: the other may be full.
+    // Back off from differences that lead to no transfer: the peer may be full.
     waitMs = Math.min(compareIntervalMs * 2 ** peer.fruitless, compareIdleMs)
   }
   const dueMs = Math.min(
@@ -36,10 +36,10 @@ export function turnAt({
   return Math.max(nextTurnMs, lastTurnMs + Math.floor(REST_MS_PER_PLACE * placesRead))
 }
 
-/** How many times longer a member that differs counts as having waited. An estimate. */
+/** Priority multiplier for the waiting time of a differing peer. An estimate. */
 const DIFFERING_WEIGHT = 4
 
-/** The longest time until a member that differs has its turn among this many, ms. */
+/** The longest wait of a differing peer for its round, given the number of partners, ms. */
 export function turnMs(
   config: Pick<DataConfig, 'compareChangedMs' | 'compareIntervalMs'>,
   partners: number

@@ -12,7 +12,7 @@ import { type Asked, GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type Span }
 export interface Held {
   readonly mine: Map<Place, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
-  /** How many places comparing has read since the last round began. */
+  /** Places read since the last round began. */
   placesRead: number
 }
 
@@ -20,65 +20,67 @@ export interface Peer {
   readonly id: PeerId
   /** Whether the peer shares any slot with us, in its view or ours. */
   shares: boolean
-  /** Shared places that differ, and what the other has there; undefined if that is nothing, or unknown. */
+  /** Differing shared places, with the peer's summary; undefined if the place is empty there or unknown. */
   readonly differing: Map<Place, SlotSummary | undefined>
-  /** Places that changed here since we last compared them with this member, and our version then. */
+  /** Places changed locally since the last comparison with this peer, with our version at the change. */
   readonly changed: Map<Place, number>
   readonly digests: Uint8Array
-  /** Groups whose digest must be computed again. While `digested` is false, that is every group. */
+  /** Groups whose digest is stale. While `digested` is false, all groups are stale. */
   readonly outdated: Set<number>
   digested: boolean
   root: string | undefined
-  /** The round that we began. */
+  /** The round that we initiated. */
   round: Round | undefined
-  /** The round that the other began: its root, what we wait for, and what changed here since. */
+  /** The round that the peer initiated: its root, the expected message, and places changed locally since. */
   answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Place> } | undefined
   /** The peer's root when it last reported all differences, and when that knowledge expires. */
   known: { root: string; untilMs: number } | undefined
-  /** A look through all differences while both roots stay the same: its start, and how often it wrapped. */
+  /** A sweep over all differences while both roots are unchanged: its first slot and wrap-around count. */
   sweep: { mine: string; theirs: string; from: number; wraps: number } | undefined
   comparedMs: number
   /** The peer is a new holder of a slot whose only replica may be ours, and no round has run since. */
   isLastHope: boolean
   /** The version of our data at the last agreement. */
   agreedVersion: number
-  /** Where the next round begins to look for differences, so that none waits for ever behind others. */
+  /** The slot where the next round starts, so that no difference starves. */
   cursor: number
-  /** Whether this look through all differences led to a listing, and how many before it led to none. */
+  /** Whether this sweep started a listing, and how many consecutive earlier sweeps did not. */
   foundSome: boolean
   fruitless: number
-  /** Places that this sweep has offered, when the next offer is due, and how many in a row were of no use. */
+  /**
+   * Places offered in this sweep, the time of the next offer, and the count of consecutive ignored offers.
+   */
   readonly offered: Set<Place>
   offerDueMs: number
   unheeded: number
-  /** Places whose keys are to be listed, and those being listed. The one that waits longest is first. */
+  /** Queued and running listings, oldest first. */
   readonly toList: Map<Place, { offered: boolean; blocks: number }>
   readonly listing: Map<Place, Listing>
-  /** Places of which we hold all that the member had, and its fingerprint then. */
+  /** Places where we hold everything that the peer had, with its fingerprint at that time. */
   readonly covered: Map<Place, string>
   /** Places whose missing blocks are being fetched, and until when they are not listed again. */
   readonly listed: Map<Place, { fingerprint: string; untilMs: number }>
-  /** Blocks that we both have under different claims: the digest of its claims, and whether we took them. */
+  /** Blocks whose claims differ at the peer: its claims digest, and whether we merged them. */
   readonly claims: Map<BlockKey, { digest: string; taken: boolean }>
 }
 
-/** One round: it looks at as many differences as one message holds. */
+/** One round, which examines as many differences as fit one message. */
 export interface Round {
   id: number
   /** Our version when it began. */
   version: number
   awaits: 'groups' | 'marks' | 'slots'
-  /** The spans that it looks into, and whether these are all that differ. */
+  /** The spans that it examines, and whether they cover all differences. */
   wanted: { spans: Span[]; round: boolean }
-  /** Whether every difference has been told once it is over. */
+  /** Whether all differences will have been reported when it ends. */
   whole: boolean
-  /** Places that changed here since it began, so that what it says of them is outdated. */
+  /** Places changed locally since it began, for which its results are stale. */
   touched: Set<Place>
   untilMs: number
 }
 
 export interface Listing {
-  /** The member offered this place, and wants to hear when we have all of it. */
+  /** The peer offered this place and expects a confirmation once we have all of it. */
   offered: boolean
   missing: boolean
   /** The peer lacks claims that we have. */
@@ -87,7 +89,7 @@ export interface Listing {
   fingerprint: string | undefined
   after: BlockKey | undefined
   pages: number
-  /** The question to the store. Undefined while we wait for a page. */
+  /** Token of the pending store lookup. Undefined while waiting for a page. */
   token: number | undefined
   untilMs: number
 }
@@ -96,7 +98,7 @@ export function createHeld(): Held {
   return { mine: new Map(), byGroup: Array.from({ length: GROUPS }, () => []), placesRead: 0 }
 }
 
-/** Notes what is held at a place now. */
+/** Updates the local summary of a place. */
 export function hold({ mine, byGroup }: Held, value: SlotSummary): void {
   const place = placeOf(value)
   const group = byGroup[groupOf(value.slot)] as SlotSummary[]
@@ -108,7 +110,7 @@ export function hold({ mine, byGroup }: Held, value: SlotSummary): void {
   } else if (mine.delete(place)) group.splice(at, 1)
 }
 
-/** Where a place is in its group, or belongs. */
+/** Binary search for the index or insertion point of a place in its group. */
 function positionOf(group: readonly SlotSummary[], { slot, replicas }: SlotSummary): number {
   let [from, to] = [0, group.length]
   while (from < to) {
@@ -152,11 +154,11 @@ export interface Reconciler extends Held {
   readonly fresh: Map<Place, Fresh>
   /** When a member last died or left. */
   lostMs: number
-  /** Places that lost blocks here lately, and when. */
+  /** Places whose local block count recently fell, and when. */
   readonly fewer: Map<Place, number>
-  /** The acting holders of each of our places when we last looked. They show whom a change has added. */
+  /** The last known acting holders of each local place, used to detect new holders. */
   readonly knownActing: Map<Place, readonly PeerId[]>
-  /** Rises with each change of our blocks, or of who holds what. */
+  /** Incremented on each change of local blocks or of placement. */
   version: number
   viewVersion: number
   nextRound: number
@@ -165,11 +167,11 @@ export interface Reconciler extends Held {
 }
 
 interface Fresh {
-  /** When the first blocks came, how many the place had with them, and the version of the view then. */
+  /** Time of the first write, with the place's block count and the view version at that time. */
   readonly sinceMs: number
   readonly blocks: number
   readonly view: number
-  /** When the last ones came. */
+  /** Time of the latest write. */
   lastMs: number
 }
 
@@ -185,7 +187,7 @@ export function peerOf(state: Reconciler, id: PeerId): Peer {
 export interface Listings {
   /** Pages that the store is reading for other members. */
   readonly served: Map<number, { to: PeerId; nonce: number; asked: (Asked & { fingerprint: string })[] }>
-  /** Slots whose own keys the store is reading, so that we can ask for all but those. */
+  /** Slots whose local keys the store is reading for a delta request. */
   readonly own: Map<number, { to: PeerId; slots: Asked[] }>
   /** Pages of other members whose keys the store is looking up. */
   readonly lookups: Map<number, { from: PeerId; pages: Page[] }>
@@ -194,6 +196,6 @@ export interface Listings {
 
 export interface SurplusPlace {
   fingerprint: string
-  /** Members that said that they hold all of it, and when. */
+  /** Members that confirmed holding all of it, and when. */
   settled: Map<PeerId, number>
 }

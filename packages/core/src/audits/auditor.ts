@@ -23,21 +23,21 @@ import type { AuditAction, AuditMessageOf, Proven } from './messages.ts'
 import type { AuditOptions } from './prover.ts'
 import { type Hold, type Proof, type Range, readHold, readProof } from './statements.ts'
 
-/** Blocks of one round. The head of this file says what they show. */
+/** Blocks sampled per round. The file header gives the detection probability. */
 export const ROUND_BLOCKS = 16
-/** Other holders that receive one statement: with 700 bytes each, most of what a round costs. */
+/** Witnesses per statement. At 700 bytes each, they are most of a round's cost. */
 const WITNESSES_MAX = 8
-/** From telling them to the challenge, ms. Above the p99 of a control message. */
+/** Delay between notifying the witnesses and the challenge, ms. Above the p99 of a control message. */
 const WITNESS_LEAD_MS = 500
-/** How long the store or the other member has to answer, ms. Late counts as silent, and proves nothing. */
+/** Reply timeout for the store and the prover, ms. A timeout counts as silence, which is not evidence. */
 const ANSWER_MS = 60_000
-/** Members that one turn looks at until it finds one that shares blocks with us. */
+/** Members examined per audit in search of one that shares blocks with us. */
 const LOOKED_AT_MAX = 8
-/** Challenges of callers that are under way. */
+/** Limit on concurrent challenges requested by callers. */
 const CHALLENGES_MAX = 64
 
 export interface Asked extends Range {
-  /** The right answer. */
+  /** The expected digest. */
   digest: Uint8Array
 }
 
@@ -63,18 +63,18 @@ interface Round {
   /** Slots being listed. */
   listing: { slot: number; replicas: number; after: BlockKey | undefined }[]
   picked: Map<BlockKey, Picked>
-  /** The challenge is not sent before this, even if it is made. */
+  /** Earliest time to send the challenge. */
   readyMs: number
   made: { nonce: Uint8Array; items: readonly Asked[] } | undefined
   untilMs: number
 }
 
-/** How a member answered challenges since we started. */
+/** A member's audit results since this process started. */
 export interface AuditRecord {
   proven: number
   absent: number
   wrong: number
-  /** Rounds with an answer, and rounds without one. */
+  /** Answered and unanswered rounds. */
   rounds: number
   silent: number
   atMs: number
@@ -101,7 +101,7 @@ export function createAudits(
   return { ...options, ...none, nextMs, tokens }
 }
 
-/** Begins a round when it is due, and ends those that were not answered in time. */
+/** Starts a round when one is due, and expires unanswered rounds and challenges. */
 export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
   const actions: AuditAction[] = []
   for (const [token, { untilMs, request }] of audits.challenges) {
@@ -128,7 +128,7 @@ export function auditsDeadline({ nextMs, round, challenges }: Audits): number {
   return next
 }
 
-/** Drops what was asked of a member that is gone. */
+/** Cancels the round and challenges of a member that died or left. */
 export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
   if (audits.round?.peer === peer) audits.round = undefined
   audits.records.delete(peer)
@@ -157,7 +157,7 @@ function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number)
   return []
 }
 
-/** Draws places at random. Each shared block has the same chance. */
+/** Samples places at random, weighted by block count. */
 function sample(
   { self, random }: Audits,
   { mine }: Held,
@@ -206,7 +206,7 @@ function someKey(random: Random, slot: number): BlockKey {
   return `1220${slot.toString(16).padStart(4, '0')}${digits}` as BlockKey
 }
 
-/** The store listed the slots. One block of each is drawn, and the other member is asked which it holds. */
+/** Handles the slot listing: samples one block per slot and asks the prover which of them it holds. */
 export function onAuditListed(
   audits: Audits,
   { token, lists }: { token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] },
@@ -244,7 +244,9 @@ function draw(
   return true
 }
 
-/** The other member signed what it holds. It is forwarded, and our own copies give the challenge. */
+/**
+ * Handles the prover's signed statement: forwards it to witnesses and builds a challenge from our replicas.
+ */
 export function onHold(
   audits: Audits,
   faults: Faults,
@@ -286,7 +288,7 @@ function witnessesOf(items: readonly Picked[], holders: Holders, besides: readon
   return most.slice(0, WITNESSES_MAX).map(([id]) => id)
 }
 
-/** The store has read our own copies. The other member is asked for ranges of those that are good. */
+/** Handles the digests computed from our replicas. Only ranges of intact replicas are challenged. */
 export function onChallengeMade(
   audits: Audits,
   made: { token: number; nonce: Uint8Array; items: readonly (Range & { digest: Uint8Array | undefined })[] },
@@ -298,7 +300,7 @@ export function onChallengeMade(
     digest === undefined ? [] : [{ ...range, digest }]
   )
   if (items.length === 0) {
-    audits.round = undefined // none of our copies is good, which is for repair to mend
+    audits.round = undefined // none of our replicas is intact; repair handles that
     return []
   }
   round.made = { nonce: made.nonce, items }
@@ -314,7 +316,7 @@ function send(audits: Audits, round: Round, nowMs: number): AuditAction[] {
   return [challenge(audits, { to: peer, token, request: undefined, ...made }, nowMs)]
 }
 
-/** A caller wants a proof now. If `to` does not answer in time, it counts as silent. */
+/** Sends a challenge for a caller. If `to` does not reply in time, the result is `silent`. */
 export function startChallenge(
   audits: Audits,
   asked: Pick<Challenge, 'to' | 'nonce' | 'items'> & { request: number },
@@ -338,7 +340,7 @@ function challenge(
   return { type: 'send', to, message: { type: 'challenge', token, nonce, items: ranges } }
 }
 
-/** An answer to a challenge. A wrong digest that the other member signed is evidence. */
+/** Handles a proof. A signed wrong digest is evidence of a fault. */
 export function onProof(
   audits: Audits,
   faults: Faults,
@@ -390,7 +392,7 @@ function endRound(audits: Audits, answers: readonly Proven[] | 'silent', nowMs: 
   audits.round = undefined
   if (round === undefined) return
   audits.challenges.delete(round.token)
-  // If our own store did not answer, the other member was never asked.
+  // If our own store timed out, the prover was never asked.
   if (answers !== 'silent' || round.phase === 'asking' || round.phase === 'challenged') {
     recordAnswers(audits, round.peer, answers, nowMs)
   }

@@ -52,7 +52,7 @@ export interface Auditing {
 }
 
 export type AuditEvent =
-  /** A caller wants a member to prove these ranges now. Answered with `challenged`. */
+  /** A caller's request to challenge a member now. The reply is `challenged`. */
   | { type: 'challenge'; request: number; to: PeerId; nonce: Uint8Array; items: readonly Asked[] }
   | {
       type: 'challenge-made'
@@ -60,9 +60,9 @@ export type AuditEvent =
       nonce: Uint8Array
       items: readonly (Range & { digest: Uint8Array | undefined })[]
     }
-  /** In the order of the items of a `prove`. Undefined for a block without a good copy. */
+  /** Digests in the order of the `prove` items. Undefined for a block without an intact replica. */
   | { type: 'proved'; token: number; digests: readonly (Uint8Array | undefined)[] }
-  /** A member asked for a block that it says it holds (`isWatched`). */
+  /** A member requested a block that it has attested (`isWatched`). */
   | { type: 'requested'; from: PeerId; key: BlockKey }
 
 export function createAuditing(options: AuditOptions & { intervalMs: number }, nowMs: number): Auditing {
@@ -90,7 +90,7 @@ export function onAuditEvent(auditing: Auditing, event: AuditEvent, view: View):
   }
 }
 
-/** Handles a message of audits. A message with a bad signature or of a wrong form counts for nothing. */
+/** Handles an audit message. A malformed or wrongly signed one is ignored. */
 export function onAuditMessage(
   auditing: Auditing,
   { from, message }: { from: PeerId; message: AuditMessage },

@@ -28,20 +28,23 @@ import {
   signAccusation
 } from './statements.ts'
 
-/** How long a statement is held against its maker, ms. Two audits at the default pace. */
+/** How long a statement binds its signer, ms. Two audits at the default interval. */
 export const WATCH_MS = 600_000
-/** From a request for a block that was said to be held to the judgement, ms: some 30 retractions. */
+/** Delay between a request for an attested block and the judgement, ms: about 30 retraction attempts. */
 export const JUDGE_AFTER_MS = 60_000
-/** A member is judged only if it was heard this long after its request, ms, as its retraction would be. */
+/**
+ * A member is judged only if a message from it arrived this long after its request, ms: a retraction would
+ * then have arrived too.
+ */
 const HEARD_AFTER_MS = 30_000
-/** A case that can't be judged is dropped after this, ms. */
+/** A case that cannot be judged is dropped after this, ms. */
 const CASE_MS = 600_000
-/** How far the time in a statement that others pass on may be off, ms. By the clock of its maker. */
+/** Tolerated skew of the timestamp in a forwarded statement, ms, by the signer's clock. */
 const SKEW_MS = 60_000
-/** Statements that are held against one member, and open cases. Further ones are ignored. */
+/** Limits on watched blocks per member and on open cases. Further ones are ignored. */
 const WATCHED_MAX = 2_048
 const CASES_MAX = 256
-/** Members that one accuser is believed about without proof, and accusations checked at a time. */
+/** Limits on unproven accusations accepted per accuser, and on concurrent checks of accusations. */
 const UNPROVEN_MAX = 4
 const CHECKS_MAX = 16
 /** A fault is forgotten after this, ms. A day: an audit finds it again within the hour. An estimate. */
@@ -56,11 +59,11 @@ interface Watched {
 interface Attester {
   life: number
   upMs: number
-  /** When it told us, by our clock. */
+  /** Local time of the report. */
   atMs: number
-  /** Blocks whose statements it took back, and when by its own clock, ms. */
+  /** Retracted blocks, with the time of retraction by the prover's clock, ms. */
   retracted: Map<BlockKey, number>
-  /** Every statement up to then is taken back: there were more than we remember. */
+  /** All statements up to this time count as retracted, because `retracted` overflowed. */
   retractedMs: number
 }
 
@@ -80,11 +83,11 @@ export interface Faults {
   cases: Case[]
   readonly tellers: Map<PeerId, Attester>
   readonly found: Map<PeerId, Fault & { untilMs: number }>
-  /** Questions for the blocks by which accusations are checked. */
+  /** Pending store requests that verify accusations. */
   readonly checks: StoreRequests<FromStore, View, AuditAction>
 }
 
-/** What the other parts of the core know of members. */
+/** Membership and placement, as seen by the rest of the core. */
 export interface View {
   holders: Holders
   lives(peer: PeerId): boolean
@@ -115,7 +118,7 @@ function attesterOf(
   return teller
 }
 
-/** A member told us itself which blocks it holds. */
+/** Records a possession statement received directly from its signer. */
 export function onHeld(faults: Faults, hold: Hold, evidence: Uint8Array, nowMs: number): void {
   watch(faults, hold, { evidence, teller: attesterOf(faults, hold.holder, hold, nowMs), nowMs })
 }
@@ -139,7 +142,7 @@ function watch(
   }
 }
 
-/** Another member passes on what the holder told it. An old statement is ignored: it may be outdated. */
+/** Records a statement forwarded by an auditor. An old statement may be outdated and is ignored. */
 export function onWitness(faults: Faults, signed: Uint8Array, nowMs: number): void {
   const hold = readHold(signed, faults.network, faults.crypto)
   const teller = faults.tellers.get(hold.holder)
@@ -148,7 +151,7 @@ export function onWitness(faults: Faults, signed: Uint8Array, nowMs: number): vo
   if (Math.abs(hold.upMs - expectedMs) <= SKEW_MS) watch(faults, hold, { evidence: signed, teller, nowMs })
 }
 
-/** Whether a member said that it holds a block. If it asks for it, the shell reports that: `requested`. */
+/** Whether a member has attested a block. If it requests such a block, the shell reports `requested`. */
 export function isWatched(faults: Faults | undefined, peer: PeerId, key: BlockKey): boolean {
   return faults?.watched.get(peer)?.has(key) === true
 }
@@ -161,7 +164,7 @@ export function onRequested(faults: Faults, peer: PeerId, key: BlockKey, nowMs: 
   cases.push({ peer, key, evidence: said.evidence, atMs: nowMs, heardMs: nowMs })
 }
 
-/** A member takes back all that it said of these blocks until now. */
+/** Handles a retraction, which voids the member's earlier statements about these blocks. */
 export function onRetract(
   faults: Faults,
   peer: PeerId,
@@ -181,7 +184,7 @@ export function onRetract(
   faults.cases = faults.cases.filter((one) => one.peer !== peer || !keys.includes(one.key))
 }
 
-/** A message came from a member. */
+/** Records that a message arrived from a member. */
 export function faultsHeard({ cases }: Faults, peer: PeerId, nowMs: number): void {
   for (const one of cases) if (one.peer === peer) one.heardMs = nowMs
 }
@@ -203,7 +206,7 @@ export function faultsTick(faults: Faults, view: View): AuditAction[] {
   const actions: AuditAction[] = []
   const open: Case[] = []
   for (const one of faults.cases) {
-    // the member is gone, or was not heard again
+    // the member is gone, or the case has expired
     if (!lives(one.peer) || nowMs >= one.atMs + CASE_MS) continue
     if (nowMs < one.atMs + JUDGE_AFTER_MS || one.heardMs < one.atMs + HEARD_AFTER_MS) open.push(one)
     else {
@@ -225,7 +228,7 @@ export function faultsDeadline({ cases, found }: Faults): number {
   return next
 }
 
-/** This member found the fault itself. It is recorded, and it is broadcast. */
+/** Records and broadcasts a fault that this member detected. */
 export function convict(
   faults: Faults,
   view: View,
@@ -276,8 +279,8 @@ export function resendFaults(faults: Faults, to: PeerId): AuditAction[] {
 }
 
 /**
- * Another member accuses a member. A proof is checked against the block. An accusation without one is
- * believed, but only a few of each accuser.
+ * Handles an accusation. A proof is verified against the block. Unproven accusations are accepted up to a
+ * limit per accuser.
  */
 export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditAction[] {
   const { network, crypto, found, self, checks } = faults
@@ -286,7 +289,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   if (accuser === self || accused === accuser || found.has(accused)) return []
   if (!view.lives(accused) || !view.lives(accuser)) return []
   if (kind === 'asked-for-it') {
-    // In a public network an unproven accusation counts for nothing: the accused's panel audits it.
+    // A public network ignores unproven accusations: the accused's panel audits it instead.
     if (view.holders.seating !== undefined) return []
     const hold = readHold(accusation.evidence, network, crypto)
     if (hold.holder !== accused || !hold.keys.includes(key)) return []
@@ -302,7 +305,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   const prove = (token: number): AuditAction => {
     return { type: 'prove', token, holder: accused, nonce, items: [item], anywhere: true }
   }
-  // Compares the accused's answer with the one that the block itself gives.
+  // Compare the accused's digest with the one computed from the block.
   return requestFromStore(checks, prove, ({ digests }, then) => {
     const right = digests?.[0]
     if (right === undefined || found.has(accused)) return []
@@ -310,7 +313,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   })
 }
 
-/** The other members that must hold a block. Its holder would ask them if it did not have it. */
+/** The other acting holders of a block, from which a member that lacks it would request it. */
 export function coHolders(
   holders: Holders,
   { key, replicas, besides }: { key: BlockKey; replicas: number; besides: readonly PeerId[] }

@@ -15,22 +15,22 @@ const keys = list(blockKeyCodec, POSSESSION_KEYS_MAX)
 const signed = bytes(STATEMENT_BYTES_MAX)
 
 export const AUDIT_MESSAGES = {
-  /** "Which of these do you hold, signed?" */
+  /** Requests a signed statement of which of these blocks the receiver holds. */
   'ask-hold': tagged(70, { token: varint, keys }),
   hold: tagged(71, { token: varint, signed }),
-  /** "This member says that it holds these": for the others that do. */
+  /** Forwards a possession statement to the blocks' other holders. */
   witness: tagged(72, { signed }),
-  /** "Prove these ranges." */
+  /** Requests a proof of these ranges. */
   challenge: tagged(73, {
     token: varint,
     nonce: fixed(NONCE_BYTES),
     items: list(rangeCodec, POSSESSION_KEYS_MAX)
   }),
   proof: tagged(74, { token: varint, signed }),
-  /** "I no longer say that I hold these, nor what I said before I started." Repeated until `retracted`. */
+  /** Retracts statements about these blocks, and all from earlier runs. Resent until `retracted` arrives. */
   retract: tagged(75, { token: varint, life: u32, upMs: varint, keys }),
   retracted: tagged(76, { token: varint }),
-  /** "This is what I have against that member." */
+  /** A signed accusation with its evidence. */
   accuse: tagged(77, { signed: bytes(ACCUSATION_BYTES_MAX) })
 }
 
@@ -42,13 +42,13 @@ export type AuditMessageOf<K extends AuditMessage['type']> = Extract<AuditMessag
 export interface Fault {
   kind: FaultKind
   key: BlockKey
-  /** Which member found it. */
+  /** The member that detected the fault. */
   accuser: PeerId
-  /** What the accused signed, inside the accusation that the accuser signed. */
+  /** The signed accusation, which contains the statement that the accused signed. */
   accusation: Uint8Array
 }
 
-/** What a member answered to one range. */
+/** The result of challenging one range. */
 export type Proven = 'proven' | 'absent' | 'wrong' | 'silent'
 
 export type AuditAction =
@@ -61,11 +61,14 @@ export type AuditAction =
     }
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /**
-   * Draw a nonce and a range of each block, and compute what the holder must answer from our own verified
-   * copies; answer with `challenge-made`.
+   * Draw a nonce and a range of each block, and compute the expected digests from our verified replicas.
+   * Reply with `challenge-made`.
    */
   | { type: 'make-challenge'; token: number; holder: PeerId; items: { key: BlockKey; size: number }[] }
-  /** Work these out, from our own copies or, if `anywhere`, from any verified copy. Answer with `proved`. */
+  /**
+   * Compute these digests from local replicas or, with `anywhere`, from any verified one. Reply with
+   * `proved`.
+   */
   | {
       type: 'prove'
       token: number
@@ -74,12 +77,12 @@ export type AuditAction =
       items: readonly Range[]
       anywhere: boolean
     }
-  /** The answers to a challenge that a caller asked for, one for each item. */
+  /** The results of a caller's challenge, one per item. */
   | { type: 'challenged'; request: number; to: PeerId; answers: Proven[] }
-  /** This member is known to have lied: its copies are no longer counted. */
+  /** The member was caught lying, so its replicas no longer count. */
   | { type: 'fault'; peer: PeerId; fault: Fault }
 
-/** What the store answers to a `look-up` or a `prove`. */
+/** The store's reply to `look-up` or `prove`. */
 export interface FromStore {
   token: number
   found?: ReadonlyMap<BlockKey, { held: boolean }>

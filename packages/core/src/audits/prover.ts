@@ -18,7 +18,7 @@ import type { View } from './faults.ts'
 import type { AuditAction, AuditMessageOf, FromStore } from './messages.ts'
 import { POSSESSION_KEYS_MAX, type Range, signHold, signProof } from './statements.ts'
 
-/** How late a request of ours may reach another member, ms: a fetch ends after 120 s without a byte. */
+/** Maximum delay until one of our requests reaches a peer, ms. A fetch ends after 120 s without progress. */
 export const ASKED_MS = 300_000
 const ASKED_MAX = 16_384
 /** How long we remember our own statements, ms. Longer than their recipients do (`WATCH_MS`). */
@@ -26,19 +26,19 @@ export const STATED_MS = 900_000
 const STATED_MAX = 8_192
 /** Remembered lost or deleted blocks. None is attested until it is stored again. */
 const GONE_MAX = 16_384
-/** A retraction is sent this often, for this long, ms. Longer than it takes to judge. */
+/** Resend interval and duration of a retraction, ms. The duration exceeds the delay before a judgement. */
 const RETRACT_EVERY_MS = 2_000
 const RETRACT_FOR_MS = 300_000
-/** Statements and proofs that are being made for others at one time. Further requests are not answered. */
+/** Limit on statements and proofs in progress. Further requests are dropped. */
 const ANSWERS_MAX = 16
 
-/** Which member audits, in which network, and with what. */
+/** The local identity and injected dependencies. */
 export interface AuditOptions {
   self: PeerId
   network: string
   crypto: Crypto
   random: Random
-  /** The counter of questions to the store that all parts of the core share. */
+  /** The store request counter shared by all core modules. */
   tokens?: Tokens
 }
 
@@ -46,11 +46,11 @@ export interface Prover {
   readonly self: PeerId
   readonly network: string
   readonly crypto: Crypto
-  /** Blocks that we signed for, and until when another member may remember that. */
+  /** Attested blocks, and until when a peer may remember each statement. */
   readonly stated: Map<BlockKey, number>
-  /** Blocks that we asked others for, and when we last did; the latest is last. */
+  /** Blocks requested from peers, with the time of the last request, oldest first. */
   readonly asked: Map<BlockKey, number>
-  /** Until then we sign for nothing: we asked for more blocks than we remember. */
+  /** Nothing is attested before this time, because a record of requested or lost blocks overflowed. */
   unsureUntilMs: number
   readonly gone: Set<BlockKey>
   /** Unacknowledged retractions by member, and until when each is resent. */
@@ -58,12 +58,12 @@ export interface Prover {
   /** Retractions sent, by token, until they are acknowledged. */
   readonly sent: Map<number, { to: PeerId; keys: BlockKey[] }>
   retractMs: number
-  /** A random number that names this run, and when it began. Others may remember an earlier run. */
+  /** The random id and start time of this run. Peers may remember an earlier run. */
   readonly life: number
   readonly bornMs: number
   /** Members that acknowledged that this run has begun. */
   readonly aware: Set<PeerId>
-  /** Questions to the store whose answers other members wait for. */
+  /** Pending store requests made on behalf of auditors. */
   readonly questions: StoreRequests<FromStore, View, AuditAction>
 }
 
@@ -75,7 +75,7 @@ export function createProver({ random, tokens, ...about }: AuditOptions, nowMs: 
   return { ...about, ...maps, gone, ...times, ...life, questions: createStoreRequests(tokens) }
 }
 
-/** Signs for those blocks that the store has and of which we can be sure. */
+/** Signs a statement for the requested blocks that are stored and safe to attest. */
 export function onAskHold(
   holding: Prover,
   from: PeerId,
@@ -112,7 +112,7 @@ function forgetOld({ stated, asked }: Prover, nowMs: number): void {
   }
 }
 
-/** Another member wants ranges of blocks proved. */
+/** Handles a challenge by signing a proof of its ranges. */
 export function onChallenge(
   { questions, self, network, crypto }: Prover,
   from: PeerId,
@@ -174,7 +174,7 @@ function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
   const { retractions, sent } = holding
   const { life } = holding
   const upMs = Math.ceil(nowMs)
-  sent.clear() // only the latest sending can be acknowledged
+  sent.clear() // only the latest attempt can be acknowledged
   const actions: AuditAction[] = []
   for (const [to, { keys: theirs, untilMs }] of retractions) {
     for (const [key, until] of theirs) if (until <= nowMs) theirs.delete(key)

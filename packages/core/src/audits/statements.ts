@@ -31,7 +31,7 @@ const VERSION = 1
 /** Blocks in one statement. A proof for 64 takes 6 KiB. */
 export const POSSESSION_KEYS_MAX = 64
 export const NONCE_BYTES = 16
-/** The longest range of a block, bytes: hashing it costs nothing beside reading the block. */
+/** Maximum length of a challenged range, bytes. Hashing it is cheap compared with reading the block. */
 export const RANGE_BYTES_MAX = 16 * 1024
 /** The longest signed statement: 64 keys of 66 bytes with a range and a digest each, and the header. */
 export const STATEMENT_BYTES_MAX = 8 * 1024
@@ -41,18 +41,18 @@ const head = { version: u8, network: hex(NETWORK_ID_BYTES), holder: peerIdCodec,
 
 const hold = struct({
   ...head,
-  /** A random number that names the signer's run. A restart ends what was said before. */
+  /** Random id of the signer's run. A restart voids earlier statements. */
   life: u32,
-  /** How long the signer has been running, ms. It tells a new statement from an old one. */
+  /** The signer's uptime, ms, which orders its statements. */
   upMs: varint,
   keys: list(blockKeyCodec, POSSESSION_KEYS_MAX)
 })
-/** "I hold these and do not ask for any of them." */
+/** Possession statement: the signer holds these blocks and is not requesting any of them. */
 export type Hold = Decoded<typeof hold>
 
 const range = { key: blockKeyCodec, offset: u32, length: u32 }
 export const rangeCodec = struct(range)
-/** A part of a block, bytes. */
+/** A byte range of a block. */
 export type Range = Decoded<typeof rangeCodec>
 
 const proof = struct({
@@ -60,13 +60,13 @@ const proof = struct({
   nonce: fixed(NONCE_BYTES),
   items: list(struct({ ...range, digest: optional(fixed(SHA256_BYTES)) }), POSSESSION_KEYS_MAX)
 })
-/** The digest of each range that was asked for. Undefined for a block that is not held. */
+/** The digest of each challenged range. Undefined for a block that is not held. */
 export type Proof = Decoded<typeof proof>
 
 const FAULT_KINDS = ['wrong-answer', 'asked-for-it'] as const
 /**
- * `wrong-answer`: the member signed a digest that is not the block's. `asked-for-it`: the member signed that
- * it holds a block, and then asked for that block without saying that it was lost.
+ * `wrong-answer`: the member signed a wrong digest. `asked-for-it`: the member attested a block and then
+ * requested it without a retraction.
  */
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
@@ -77,17 +77,17 @@ const accusation = struct({
   accused: peerIdCodec,
   kind: oneOf(FAULT_KINDS),
   key: blockKeyCodec,
-  /** What the accused signed. */
+  /** The statement that the accused signed. */
   evidence: bytes(STATEMENT_BYTES_MAX)
 })
-/** What one member has against another. */
+/** An accusation of one member by another. */
 export type Accusation = Decoded<typeof accusation>
 
-/** The signed bytes are kept as they are, so that checking the signature needs no encoding. */
+/** The signed bytes are stored verbatim, so verification needs no re-encoding. */
 const sealed = struct({ said: bytes(ACCUSATION_BYTES_MAX), signature: signatureCodec })
 
 /**
- * How one kind of statement is signed and read.
+ * Signing and parsing for one kind of statement.
  * @param signerOf the member that the statement names as its signer
  */
 function statement<T extends { version: number; network: string }>(
@@ -124,9 +124,9 @@ const DIGEST_DOMAIN = toUtf8('cairn-range/1\0')
 const digested = struct({ nonce: fixed(NONCE_BYTES), holder: peerIdCodec, ...range })
 
 /**
- * The digest that proves a range. With the nonce in it nobody can know it before, and with the holder's name
- * in it no other member's answer can be passed on.
- * @param bytes of the range, `length` of them
+ * The digest that proves possession of a range. The nonce prevents precomputation, and the holder's id
+ * prevents reuse of another member's proof.
+ * @param bytesOfRange the `length` bytes of the range
  */
 function rangeDigest(
   asked: { nonce: Uint8Array; holder: PeerId } & Range,
@@ -136,7 +136,7 @@ function rangeDigest(
   return sha256(concat([DIGEST_DOMAIN, encode(digested, asked), bytesOfRange]))
 }
 
-/** A range of a block of so many bytes. @param at in [0, 1), where it begins */
+/** The range to challenge in a block of `size` bytes. @param at its relative start, in [0, 1) */
 export function rangeOf(key: BlockKey, size: number, at: number): Range {
   const length = Math.min(size, RANGE_BYTES_MAX)
   return { key, offset: Math.floor(at * (size - length + 1)), length }

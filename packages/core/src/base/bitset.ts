@@ -8,7 +8,7 @@ export function bitsOf<T>(items: readonly T[], isSet: (item: T) => boolean | und
   return bits
 }
 
-/** False also beyond the end. */
+/** Returns false for an index beyond the end. */
 export function bitAt(bits: Uint8Array, i: number): boolean {
   return (((bits[i >> 3] ?? 0) >> (i & 7)) & 1) === 1
 }

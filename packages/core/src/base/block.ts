@@ -16,24 +16,24 @@ declare const PEER_ID: unique symbol
 /** A libp2p peer id of an Ed25519 key, as text (`12D3KooW…`). */
 export type PeerId = string & { readonly [PEER_ID]: true }
 
-/** Whether a text looks like the id of a member. All of them have Ed25519 keys. */
+/** Whether a string has the form of a member id. All members have Ed25519 keys. */
 export function isLikePeerId(text: string): text is PeerId {
   return /^12D3[1-9A-HJ-NP-Za-km-z]{48}$/.test(text)
 }
 
-/** The hash space is cut into this many equal parts. */
+/** The number of equal partitions of the hash space. */
 export const SLOTS = 65_536
-/** The most that one block may hold, bytes. Bitswap's limit too, so any IPFS peer can take it. */
+/** Maximum block size, bytes. Also Bitswap's limit, so any IPFS peer accepts every block. */
 export const BLOCK_BYTES_MAX = 2 * 1024 * 1024
 
 /**
- * The hashes that may name a block, by multicodec, with the digest's length in bytes. MD5, SHA-1 and
- * identity may not: the first two can be forged, the third is no checksum.
+ * Permitted hash functions by multicodec, with digest length in bytes. MD5 and SHA-1 are excluded because
+ * they can be forged, and identity because it is not a checksum.
  */
 export const BLOCK_HASHES = { 18: 32, 19: 64, 30: 32 } as const
 export type BlockHash = keyof typeof BLOCK_HASHES
 
-/** The key of a multihash given as bytes. @throws CairnError BAD_CID when it may not name a block. */
+/** The key of a binary multihash. @throws CairnError BAD_CID if the hash function is not permitted */
 export function blockKey(multihash: Uint8Array): BlockKey {
   const length = BLOCK_HASHES[multihash[0] as BlockHash] as number | undefined
   if (length === undefined || multihash[1] !== length || multihash.length !== length + 2) {
@@ -53,7 +53,7 @@ export function slotOf(key: BlockKey): number {
   return slot
 }
 
-/** A multihash on the wire. It needs no length: the hash function gives that of the digest. */
+/** A multihash on the wire. It needs no length prefix: the hash function determines the length. */
 export const blockKeyCodec: Codec<BlockKey> = {
   write(out, key) {
     appendHex(out, key)

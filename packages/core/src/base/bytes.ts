@@ -1,10 +1,8 @@
 /** Byte array operations: comparison, concatenation, hex and UTF-8. */
 
 /**
- * The bytes of a typed array, a DataView or a buffer, whatever realm made it; undefined for anything else.
- * They are not copied.
- *
- * @throws TypeError for one whose memory was transferred: its bytes are elsewhere, and it looks empty.
+ * A view of the bytes of a typed array, DataView or buffer from any realm; undefined for anything else.
+ * @throws TypeError if the buffer was transferred, because it would look empty
  */
 export function bytesIn(value: unknown): Uint8Array | undefined {
   if (ArrayBuffer.isView(value)) {
@@ -27,7 +25,7 @@ function checkAttached(buffer: object): void {
   throw new TypeError('the buffer was transferred: its bytes are no longer here')
 }
 
-/** A piece of some content as bytes. @throws TypeError that says what it is instead */
+/** A chunk of content as bytes. @throws TypeError naming the actual type */
 export function pieceBytes(piece: unknown): Uint8Array {
   const bytes = bytesIn(piece)
   if (bytes !== undefined) return bytes
@@ -35,7 +33,7 @@ export function pieceBytes(piece: unknown): Uint8Array {
   throw new TypeError(`content comes in pieces of bytes, and one is ${kindOf(piece)}${hint}`)
 }
 
-/** What a value is, in words for the caller who passed it by mistake: `a number`, `null`, `a Response`. */
+/** Describes a value's type for an error message: `a number`, `null`, `a Response`. */
 export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return String(value)
   if (typeof value !== 'object') return `a ${typeof value}`
@@ -45,12 +43,12 @@ export function kindOf(value: unknown): string {
     : 'an object'
 }
 
-/** How many characters one call of `String.fromCharCode` is given: the number of arguments is limited. */
+/** Characters per call of `String.fromCharCode`, whose argument count is limited. */
 const CHARS_AT_ONCE = 4_096
 
 /**
- * Makes a string of UTF-16 codes. A string that is put together one character at a time is a tree, which each
- * map would have to flatten before it looks the string up.
+ * Builds a flat string from UTF-16 code units. Appending characters would build a rope, which a map must
+ * flatten before a lookup.
  */
 function fromCodes(codes: readonly number[]): string {
   if (codes.length <= CHARS_AT_ONCE) return String.fromCharCode(...codes)
@@ -63,14 +61,14 @@ function fromCodes(codes: readonly number[]): string {
 
 const DIGITS = [...'0123456789abcdef'].map((digit) => digit.charCodeAt(0))
 
-/** An array for each length up to that of the longest key, used again: it is eight times its string. */
+/** Reusable scratch arrays, one per length up to the longest key. Each is eight times its string's size. */
 const CODES = Array.from({ length: 67 }, (_, length) => new Array<number>(2 * length).fill(0))
 
 export function toHex(bytes: Uint8Array): string {
   return hexOf(bytes, 0, bytes.length)
 }
 
-/** The bytes from one place up to another as hex. */
+/** The bytes in [from, to) as hex. */
 export function hexOf(bytes: Uint8Array, from: number, to: number): string {
   const codes = CODES[to - from] ?? new Array<number>(2 * (to - from))
   for (let i = 0; i < to - from; i++) {
@@ -90,7 +88,7 @@ export function fromHex(hex: string): Uint8Array {
 }
 
 /**
- * Writes the bytes that the digits stand for into `into`, which must have space for them.
+ * Decodes hex digits into `into`, which must be large enough.
  * @throws RangeError as `fromHex`
  */
 export function putHex(into: Uint8Array, from: number, hex: string): void {
@@ -99,7 +97,7 @@ export function putHex(into: Uint8Array, from: number, hex: string): void {
   }
 }
 
-/** By a character's code. In a hash no CPU can foresee whether a letter comes next. */
+/** Digit values by character code. A table avoids branches, which are unpredictable on hashes. */
 const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(code))
 
 /** The value of one digit. @throws RangeError as `fromHex` */
@@ -159,8 +157,8 @@ function anyToUtf8(text: string): Uint8Array {
 }
 
 /**
- * The text of strict UTF-8, or `undefined`: overlong forms, surrogates and cut sequences are refused. Each
- * message has many short texts: to spread the bytes into an array takes ten times as long as this loop.
+ * Decodes strict UTF-8. Returns undefined for overlong forms, surrogates and truncated sequences. Messages
+ * contain many short strings, for which this loop is ten times faster than spreading the bytes.
  */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
   const codes = new Array<number>(bytes.length)

@@ -12,7 +12,7 @@ export interface Codec<T> {
   read(from: Reader): T
 }
 
-/** Bytes that are being written. The buffer grows when it is full. */
+/** An output buffer that grows when full. */
 export interface Writer {
   bytes: Uint8Array
   length: number
@@ -38,7 +38,7 @@ function take(from: Reader, length: number): Uint8Array {
   return slice
 }
 
-/** Reads one byte. Most fields are one byte long, so this makes no array for it. */
+/** Reads one byte without allocating. Most fields are one byte long. */
 function octet(from: Reader): number {
   const byte = from.bytes[from.offset]
   if (byte === undefined) return bad('truncated')
@@ -121,7 +121,7 @@ export function hex(length: number): Codec<string> {
   }
 }
 
-/** Reads so many bytes as hexadecimal. */
+/** Reads `length` bytes as hexadecimal. */
 export function takeHex(from: Reader, length: number): string {
   const end = from.offset + length
   if (end > from.bytes.length) bad('truncated')
@@ -157,8 +157,8 @@ export function text(max: number): Codec<string> {
 }
 
 /**
- * Writes a text of ASCII with its length first, or nothing of any other. Messages have many such texts, and
- * an array for each would take longer than all else.
+ * Writes a length-prefixed ASCII string; for any other, writes nothing and returns false. Messages contain
+ * many such strings, and allocating an array for each would dominate encoding time.
  */
 function appendAscii(out: Writer, value: string): boolean {
   const before = out.length
@@ -188,7 +188,7 @@ export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
     read(from) {
       const count = varint.read(from)
       if (count > max || count > from.bytes.length - from.offset) bad(`${count} items`)
-      const values = new Array<T>(count) // `push` would make room for 17
+      const values = new Array<T>(count) // `push` would allocate 17 elements
       for (let i = 0; i < count; i++) values[i] = item.read(from)
       return values
     }
@@ -196,8 +196,8 @@ export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
 }
 
 /**
- * Reads a list of up to `max` items of so many bytes each, all in one array. It is a view: who keeps it keeps
- * the whole message.
+ * Reads a list of up to `max` items of `width` bytes as one array. The result is a view, so retaining it
+ * retains the whole message.
  */
 export function takePacked(from: Reader, width: number, max: number): Uint8Array {
   const count = varint.read(from)
@@ -218,7 +218,7 @@ export function optional<T>(item: Codec<T>): Codec<T | undefined> {
   }
 }
 
-/** One of a few words, written as its position in the list. Only ever append to such a list. */
+/** A string enum, encoded as its index. Only ever append to the list. */
 export function oneOf<const W extends readonly string[]>(words: W): Codec<W[number]> {
   return {
     write: (out, value) => void put(out, words.indexOf(value)),
@@ -228,7 +228,7 @@ export function oneOf<const W extends readonly string[]>(words: W): Codec<W[numb
 
 type Shape<F> = { [K in keyof F]: Decoded<F[K]> }
 
-/** A codec for an object. `read` can fill in an object that the caller has begun. */
+/** A codec for an object. `readInto` fills in an existing object. */
 export interface StructCodec<T> extends Codec<T> {
   readInto(begun: object, from: Reader): T
 }
@@ -250,12 +250,12 @@ export function struct<F extends { [K in keyof F]: Codec<unknown> }>(fields: F):
   }
 }
 
-/** A struct with a number, by which a union tells its cases apart. */
+/** A struct with the tag that identifies it in a union. */
 export interface TaggedCodec<T> extends StructCodec<T> {
   readonly tag: number
 }
 
-/** The number is written on the wire: never use one again. */
+/** The tag is written on the wire: never reuse one. */
 export function tagged<F extends { [K in keyof F]: Codec<unknown> }>(
   tag: number,
   fields: F
@@ -270,10 +270,10 @@ export function tagsOf<C extends { [K in keyof C]: TaggedCodec<unknown> }>(
   return Object.fromEntries(tags) as { [K in keyof C]: number }
 }
 
-/** What `union` makes of these cases: the tag's name is the `type`. */
+/** The union type of these cases, with each case's name as `type`. */
 export type Tagged<C> = { [K in keyof C]: { type: K } & Decoded<C[K]> }[keyof C]
 
-/** A union on `type`. The number of the case comes first. */
+/** A union discriminated by `type`, encoded with the tag first. */
 export function union<C extends { [K in keyof C]: StructCodec<unknown> }>(
   cases: C,
   tags: { [K in keyof C]: number }
@@ -310,14 +310,14 @@ function put(out: Writer, byte: number): void {
   out.bytes[out.length++] = byte
 }
 
-/** Writes bytes as they are. */
+/** Writes raw bytes. */
 export function append(out: Writer, value: Uint8Array): void {
   reserve(out, value.length)
   out.bytes.set(value, out.length)
   out.length += value.length
 }
 
-/** Writes the bytes that hexadecimal digits stand for. */
+/** Writes hex digits as bytes. */
 export function appendHex(out: Writer, digits: string): void {
   const length = digits.length / 2
   reserve(out, length)
@@ -325,11 +325,11 @@ export function appendHex(out: Writer, digits: string): void {
   out.length += length
 }
 
-/** Shared by all calls of `encode`: each copies its own part out. The buffer stays large, up to a limit. */
+/** Scratch buffer of all `encode` calls; each copies its result out. It keeps its size, up to a limit. */
 const scratch: Writer = { bytes: new Uint8Array(WRITER_BYTES), length: 0 }
 const NOTHING: Uint8Array = new Uint8Array()
 
-/** The value as bytes, after those of `start`. */
+/** Encodes a value, prefixed with `start`. */
 export function encode<T>(codec: Codec<T>, value: T, start = NOTHING): Uint8Array {
   const from = scratch.length // a codec may call `encode` itself
   try {

@@ -164,7 +164,7 @@ export class CairnError extends Error {
     return code === undefined || (error as CairnError).code === code
   }
 
-  /** The shape that crosses HTTP and `--json`: its hint is the one for a shell. */
+  /** The form used by HTTP and `--json`, with the CLI hint. */
   toJSON(): ErrorBody {
     const { code, message, shellHint: hint, retryable, exit } = this
     return { code, message, ...(hint === undefined ? {} : { hint }), retryable, exit }

@@ -2,7 +2,7 @@
 
 /** `12,944`. */
 export function grouped(n: number): string {
-  // `toLocaleString` loads the languages of the world, which takes longer than a command
+  // `toLocaleString` loads locale data, which takes longer than most commands
   return `${Math.round(n)}`.replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
@@ -13,7 +13,7 @@ export function counted(n: number, one: string, many = `${one}s`): string {
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB']
 
-/** `1.2 GB`: 10^9 bytes, as disks are sold, with at most one digit after the point. */
+/** `1.2 GB`: decimal units, with at most one digit after the point. */
 export function sized(bytes: number): string {
   let value = bytes
   let unit = 0

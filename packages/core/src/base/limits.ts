@@ -2,7 +2,7 @@
  * Fixed limits on messages, queues and in-flight work, which bound a node's memory whatever its peers send.
  */
 
-/** The longest lifetime of a pin, a name, a token or a link, ms: a hundred years. More means no end. */
+/** Maximum lifetime of a pin, name, token or link, ms: a hundred years. Anything longer never expires. */
 export const LIFETIME_MAX_MS = 36_500 * 86_400_000
 
 export const DATA_LIMITS = {
@@ -14,7 +14,7 @@ export const DATA_LIMITS = {
   readBreadth: 32,
   /** Keys in one fetch from one member. */
   fetchKeys: 64,
-  /** Blocks that one member is asked for at a time, at 2 MiB each at most. */
+  /** Blocks in flight from one member, at most 2 MiB each. */
   fetchWindow: 64,
   /** Blocks and bytes in flight for all repairs. Reads are not counted. */
   repairWindow: 512,
@@ -23,15 +23,15 @@ export const DATA_LIMITS = {
   busyWindowBytes: 1024 * 1024,
   /** Repairs that one scheduler pass may skip because their sources are busy. */
   repairsPassed: 64,
-  /** Missing blocks remembered; the next comparison finds the rest again. */
+  /** Queued missing blocks. Anti-entropy finds the rest again. */
   repairQueue: 8_192,
   /** Share of the repair queue per reporting member, so that invented blocks cannot crowd out others. */
   repairQueuePerSource: 4_096,
   /** Attempts to fetch a missing block before it is left for anti-entropy to find again. */
   repairAttempts: 6,
-  /** Slots in one message of a comparison, and in one offer: at 35 bytes each at most, under 64 KiB. */
+  /** Slots per anti-entropy message or offer: at most 35 bytes each, under 64 KiB. */
   slotsPerMessage: 1_800,
-  /** Groups of 256 slots that one round looks into, and spans of slots in a message: eight for each. */
+  /** Groups of 256 slots examined per round, and spans per message: eight per group. */
   groupsPerRound: 32,
   spansPerMessage: 256,
   /** Marks in one message: at 7 bytes each, under 64 KiB. */
@@ -41,16 +41,16 @@ export const DATA_LIMITS = {
    * neighbours and connected anyway (`membership/neighbours.ts`).
    */
   compareAll: 32,
-  /** Places that are remembered of one member in each of its lists. Twice the number of slots. */
+  /** Places in each per-peer list. Twice the number of slots. */
   placesPerMember: 131_072,
-  /** Blocks of one member whose claims we took, remembered so that we do not take them again. */
+  /** Blocks per peer whose claims are remembered as merged, to avoid fetching them again. */
   claimsPerMember: 8_192,
   /** Slots waiting for their keys to be listed. */
   listQueue: 4_096,
-  /** Slots in one message that asks for their keys, and keys that one answer may be expected to have. */
+  /** Slots per list request, and the number of keys expected in its reply. */
   slotsListed: 256,
   keysExpected: 2_048,
-  /** Bytes that the marks of our own keys take in such a message. The whole message stays under 64 KiB. */
+  /** Bytes of key marks per list request. The whole message stays under 64 KiB. */
   haveBytes: 32 * 1024,
   /** Slots being listed from one member at a time. */
   listsPerMember: 512,
@@ -61,7 +61,7 @@ export const DATA_LIMITS = {
   keysPerMessage: 512,
   /** Keys returned for one list request, about 200 kB. The requester asks again for the rest. */
   keysTold: 4_096,
-  /** Requests for keys that the store is reading: of all members, of any one. Further ones are dropped. */
+  /** Concurrent list requests served, in total and per member. Further ones are dropped. */
   listsServed: 64,
   listsServedPerMember: 4,
   /** Pages of one listing: a million keys. No honest member has a slot with more. */
@@ -70,11 +70,11 @@ export const DATA_LIMITS = {
   questionsPerSecond: 32,
   /** Replicas in one release attempt, and slots searched for them. */
   releaseKeys: 64,
-  /** Estimated bytes of one request to keep copies, which must fit a message. */
+  /** Estimated size of one release request, which must fit a message. */
   releaseBytes: 48 * 1024,
-  /** A copy with more claims than this is kept, because its claims must fit the request. */
+  /** A replica with more claims is never released, because its claims must fit the request. */
   releaseClaims: 1_024,
-  /** Requests of others whose copies are being verified here: in all, and of any one member. */
+  /** Release requests under verification here, in total and per member. */
   releaseChecks: 16,
   releaseChecksPerMember: 4,
   /** Blocks in one garbage collection round. */
@@ -84,15 +84,15 @@ export const DATA_LIMITS = {
   /** The same for members without batch support, and the size of one message to them. */
   collectPerMember: 128,
   collectKeys: 32,
-  /** Blocks with tombstones: on one page of the disk's answer, and remembered. */
+  /** Blocks with tombstones: per page of a store listing, and in memory. */
   endedListed: 1_024,
   endedKnown: 65_536,
-  /** Blocks whose claims are to be asked of one member: waiting, and in one request. */
+  /** Blocks whose claims are to be fetched from one member: queued, and per request. */
   claimsQueue: 8_192,
   claimsKeys: 128,
   /** Blocks in one `more-claims` message, at most 74 bytes each. */
   claimedTold: 256,
-  /** Such messages that wait for the disk: in all, and of any one member. */
+  /** Such messages waiting for a store lookup, in total and per member. */
   claimsTold: 64,
   claimsToldPerMember: 8,
   /** Keys of one inquiry. */
@@ -113,7 +113,7 @@ export const MEMBER_LIMITS = {
   signatureBytes: 64,
   /** No honest member reaches this: at one refutation a second it takes 8 million years. */
   incarnation: 2 ** 48,
-  /** Remembered, dead ones included. Twice the 10,000 members that Cairn is made for. */
+  /** Known members, dead ones included. Twice the design size of 10,000. */
   members: 20_000
 } as const
 
@@ -124,17 +124,17 @@ export const GOSSIP_LIMITS = {
   rumourBytes: 1_200,
   /** Queued rumours. The most often sent are dropped first. */
   rumours: 4_096,
-  /** Probes of ours that wait for an answer at one time. */
+  /** Our own probes in flight. */
   probes: 16,
   /** Members waiting to be probed out of turn. */
   urgent: 1_024,
-  /** Probes that we run at a time for other members. */
+  /** Concurrent indirect probes on behalf of other members. */
   relays: 256,
-  /** Bytes of table entries on one page. The rest of the message is for what is wanted in return. */
+  /** Bytes of table entries per page. The rest of the message requests entries in return. */
   pageBytes: 12 * 1024,
-  /** Pages that are sent in answer to one summary. For more, the other member asks again. */
+  /** Pages sent in reply to one summary. The peer asks again for more. */
   pages: 4,
-  /** Members listed in one summary, at 8 bytes each, and asked for on one page, at 5. */
+  /** Members per summary (8 bytes each), and members requested per page (5 bytes each). */
   summaryItems: 1_500,
   wants: 512,
   /** Join candidates: in total, and reported by one untrusted member. */
@@ -144,14 +144,14 @@ export const GOSSIP_LIMITS = {
   accusedPerSecond: 32,
   /** Dials begun by one tick. */
   dials: 8,
-  /** Messages that are taken from one peer in a second. */
+  /** Messages accepted per peer and second. */
   messagesPerSecond: 100,
-  /** Signatures under facts that are verified in a second, at 100 us each: of all peers, and of one. */
+  /** Metadata signatures verified per second, at 100 us each: in total and per peer. */
   checksPerSecond: 2_048,
   checksPerSecondOfOne: 512,
-  /** Peers whose messages are counted. */
+  /** Peers with a rate-limit counter. */
   meters: 4_096,
-  /** Open connections that we keep account of. */
+  /** Tracked open connections. */
   connections: 4_096,
   /** Members in a `keep` action. */
   kept: 256

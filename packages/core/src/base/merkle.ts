@@ -8,13 +8,13 @@ import { SHA256_BYTES } from './crypto.ts'
 
 type Sha256 = (bytes: Uint8Array) => Uint8Array
 
-/** A path is at most this long: 2^20 leaves, far over what one batch may hold. */
+/** Maximum path length: 2^20 leaves, far more than a batch may hold. */
 export const PATH_STEPS_MAX = 20
 
 const LEAF = 0
 const NODE = 1
 
-/** Where what is hashed is put together. An array for each would cost more than its hash. */
+/** Scratch buffer for hash inputs. Allocating one per input would cost more than the hash. */
 const joined = new Uint8Array(1_024)
 const pair = joined.subarray(0, 1 + 2 * SHA256_BYTES)
 
@@ -70,14 +70,11 @@ export function merklePath(tree: MerkleTree, index: number): Uint8Array[] {
   return path
 }
 
-/**
- * Nodes of one tree that are known to lead to its root, in pages of neighbours. The caller limits how many
- * pages it keeps.
- */
+/** Cache of verified nodes of one tree, in pages of adjacent nodes. The caller bounds its size. */
 export type KnownNodes = Map<number, Uint8Array>
 
 const LEVEL_NODES = 2 ** PATH_STEPS_MAX
-/** A page has the hashes of so many nodes, and then a byte for each that says whether it is known. */
+/** Nodes per page. A page holds their hashes, then one flag byte for each. */
 const PAGE_NODES = 16
 const FLAGS_AT = PAGE_NODES * SHA256_BYTES
 
@@ -85,7 +82,7 @@ function nodeAt(level: number, index: number): number {
   return level * LEVEL_NODES + index
 }
 
-/** Whether the node is known to have the hash that stands in `bytes` at `from`. */
+/** Whether the node's cached hash equals the one in `bytes` at `from`. */
 function isKnownAs(known: KnownNodes | undefined, node: number, bytes: Uint8Array, from: number): boolean {
   const place = node % PAGE_NODES
   const page = known?.get(node - place)
@@ -122,11 +119,9 @@ export function merkleVerify({ path, ...proof }: Proof, sha256: Sha256, known?: 
 }
 
 /**
- * The same for a path as it stands in a message, one hash after the other.
- *
- * With `known`, the path is only hashed up to the first known node, and compared from there on. It must still
- * be right to the last byte, because it is passed on to others. So a tree of n leaves costs 2n hashes and not
- * n log n.
+ * The same for a packed path, whose hashes are concatenated as on the wire.
+ * With `known`, hashing stops at the first cached node, so n leaves cost 2n hashes instead of n log n. The
+ * rest of the path is still compared with the cache, because it is forwarded to other members.
  */
 export function verifyPacked(
   proof: Omit<Proof, 'path'> & { path: Uint8Array },
@@ -145,7 +140,7 @@ export function verifyPacked(
   for (let level = 0; last > 0; level++, at >>= 1, last >>= 1) {
     const node = nodeAt(level, at)
     isKnown ||= isKnownAs(known, node, hash, 0)
-    if (at % 2 === 0 && at === last) continue // an odd last node has no neighbour
+    if (at % 2 === 0 && at === last) continue // an odd last node has no sibling
     const end = from + SHA256_BYTES
     if (end > path.length) return false
     if (isKnown) {

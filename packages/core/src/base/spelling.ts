@@ -12,7 +12,7 @@ function distance(a: string, b: string): number {
   return row[b.length] as number
 }
 
-/** The known word that a mistyped one most likely was, if any is near. */
+/** The known word closest to a mistyped one, if any is close enough. */
 export function nearest(word: string, known: readonly string[]): string | undefined {
   const ranked = known
     .map((candidate) => ({ candidate, edits: distance(word.toLowerCase(), candidate.toLowerCase()) }))

@@ -39,7 +39,7 @@ import {
 export const REPLICAS_MAX = 32
 /** Keys of one slot in one part; a slot with more gets several parts. */
 export const PART_KEYS_MAX = 32
-/** The most that an encoded part may take: 32 keys of 66 bytes, 20 steps of 32, header and signature. */
+/** Maximum size of an encoded part: 32 keys of 66 bytes, 20 path steps of 32, header and signature. */
 export const PART_BYTES_MAX = 4_096
 
 const VERSION = 1
@@ -63,7 +63,7 @@ const header = struct({
   sequence: varint,
   live: bool,
   replicas: u8,
-  /** How long the claim lasts from its arrival at a holder, ms, by that holder's clock. 0 is for ever. */
+  /** The claim's lifetime from its arrival at a holder, ms, by that holder's clock. 0 means no expiry. */
   lifetimeMs: varint,
   parts: varint,
   root: fixed(SHA256_BYTES)
@@ -90,7 +90,7 @@ export interface Change {
 
 type Header = Decoded<typeof header>
 
-/** A claim as a store keeps it: what decisions need, and the part that proves it to the next holder. */
+/** A stored claim: the fields that decisions need, and the encoded part that proves it to other holders. */
 export interface HeldClaim {
   /** The kind, and a hash of owner and id: 33 bytes as hex. A claimant's newest claim replaces the others. */
   claimant: string
@@ -142,7 +142,7 @@ function partition(keys: readonly BlockKey[]): { slot: number; keys: BlockKey[] 
   return leaves
 }
 
-/** Written out: there is one for each block, and spreading takes longer. */
+/** Copies the fields explicitly: this runs once per block, and spreading is slower. */
 function proved(
   { claimant, sequence, live, replicas }: Omit<HeldClaim, 'proof'>,
   proof: Uint8Array
@@ -150,7 +150,7 @@ function proved(
   return { claimant, sequence, live, replicas, proof }
 }
 
-/** All fields of a claim that its header has. */
+/** The fields of a claim that come from its header. */
 function registerOf(head: Header, sha256: Crypto['sha256']): Omit<HeldClaim, 'proof'> {
   const { sequence, live, replicas } = head
   return { claimant: claimantOf(head, sha256), sequence, live, replicas }
@@ -187,7 +187,7 @@ export function readClaim(
   return proved(signed.register, proof)
 }
 
-/** What follows the header. Its leaf was hashed as it stands there: nothing is written in two ways. */
+/** Parses the part after the header. The encoding is canonical, so the raw leaf bytes can be hashed. */
 function readPart(bytes: Uint8Array) {
   const from = { bytes, offset: 0 }
   const [index, steps] = [varint.read(from), takePacked(from, SHA256_BYTES, PATH_STEPS_MAX)]
@@ -195,12 +195,12 @@ function readPart(bytes: Uint8Array) {
   return { index, path: steps, leaf: rest, mine: decode(leaf, rest) }
 }
 
-/** Whose key signed a claim that was read before. */
+/** The owner of an already verified claim. */
 export function ownerOfClaim(proof: Uint8Array): PeerId {
   return header.read({ bytes: proof, offset: 0 }).owner
 }
 
-/** A header whose signature was verified: the bytes that each part of the change begins with. */
+/** A verified header, with the bytes that every part of the change starts with. */
 export interface SignedHeader {
   bytes: Uint8Array
   head: Header
@@ -243,22 +243,22 @@ function refuse(what: string): never {
   throw new CairnError('BAD_MESSAGE', `refused claim: ${what}`)
 }
 
-/** Verified headers, by the hash of header and signature. The oldest are forgotten first. */
+/** Cache of verified headers, keyed by the hash of header and signature. The oldest are evicted first. */
 export interface TrustedHeaders {
   has(hash: string): boolean
   add(hash: string): void
-  /** The header that this part begins with, if it is one of the changes that were read last. */
+  /** The header of this part, if it belongs to a recently read change. */
   recent(proof: Uint8Array): SignedHeader | undefined
   keep(signed: SignedHeader): void
 }
 
-/** Changes whose trees are remembered, and pages of 16 nodes of each: 6 MB in all. */
+/** Cached Merkle trees, and pages of 16 nodes per tree: 6 MB in total. */
 const RECENT_MAX = 8
 const PAGES_KNOWN_MAX = 1_024
 
 export function trustedHeaders(max: number): TrustedHeaders {
   const hashes = new Set<string>()
-  /** The latest first. */
+  /** Most recently used first. */
   const recent: SignedHeader[] = []
   return {
     has: (hash) => hashes.has(hash),
@@ -315,17 +315,17 @@ export function sharedClaims<C extends Pick<HeldClaim, 'claimant'>>(claims: read
   return claims.some(isMirrorClaim) ? claims.filter((claim) => !isMirrorClaim(claim)) : claims
 }
 
-/** Whether a mirror on this member keeps the block. */
+/** Whether a local mirror protects the block. */
 export function isMirrored(claims: readonly Pick<HeldClaim, 'claimant' | 'live'>[]): boolean {
   return claims.some((claim) => claim.live && isMirrorClaim(claim))
 }
 
-/** Whether only mirrors claim the block here. Then the copy is no holder's copy, whatever is asked of it. */
+/** Whether only mirrors claim the block here. Such a copy never counts as a holder's replica. */
 export function isMirrorsOnly(claims: readonly Pick<HeldClaim, 'claimant'>[]): boolean {
   return claims.length > 0 && claims.every(isMirrorClaim)
 }
 
-/** The claims of a block with `incoming` added: one for each claimant, in the order of the claimants. */
+/** Merges `incoming` into a block's claims. The result has one claim per claimant, sorted by claimant. */
 export function mergeClaims<C extends Register = HeldClaim>(
   known: readonly C[],
   incoming: readonly C[]
@@ -338,7 +338,7 @@ export function mergeClaims<C extends Register = HeldClaim>(
   return [...byClaimant.values()].sort((a, b) => (a.claimant < b.claimant ? -1 : 1))
 }
 
-/** N of a block: the highest of its live claims, else the highest of its ended ones, else 1. */
+/** A block's replication factor: the highest among its live claims, else among its tombstones, else 1. */
 export function replicasOf(claims: readonly Pick<HeldClaim, 'replicas' | 'live'>[]): number {
   let live = 0
   let ended = 0
@@ -355,8 +355,8 @@ export function isEnded(claims: readonly Pick<HeldClaim, 'live'>[]): boolean {
 }
 
 /**
- * The claims by which holders compare a block: its live ones, or all if every one has ended. A tombstone
- * beside a live one does not matter, so a member that dropped it does not differ from one that still has it.
+ * The claims that anti-entropy compares: the live ones, or all if none is live. Tombstones next to a live
+ * claim are ignored, so a member that dropped them stays in sync with one that has not.
  */
 export function comparedClaims<C extends Pick<HeldClaim, 'live'>>(claims: readonly C[]): readonly C[] {
   if (claims.every(({ live }) => live)) return claims
@@ -373,7 +373,7 @@ export function covers(held: readonly Register[], asked: readonly Register[]): b
   })
 }
 
-/** Whether the claims on a copy are still the same. A store checks this before it deletes the copy. */
+/** Whether a replica's claims are unchanged. The store checks this before it deletes the replica. */
 export function isUnchanged(now: readonly Register[], then: readonly Register[]): boolean {
   if (now === then) return true
   if (now.length !== then.length) return false

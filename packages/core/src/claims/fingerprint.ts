@@ -10,10 +10,10 @@ import { comparedClaims, type HeldClaim } from './claim.ts'
 
 /** 128 bits. Finding a collision takes 2^64 hashes, and would only delay the repair of a block. */
 export const FINGERPRINT_BYTES = 16
-/** The fingerprint of a slot without blocks, as members tell it. */
+/** The wire fingerprint of an empty slot. */
 export const NO_FINGERPRINT = '00'.repeat(FINGERPRINT_BYTES)
 
-/** All blocks of one slot that want the same N and that somebody claims: the unit of comparison. */
+/** Summary of the claimed blocks with one slot and replication factor: the unit of anti-entropy. */
 export interface SlotSummary {
   slot: number
   replicas: number
@@ -36,7 +36,7 @@ export function claimsDigest(claims: FingerprintItem['claims'], sha256: Crypto['
   return toHex(sha256(toUtf8(lines.join(''))).subarray(0, 8))
 }
 
-/** @param items of one slot and one N, in the order of their keys */
+/** @param items the blocks of one slot and replication factor, sorted by key */
 export function fingerprintOf(items: readonly FingerprintItem[], sha256: Crypto['sha256']): string {
   if (items.length === 0) return ''
   const parts: Uint8Array[] = []

@@ -25,7 +25,7 @@ import { merklePath, merkleRoot, merkleTree, merkleVerify, PATH_STEPS_MAX } from
 import { NETWORK_ID_BYTES } from './claim.ts'
 
 const VERSION = 1
-/** Blocks under one receipt: as many as a group commit takes of one sender. */
+/** Blocks per receipt: the most that a group commit takes from one sender. */
 export const RECEIPT_BLOCKS_MAX = 8_192
 export const RECEIPT_BYTES_MAX = 256
 
@@ -33,7 +33,7 @@ const statement = struct({
   version: u8,
   network: hex(NETWORK_ID_BYTES),
   holder: text(64) as Codec<string> as Codec<PeerId>,
-  /** The holder's clock, ms since 1970. For people only: no decision uses it. */
+  /** The holder's wall clock, ms since 1970. For display only: no decision uses it. */
   timeMs: varint,
   blocks: varint,
   root: fixed(SHA256_BYTES)
@@ -41,7 +41,7 @@ const statement = struct({
 
 const receipt = struct({ statement, signature: fixed(SIGNATURE_BYTES) })
 
-/** "These blocks are durable here", for all blocks of one answer. */
+/** A signed acknowledgement that all blocks of one reply are durable. */
 export type Receipt = Decoded<typeof receipt>
 
 /** A block, and the claim for which it is held. */
@@ -117,8 +117,7 @@ export function readReceipt(
 }
 
 /**
- * Reads a receipt and the list of its blocks, as whoever asked for them has kept both, and checks them
- * offline.
+ * Parses a stored receipt with its block list, and verifies both offline.
  * @throws CairnError BAD_MESSAGE
  */
 export function openReceipt(
@@ -131,7 +130,7 @@ export function openReceipt(
   return { receipt: readReceipt(signed, { network, holder, items: listed }, crypto), items: listed }
 }
 
-/** Cuts the receipt for block number `index` out of a receipt for many. */
+/** Extracts the receipt for block `index` from a batch receipt. */
 export function cutReceipt(
   whole: Receipt,
   items: readonly ReceiptItem[],

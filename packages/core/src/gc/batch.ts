@@ -11,13 +11,13 @@ import { type Copy, REGISTER_BYTES } from './release.ts'
 
 type Group = MessageOf<'ended-many'>['groups'][number]
 
-/** The most that a group takes besides its keys and claims, bytes. */
+/** Maximum overhead of a group beyond its keys and claims, bytes. */
 const GROUP_BYTES = 12
 
-/** A block that a question is about, and for how long its claims have ended, if the asker says so. */
+/** A queried block, with the age of its tombstones if the sender reports it. */
 export type QueriedCopy = Copy & { forMs?: number }
 
-/** Puts copies into as few messages as hold them. */
+/** Packs replicas into as few batches as the limits allow. */
 export function inParts(copies: readonly QueriedCopy[]): Group[][] {
   const parts: Group[][] = []
   let groups = new Map<string, Group>()
@@ -62,13 +62,13 @@ export function copiesIn(groups: readonly Group[]): Required<QueriedCopy>[] {
   )
 }
 
-/** Who is asked about many blocks at a time, and what was asked in this round. */
+/** Batch support of peers, and the batches of the current round. */
 export interface Batching {
-  /** Members that understand it, and how many questions in a row each left without an answer. */
+  /** Members that support batches, with their count of consecutive unanswered batches. */
   readonly by: Map<PeerId, number>
-  /** When others were last sent an empty question. */
+  /** When each other member was last probed with an empty batch. */
   readonly triedMs: Map<PeerId, number>
-  /** The questions of this round that were not answered yet, by part. */
+  /** Unanswered batches of this round, by part number. */
   readonly parts: Map<number, { to: PeerId; keys: readonly BlockKey[] }>
 }
 
@@ -76,9 +76,9 @@ export function createBatching(): Batching {
   return { by: new Map(), triedMs: new Map(), parts: new Map() }
 }
 
-/** A member that leaves so many questions without an answer may run an older version by now. An estimate. */
+/** After this many unanswered batches, a member is assumed to have been downgraded. An estimate. */
 const SILENT_MAX = 3
-/** Between empty questions to a member that does not answer them, ms: it logs that it can't read them. */
+/** Interval between probes of a member without batch support, ms. Each probe makes it log an error. */
 const PROBE_MS = 600_000
 
 /** Records that a peer supports batches. */
@@ -87,7 +87,7 @@ export function noteBatchSupport({ by, triedMs }: Batching, id: PeerId): void {
   triedMs.delete(id)
 }
 
-/** Of these members, those to send an empty question to now. */
+/** Selects the members that are due for a probe with an empty batch. */
 export function peersToProbe({ by, triedMs }: Batching, ids: Iterable<PeerId>, nowMs: number): PeerId[] {
   for (const [id, sinceMs] of triedMs) if (nowMs - sinceMs >= PROBE_MS) triedMs.delete(id)
   const some = [...ids].filter((id) => !by.has(id) && !triedMs.has(id))
@@ -95,7 +95,7 @@ export function peersToProbe({ by, triedMs }: Batching, ids: Iterable<PeerId>, n
   return some
 }
 
-/** The round is over, whoever has answered. */
+/** Ends the round, counting each unanswered batch against its recipient. */
 export function endParts({ by, parts }: Batching): void {
   for (const { to } of parts.values()) {
     const silent = (by.get(to) ?? SILENT_MAX) + 1
@@ -105,7 +105,7 @@ export function endParts({ by, parts }: Batching): void {
   parts.clear()
 }
 
-/** The blocks on which a member has the same claims. Undefined if it was not asked, or has answered. */
+/** The blocks on which a member has the same claims. Undefined for an unsolicited or duplicate reply. */
 export function agreedIn(
   { parts }: Batching,
   from: PeerId,

@@ -58,7 +58,7 @@ import {
 } from './tombstone-broadcast.ts'
 import type { SyncContext } from './tombstones.ts'
 
-/** What another member asks, and on which of the blocks we know already that our claims are the same. */
+/** A peer's query, with the blocks on which our claims are already known to match. */
 interface Query {
   from: PeerId
   message: MessageOf<'ended' | 'ended-many'>
@@ -68,35 +68,35 @@ interface Query {
 
 export type CollectAction =
   | { type: 'send'; to: PeerId; message: CollectMessage }
-  /** List unclaimed blocks that are held, or were collected, beginning at a slot. Answer with `ended`. */
+  /** List unclaimed blocks, held or collected, from a slot onwards. Reply with `ended`. */
   | {
       type: 'list-ended'
       token: number
       collected: boolean
       fromSlot: number
-      /** List only slots that have changed since the answer with this `version`. */
+      /** List only slots that changed since the reply with this `version`. */
       since: number
       limit: number
     }
   /** Drop these claims if they have not changed. */
   | { type: 'forget-claims'; copies: Copy[] }
-  /** See what is known of these, held or collected; answer `claims-known`. */
+  /** Look up these blocks, held or collected. Reply with `claims-known`. */
   | { type: 'know-claims'; token: number; keys: BlockKey[] }
-  /** Delete each block and keep its claims, if they are still these; answer `collected` with all of them. */
+  /** Delete each block whose claims are unchanged, keeping the claims. Reply `collected` with all keys. */
   | { type: 'collect'; copies: Copy[] }
 
 export interface Collector extends RoundState {
   readonly life: string
   readonly telling: Broadcast
-  /** Questions of other members, while the disk is asked. */
+  /** Peers' queries that are waiting for a store lookup. */
   readonly questions: Map<number, Query>
   round: number
   roundUntilMs: number
-  /** Questions of this round that were not answered yet. */
+  /** Unanswered queries of this round. */
   awaited: number
-  /** Blocks that may go, gathered until all have answered, so that the disk deletes them in one write. */
+  /** Blocks with a quorum, buffered until all replies arrive so that one disk write deletes them. */
   ready: Copy[]
-  /** When they go even if some have not answered. */
+  /** When they are deleted even if replies are missing. */
   readyUntilMs: number
   nextRoundMs: number
   /** `gc --now` is running, so rounds follow quickly as long as they free something. */
@@ -129,7 +129,7 @@ export function exemptBlock(state: Collector, key: BlockKey): void {
   if (ended !== undefined) ended.isDoubted = true
 }
 
-/** @param members how many there are in all, as far as is known */
+/** @param members the known size of the network */
 export function collectTick(
   state: Collector,
   holders: Holders,
@@ -174,7 +174,7 @@ export function collectDeadline(state: Collector): number {
   return Math.min(tellMs, listMs, readyMs, asked.size > 0 ? roundUntilMs : idleMs)
 }
 
-/** The disk has listed unclaimed blocks. Notes since when this member knows of each. */
+/** Handles a listing of unclaimed blocks, recording when each was first seen. */
 export function onEnded(
   state: Collector,
   around: SyncContext,
@@ -225,7 +225,7 @@ function legacyQueries({ life }: Collector, all: readonly QueriedCopy[], round: 
   })
 }
 
-/** Begins a round if none is under way. Blocks without enough agreement are asked about again later. */
+/** Starts a round if none is running. Blocks without a quorum are queried again later. */
 function beginRound(state: Collector, network: Network, nowMs: number): CollectAction[] {
   if (nowMs >= state.roundUntilMs) endRound(state)
   if (nowMs < state.nextRoundMs || state.asked.size > 0) return []
@@ -248,7 +248,7 @@ function beginRound(state: Collector, network: Network, nowMs: number): CollectA
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
 }
 
-/** The blocks that a majority agreed on. */
+/** Emits the deletion of the blocks that have a quorum. */
 function takeReady(state: Collector): CollectAction[] {
   const copies = state.ready
   state.ready = []
@@ -286,7 +286,7 @@ export function onCollectMessage(
   if (agreed.size === copies.length) return replyTo(question)
   const theirs = [...state.questions.values()].filter((one) => one.from === from).length
   if (theirs >= LIMITS.releaseChecksPerMember || state.questions.size >= LIMITS.releaseChecks) return []
-  const token = -state.nextToken++ // `claims.ts` asks with positive numbers
+  const token = -state.nextToken++ // `claim-sync.ts` uses the positive tokens
   state.questions.set(token, question)
   const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
   return [{ type: 'know-claims', token, keys }]
@@ -374,8 +374,8 @@ export function onQueryLookedUp(
     if (agreed.has(key)) continue
     const own = known.get(key)
     if (own === undefined) {
-      // We know no claims on it, so we don't agree. But a holder that never got the block can take the ended
-      // claims.
+      // We know no claims on it, so we do not agree. A holder that never got the block fetches its
+      // tombstones.
       if (!isHolder({ key, replicas }) || endedForMs >= state.config.keepEndedMs) continue
       claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS, endedForMs }])
       continue
@@ -387,7 +387,7 @@ export function onQueryLookedUp(
   return [...replyTo(question), ...notifyNewerClaims(from, more, sha256)]
 }
 
-/** The store has deleted these blocks, or not. Those that are still there are found again later. */
+/** Handles the store's reply to `collect`. A later sweep finds any block that was not deleted. */
 export function onCollected(state: Collector, keys: readonly BlockKey[]): void {
   for (const key of keys) {
     state.asked.delete(key)

@@ -61,11 +61,11 @@ import type { EndedCopy } from './tombstones.ts'
 
 /** Store replies and operator requests. */
 export type GcEvent =
-  /** What `list-copies`, `verify-copies` and `let-go` asked for. */
+  /** Replies to `list-copies`, `verify-copies` and `let-go`. */
   | { type: 'copies'; token: number; copies: readonly Copy[] }
   | { type: 'verified'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
   | { type: 'gone'; keys: readonly BlockKey[] }
-  /** What `take-claims`, `know-claims`, `list-ended` and `collect` asked for. */
+  /** Replies to `take-claims`, `know-claims`, `list-ended` and `collect`. */
   | {
       type: 'claims-taken'
       transfer: number
@@ -77,10 +77,10 @@ export type GcEvent =
       token: number
       copies: readonly EndedCopy[]
       spent: readonly EndedCopy[]
-      /** The slots that were looked into. Without it, all from the first that was asked for up to `next`. */
+      /** The scanned slots. If absent, all slots from the requested one up to `next`. */
       slots?: readonly number[] | undefined
       next: number | undefined
-      /** The disk's version. Asking with it gives only what has changed since. */
+      /** The store's version. Passing it as `since` lists only later changes. */
       version?: number | undefined
     }
   | { type: 'collected'; keys: readonly BlockKey[] }
@@ -101,7 +101,7 @@ export interface Gc {
   readonly collecting: Collector
 }
 
-/** @param life 16 hexadecimal digits that no two runs share. The numbers of attempts are unique within it. */
+/** @param life the run id: 16 hexadecimal digits, unique per run. It scopes attempt numbers. */
 export function createGc(self: PeerId, life: string, config: DataConfig): Gc {
   return {
     strays: createSurplus(self, life, config),
@@ -110,7 +110,7 @@ export function createGc(self: PeerId, life: string, config: DataConfig): Gc {
   }
 }
 
-/** @param members how many there are in all, as far as is known */
+/** @param members the known size of the network */
 export function gcTick(
   state: Gc,
   around: GcContext,
@@ -118,7 +118,7 @@ export function gcTick(
   members = Number.POSITIVE_INFINITY
 ): GcAction[] {
   const { holders, reconciler } = around
-  // A leaving member takes no more claims: each would change blocks that it has to hand over again.
+  // A leaving member merges no more claims: each would change blocks that it must then hand over again.
   const takesClaims = holders.standing.get(reconciler.self)?.living === true
   return [
     ...surplusTick(state.strays, around, nowMs),
@@ -190,7 +190,7 @@ export function onGcMessage(
   }
 }
 
-/** No copy that is about to be deleted is promised, even if it was just verified. */
+/** Ensures that a replica about to be deleted is not promised, even if it was just verified. */
 function collected({ strays }: Gc, actions: CollectAction[]): CollectAction[] {
   for (const action of actions) {
     if (action.type === 'collect') for (const { key } of action.copies) unverify(strays.releases, key)
@@ -198,7 +198,7 @@ function collected({ strays }: Gc, actions: CollectAction[]): CollectAction[] {
   return actions
 }
 
-/** Comparing found claims that are not here. */
+/** Queues a fetch of claims that anti-entropy found to be missing here. */
 export function onDiffering({ claiming }: Gc, from: PeerId, blocks: readonly Claimed[]): void {
   claimsDiffer(claiming, from, blocks)
 }

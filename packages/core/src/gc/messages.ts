@@ -8,7 +8,7 @@ import { copyCodec, LIFE_BYTES } from './release.ts'
 
 const number = { life: hex(LIFE_BYTES), round: varint }
 
-/** Blocks that want the same N, and of which the same claims have ended, at the same time. */
+/** Blocks with the same replication factor, tombstones and tombstone age. */
 const groupCodec = struct({
   replicas: replicasCodec,
   forS: varint,
@@ -18,19 +18,19 @@ const groupCodec = struct({
 
 export const COLLECT_MESSAGES = {
   /**
-   * "All claims that I know on these blocks have ended. Are yours the same?" For collected blocks it also
-   * says how long ago that was, s, so that a holder without these claims can take them with their age.
+   * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
+   * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.
    */
   ended: tagged(53, {
     ...number,
     copies: list(copyCodec, LIMITS.collectKeys),
     forS: list(varint, LIMITS.collectKeys)
   }),
-  /** "Mine are the same, on these blocks." */
+  /** Reply: the sender's claims match on these blocks. */
   'ended-too': tagged(54, { ...number, keys: list(blockKeyCodec, LIMITS.collectKeys) }),
-  /** As `ended`, about many blocks. Older members can't read it. */
+  /** Batched form of `ended`. Older members cannot read it. */
   'ended-many': tagged(55, { ...number, part: varint, groups: list(groupCodec, LIMITS.collectMany) }),
-  /** "Mine are the same where a bit is set." The first block has the lowest bit of the first byte. */
+  /** Reply to a batch: a set bit means that the claims match. Block 0 is the lowest bit of byte 0. */
   'ended-same': tagged(56, { ...number, part: varint, same: bytes(LIMITS.collectMany / 8) })
 }
 
@@ -38,5 +38,5 @@ export type CollectMessage = Tagged<typeof COLLECT_MESSAGES>
 
 export type MessageOf<K extends CollectMessage['type']> = Extract<CollectMessage, { type: K }>
 
-/** The round number of messages that only tell, and ask for no answer. */
+/** The round number of broadcasts, which get no reply. */
 export const NO_ROUND = 0

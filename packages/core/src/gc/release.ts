@@ -23,22 +23,22 @@ export const copyCodec = struct({
   claims: list(registerCodec, LIMITS.releaseClaims)
 })
 
-/** A block on a disk, with its N and its claims. */
+/** A stored replica, with its replication factor and claims. */
 export interface Copy {
   key: BlockKey
   replicas: number
   claims: readonly Register[]
 }
 
-/** Bytes that name one run of one store. */
+/** Size of a run id, which identifies one run of one store. */
 export const LIFE_BYTES = 8
-/** The asker's run and the number of its attempt. Together they never repeat. */
+/** The requester's run id and attempt number. The pair never repeats. */
 const number = { life: hex(LIFE_BYTES), attempt: varint }
 
 export const RELEASE_MESSAGES = {
-  /** "I have surplus replicas of these. Do you keep yours?" */
+  /** Asks the receiver to promise to keep blocks of which the sender has surplus replicas. */
   release: tagged(50, { ...number, copies: list(copyCodec, LIMITS.releaseKeys) }),
-  /** "I keep these." */
+  /** The sender promises to keep these blocks. */
   promise: tagged(51, { ...number, keys: list(blockKeyCodec, LIMITS.releaseKeys) })
 }
 
@@ -48,12 +48,12 @@ type MessageOf<K extends ReleaseMessage['type']> = Extract<ReleaseMessage, { typ
 
 export type ReleaseAction =
   | { type: 'send'; to: PeerId; message: ReleaseMessage }
-  /** Read our copies of these, unless they were verified within the scrub period. Answer with `verified`. */
+  /** Verify our replicas, unless they were verified within the scrub period. Reply with `verified`. */
   | { type: 'verify-copies'; token: number; keys: BlockKey[] }
-  /** Delete these copies if their claims are the same. Answer with `gone` for all of them, deleted or not. */
+  /** Delete each replica whose claims are unchanged. Reply `gone` with all keys, deleted or not. */
   | { type: 'let-go'; copies: (Copy & { promised: PeerId[] })[] }
 
-/** A copy in one of our attempts. Once it is `going`, the attempt can't be cancelled. */
+/** A replica in one of our attempts. Once it is `going`, its release cannot be cancelled. */
 interface Releasing extends Copy {
   attempt: number
   asked: readonly PeerId[]
@@ -71,34 +71,34 @@ export interface Releases {
   readonly self: PeerId
   readonly config: Pick<DataConfig, 'releaseTimeoutMs'>
   readonly life: string
-  /** Copies that are in an attempt. None of them is promised to others. */
+  /** Replicas in an open attempt. None of them is promised to other members. */
   readonly copies: Map<BlockKey, Releasing>
-  /** Open attempts, and when each is given up. */
+  /** Open attempts and their deadlines. */
   readonly attempts: Map<number, number>
-  /** Requests of other members whose copies are being verified, and which of those may still be promised. */
+  /** Peers' requests under verification, with the keys that may still be promised. */
   readonly checks: Map<number, Check>
   nextAttempt: number
   nextToken: number
 }
 
-/** @param life 16 hexadecimal digits, others in each run of this member, so that numbers never repeat */
+/** @param life the run id: 16 hexadecimal digits, unique per run, so that attempt numbers never repeat */
 export function createReleases(self: PeerId, life: string, config: Releases['config']): Releases {
   const maps = { copies: new Map(), attempts: new Map(), checks: new Map() }
   return { self, config, life, ...maps, nextAttempt: 1, nextToken: 1 }
 }
 
-/** Whether a copy is being deleted, so that nothing that arrives for it may be acknowledged. */
+/** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
 export function isGoing({ copies }: Releases, key: BlockKey): boolean {
   return copies.get(key)?.going === true
 }
 
-/** A copy, and the members that are asked to keep theirs. */
+/** A surplus replica, and the members asked to keep theirs. */
 export interface Asking {
   copy: Copy
   others: readonly PeerId[]
 }
 
-/** Opens one attempt for all copies that are in none yet, and that enough other members could promise. */
+/** Opens one attempt for all replicas that are not in one yet and have enough other holders. */
 export function openAttempt(state: Releases, asking: readonly Asking[], nowMs: number): ReleaseAction[] {
   const attempt = state.nextAttempt++
   const byPeer = new Map<PeerId, Copy[]>()
@@ -121,16 +121,16 @@ export function openAttempt(state: Releases, asking: readonly Asking[], nowMs: n
   return actions
 }
 
-/** A copy that was verified for another member may now go, so it is not promised any more. */
+/** Withdraws a replica that may be deleted from all pending verifications, so that it is not promised. */
 export function unverify({ checks }: Releases, key: BlockKey): void {
   for (const { keys } of checks.values()) keys.delete(key)
 }
 
-/** The most that a copy takes in a request, bytes: key, N and count; and each of its claims. */
+/** Maximum encoded size of a replica in a request (key, N and claim count), and of each claim, bytes. */
 const COPY_BYTES = 72
 export const REGISTER_BYTES = 42
 
-/** Splits copies into parts that fit a message each. All claims of a copy stay together. */
+/** Splits replicas into parts that each fit a message. A replica's claims are never split. */
 export function inMessages<C extends Copy>(
   copies: readonly C[],
   keysMax: number = LIMITS.releaseKeys
@@ -174,20 +174,20 @@ export function onRelease(
   return [{ type: 'verify-copies', token, keys }]
 }
 
-/** What of a request was not promised, and why. */
+/** The blocks of a request that were not promised, by reason. */
 export interface Unpromised {
   from: PeerId
   /** The block is not here. */
   absent: Copy[]
-  /** The asker has claims that are not here. */
+  /** The requester has claims that we lack. */
   lacking: Copy[]
-  /** We know of claims that the asker has not, and that end the block or want more copies of it. */
+  /** We have claims that the requester lacks, which end the block or raise its replication factor. */
   more: { key: BlockKey; claims: readonly Register[] }[]
 }
 
 /**
- * Our copies were read. `known` has those that are here and good, and collected ones, with their claims on
- * disk. This gives the promises, because this step knows that no attempt of ours is open.
+ * Handles the result of verification. `known` has the intact and the collected blocks, with their stored
+ * claims. Promises are made in this step, because it can see that we have no open attempt for them.
  */
 export function onVerified(
   state: Releases,
@@ -229,7 +229,7 @@ export function onPromise(state: Releases, from: PeerId, message: MessageOf<'pro
   return copies.length === 0 ? [] : [{ type: 'let-go', copies }]
 }
 
-/** The store has deleted these copies, or not. Either way they are in no attempt any more. */
+/** Removes replicas from their attempts after the store's reply, whether or not it deleted them. */
 export function onGone(state: Releases, keys: readonly BlockKey[]): void {
   for (const key of keys) close(state, key)
 }
@@ -252,7 +252,7 @@ export function releasesForget(state: Releases, peer: PeerId): void {
   for (const { promised, going } of state.copies.values()) if (!going) promised.delete(peer)
 }
 
-/** Cancels attempts that did not get their promises in time. Returns the places of their copies. */
+/** Cancels attempts that timed out. Returns the places of their replicas. */
 export function expireAttempts(state: Releases, nowMs: number): number[] {
   const places: number[] = []
   for (const [id, untilMs] of [...state.attempts]) {
@@ -262,7 +262,7 @@ export function expireAttempts(state: Releases, nowMs: number): number[] {
       places.push(placeOf({ slot: slotOf(key), replicas }))
       cancel(state, key)
     }
-    // A copy that is being deleted stays in its attempt until the store has answered.
+    // A replica being deleted stays in its attempt until the store replies.
     if (state.attempts.has(id)) state.attempts.set(id, Number.POSITIVE_INFINITY)
   }
   return places

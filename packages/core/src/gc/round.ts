@@ -12,7 +12,7 @@ import type { Copy } from './release.ts'
 import { allEnded, type Ended, putLast, type Sweep } from './sweep.ts'
 
 interface Asked extends Copy {
-  /** The holders of its slot, and the others among them that have agreed. */
+  /** The slot's acting holders, and those of them that have agreed. */
   acting: readonly PeerId[]
   agreed: readonly PeerId[]
   /** How many other members must agree. */
@@ -24,27 +24,25 @@ export interface RoundState {
   readonly self: PeerId
   readonly config: DataConfig
   readonly sweep: Sweep
-  /** Blocks that the present round is about. */
+  /** The blocks of the current round. */
   readonly asked: Map<BlockKey, Asked>
   readonly many: Batching
-  /**
-   * Nobody agreed to anything in the last round, so the next asks about what others should ask about, too.
-   */
+  /** The last round got no quorum, so the next also queries blocks that other holders should query. */
   isStuck: boolean
 }
 
 export interface Network {
   holders: Holders
-  /** How many members there are in all. */
+  /** The size of the network. */
   members: number
 }
 
 export interface Round {
-  /** Whom to ask about which blocks. */
+  /** The blocks to query, by member. */
   questions: Map<PeerId, Copy[]>
-  /** Who is asked about as many as one member may be. */
+  /** Members whose query limit is reached. */
   full: Set<PeerId>
-  /** Blocks that need no other member's agreement, or have it. */
+  /** Blocks that need no agreement, or already have a quorum. */
   alone: Copy[]
 }
 
@@ -76,7 +74,7 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
 
 const NOBODY: readonly PeerId[] = []
 
-/** Returns whether the round is about the block now. */
+/** Returns whether the block was added to the round. */
 function add(
   { self, config, asked, many }: RoundState,
   { questions, full, alone }: Round,

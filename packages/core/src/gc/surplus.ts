@@ -41,27 +41,27 @@ const SCANS_PER_RETENTION = 64
 
 export type SurplusAction =
   | ReleaseAction
-  /** List the copies of these slots and Ns, with their claims; answer `copies`. */
+  /** List the replicas of these places, with their claims. Reply with `copies`. */
   | { type: 'list-copies'; token: number; places: { slot: number; replicas: number }[]; limit: number }
 
 export interface Surplus {
   readonly config: DataConfig
   readonly releases: Releases
-  /** Since when this member has surplus replicas of each place. */
+  /** When each place was first seen to have surplus replicas. */
   readonly sinceMs: Map<Place, number>
-  /** Places with a copy that was not promised, and until when they are left alone. */
+  /** Places in backoff after a failed release, and until when. */
   readonly restUntilMs: Map<Place, number>
-  /** The number of the listing under way, and its places. */
+  /** The token and places of the pending listing. */
   gathering: number | undefined
   gathered: Place[]
   nextToken: number
   nextTurnMs: number
   viewVersion: number
-  /** Our own disk is nearly full. */
+  /** Local free space is short. */
   isShort: boolean
 }
 
-/** The other parts of the core that this one looks at. */
+/** The other core modules that garbage collection reads. */
 export interface GcContext {
   reconciler: Reconciler
   holders: Holders
@@ -82,7 +82,7 @@ export function createSurplus(self: PeerId, life: string, config: DataConfig): S
   return { config, releases: createReleases(self, life, config), ...maps, ...turns }
 }
 
-/** Gives up attempts that got no promises, and begins the next one when it is due. */
+/** Expires timed-out attempts, and starts the next one when it is due. */
 export function surplusTick(state: Surplus, around: GcContext, nowMs: number): SurplusAction[] {
   const { releases, config } = state
   const { reconciler, holders } = around
@@ -130,7 +130,7 @@ function scanSoon(state: Surplus, nowMs: number): void {
   state.nextTurnMs = Math.min(state.nextTurnMs, nowMs + state.config.releaseIntervalMs)
 }
 
-/** How long a surplus replica is kept, ms. */
+/** Retention of a surplus replica, ms. */
 function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Surplus): number {
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }
@@ -139,14 +139,14 @@ function rest(state: Surplus, place: Place, nowMs: number): void {
   state.restUntilMs.set(place, nowMs + state.config.releaseRetryMs)
 }
 
-/** Notes since when each place has surplus replicas. */
+/** Records when each place was first seen to have surplus replicas. */
 function note({ sinceMs, restUntilMs }: Surplus, { strays }: Reconciler, nowMs: number): void {
   for (const place of strays.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
   for (const place of sinceMs.keys()) if (!strays.has(place)) sinceMs.delete(place)
   for (const [place, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(place)
 }
 
-/** Whether some surplus replicas were kept for long enough. */
+/** Whether the retention of any surplus replica has ended. */
 function isAnyDue(state: Surplus, { strays }: Reconciler, nowMs: number): boolean {
   const leastMs = retentionMs(state)
   for (const place of strays.keys()) if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true
@@ -170,7 +170,7 @@ function readyPlaces(state: Surplus, around: GcContext, nowMs: number) {
   return places
 }
 
-/** The store has answered `list-copies`. Opens an attempt for the copies that may go. */
+/** Handles the reply to `list-copies`: opens an attempt for the releasable replicas. */
 export function onCopies(
   state: Surplus,
   around: GcContext,
@@ -181,7 +181,7 @@ export function onCopies(
   state.gathering = undefined
   const asking: Asking[] = []
   if (listed.copies.length < LIMITS.releaseKeys) {
-    // A place whose copies all stay, because a mirror keeps them, is left alone for a while.
+    // Back off from a place whose replicas are all protected by a mirror.
     const found = new Set(listed.copies.map(({ key, replicas }) => placeOf({ slot: slotOf(key), replicas })))
     for (const place of state.gathered) if (!found.has(place)) rest(state, place, nowMs)
   }
@@ -196,7 +196,7 @@ export function onCopies(
   return openAttempt(state.releases, asking, nowMs)
 }
 
-/** Whether the block is wanted here, or is part of a put that is not over. */
+/** Whether the block is being fetched or is part of an unfinished put. */
 function isUnderWay({ fetches, writes }: GcContext, key: BlockKey): boolean {
   if (fetches.wants.byKey.has(key)) return true
   for (const { blocks } of writes.puts.values()) if (blocks.has(key)) return true
@@ -211,7 +211,7 @@ export function onReleaseMessage(
 ): SurplusAction[] {
   const { releases } = state
   if (message.type === 'promise') return onPromise(releases, from, message)
-  // A member that leaves takes its copy along, so it promises nothing.
+  // A leaving member's replicas will disappear, so it promises nothing.
   if (!holders.standing.get(releases.self)?.living) return []
   return onRelease(releases, from, message, ({ key, replicas }) => {
     const order = holders.placement.order(slotOf(key), replicas + LIMITS.standIns)
@@ -220,7 +220,7 @@ export function onReleaseMessage(
   })
 }
 
-/** Our copies were verified. Promises those that are good, and fetches those that are missing. */
+/** Handles the result of verification: promises intact replicas and fetches missing ones. */
 export function onCopiesVerified(
   state: Surplus,
   claiming: ClaimSync,

@@ -9,39 +9,39 @@ import { isUnchanged, type Register } from '../claims/claim.ts'
 import type { Copy } from './release.ts'
 
 /**
- * Members that asked about a block lately and have the same claims, so that they need not be asked. It is the
- * same object for all blocks that they asked about together.
+ * Members whose recent queries showed the same claims, so that they need not be asked. Blocks that were
+ * queried together share one object.
  */
 interface Alike {
   readonly sinceMs: number
   readonly ids: readonly PeerId[]
 }
 
-/** An unclaimed block on this disk. */
+/** A locally stored unclaimed block. */
 export interface Ended extends Copy {
   sinceMs: number
   alike: Alike | undefined
-  /** Its claims may have changed since it was listed, so only the disk knows them. */
+  /** Its claims may have changed since the listing, so they must be read from the store. */
   isDoubted: boolean
 }
 
-/** A page of the disk's answer. */
+/** One page of the store's listing. */
 export interface EndedFound {
   token: number
   copies: readonly Copy[]
-  /** The slots that were looked into. Without it, all from the first that was asked for up to `next`. */
+  /** The scanned slots. If absent, all slots from the requested one up to `next`. */
   slots?: readonly number[] | undefined
   next: number | undefined
-  /** The disk's version. Asking with it as `since` gives only what has changed after this. */
+  /** The store's version. Passing it as `since` lists only later changes. */
   version?: number | undefined
 }
 
 export interface Sweep {
-  /** In the order in which they are asked about. */
+  /** Unclaimed blocks in query order. */
   readonly known: Map<BlockKey, Ended>
-  /** Those of each slot. Some may have been forgotten since. */
+  /** Their keys by slot. May include keys that have since been removed. */
   readonly bySlot: Map<number, readonly BlockKey[]>
-  /** The number of the page under way, and what was forgotten since: the page may still have it. */
+  /** The token of the pending page, and the keys removed since its request, which it may still contain. */
   listing: number | undefined
   readonly forgotten: Set<BlockKey>
   fromSlot: number
@@ -50,12 +50,12 @@ export interface Sweep {
   version: number | undefined
   /** Some blocks were dropped because the table was full. */
   missed: boolean
-  /** When all slots are looked into again, for blocks that the disk could not delete. */
+  /** When the next full scan is due. It finds blocks that the store failed to delete. */
   allDueMs: number
   /** Remaining sweeps that skip the grace period, for `gc --now`. */
   hurried: number
   nextMs: number
-  /** Those of the block that was noted last. */
+  /** The claims of the last recorded block, shared with following blocks if equal. */
   claims: readonly Register[]
 }
 
@@ -104,7 +104,7 @@ export function isPageDue(
   return true
 }
 
-/** Takes a page. */
+/** Applies one page of the listing. */
 export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void {
   sweep.listing = undefined
   sweep.version ??= found.version
@@ -129,7 +129,7 @@ export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void 
   if (!sweep.missed) sweep.hurried = Math.max(0, sweep.hurried - 1)
 }
 
-/** Replaces what is known of a slot. */
+/** Replaces the recorded blocks of a slot. */
 function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: number): void {
   const { known, bySlot } = sweep
   const before = bySlot.get(slot)
@@ -146,12 +146,12 @@ function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: nu
       sweep.missed = true
       continue
     }
-    // what was removed together had the same claims, which then take memory once
+    // blocks removed together have equal claims, so share one array
     if (!isUnchanged(sweep.claims, listed)) sweep.claims = listed
     const { claims } = sweep
     const isSame = last !== undefined && isUnchanged(last.claims, claims)
     const sinceMs = sweep.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : nowMs
-    const one = last?.key ?? key // the text that the map has already
+    const one = last?.key ?? key // reuse the string that the map already holds
     known.set(one, {
       key: one,
       replicas,
@@ -162,7 +162,7 @@ function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: nu
     })
     keys.push(one)
   }
-  // An array that grew has space for 16 more, and there may be 100,000 slots.
+  // Copy to trim: a grown array has 16 spare elements, and there may be 100,000 slots.
   if (keys.length > 0) bySlot.set(slot, keys.slice())
   else bySlot.delete(slot)
 }
@@ -171,7 +171,7 @@ export function endedOf({ known }: Sweep, key: BlockKey): Ended | undefined {
   return known.get(key)
 }
 
-/** Another member has the same claims on these. That counts for `freshMs`. */
+/** Records that another member has the same claims on these blocks. Valid for `freshMs`. */
 export function noteAlike(
   blocks: readonly Ended[],
   id: PeerId,
@@ -190,13 +190,13 @@ export function noteAlike(
   }
 }
 
-/** The block is gone, or its claims have changed. */
+/** Removes a block that was deleted or whose claims changed. */
 export function forgetEnded(sweep: Sweep, key: BlockKey): void {
   if (sweep.listing !== undefined) sweep.forgotten.add(key)
   sweep.known.delete(key)
 }
 
-/** Others did not agree to delete the block, so it moves behind all others. */
+/** Moves a block to the end of the query order. */
 export function putLast({ known }: Sweep, key: BlockKey): void {
   const one = known.get(key)
   if (one === undefined) return
@@ -204,7 +204,7 @@ export function putLast({ known }: Sweep, key: BlockKey): void {
   known.set(key, one)
 }
 
-/** All known unclaimed blocks, in the order in which they are asked about. */
+/** All known unclaimed blocks, in query order. */
 export function allEnded({ known }: Sweep): Iterable<Ended> {
   return known.values()
 }

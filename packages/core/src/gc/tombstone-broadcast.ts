@@ -13,7 +13,7 @@ import { type EndedCopy, isTombstoneExpired, type SyncContext } from './tombston
 const AGAIN_INTERVALS = 30
 
 export interface Broadcast {
-  /** The number of the listing under way. */
+  /** The token of the pending listing. */
   listing: number | undefined
   fromSlot: number
   /** Listed blocks that are still to be broadcast. */
@@ -22,7 +22,7 @@ export interface Broadcast {
   /** When the last full broadcast ended. */
   toldMs: number
   viewVersion: number
-  /** How often all were listed since the holders last changed. */
+  /** Complete passes since the holders last changed. */
   rounds: number
 }
 
@@ -50,7 +50,7 @@ export function isBroadcastDue(
   return true
 }
 
-/** A page of collected blocks, and of blocks with a live claim and old ended ones. */
+/** A page of collected blocks, and of live blocks with old tombstones (`spent`). */
 export interface CollectedFound {
   copies: readonly EndedCopy[]
   spent: readonly EndedCopy[]
@@ -65,7 +65,7 @@ function isBroadcastRound(round: number): boolean {
   return (round & (round - 1)) === 0
 }
 
-/** Takes a page. Returns the blocks whose tombstones can be dropped. */
+/** Applies one page of the listing. Returns the blocks whose tombstones can be dropped. */
 export function noteCollected(
   telling: Broadcast,
   around: SyncContext & { config: DataConfig },

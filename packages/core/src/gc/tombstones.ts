@@ -13,7 +13,7 @@ import { actingHolders, type Holders } from '../placement/holders.ts'
 import { placeOf } from '../placement/place.ts'
 import type { Copy } from './release.ts'
 
-/** A block with tombstones, and for how long at least all have ended, as far as this member knows. */
+/** A block with tombstones, and the age of the youngest as known to this member. */
 export interface EndedCopy extends Copy {
   forMs: number
 }
@@ -36,7 +36,7 @@ export function isTombstoneExpired(
   return acting.every((id) => id === reconciler.self || isSlotInSync(reconciler, id, slot))
 }
 
-/** Whether we have compared this slot with a member, and found the same there. */
+/** Whether anti-entropy has found this slot in sync with a member. */
 function isSlotInSync({ peers }: Reconciler, id: PeerId, slot: number): boolean {
   const peer = peers.get(id)
   if (peer === undefined || (peer.agreedVersion < 0 && peer.known === undefined)) return false

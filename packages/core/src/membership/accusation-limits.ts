@@ -6,10 +6,12 @@ import type { LivingMember, Standing } from './member.ts'
 import { hasSigned } from './signed-facts.ts'
 import { type Membership, ownMember, probeSoon } from './state.ts'
 
-/** Between two answers to accusations, ms. An accuser repeats its own with each message to the accused. */
+/**
+ * Minimum interval between refutations, ms. An accuser repeats its accusation in each message to the accused.
+ */
 const ANSWER_MS = 1_000
 
-/** Has a member probed because others accuse it, but only so many in a second. */
+/** Queues a probe of an accused member, subject to a per-second limit. */
 export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
   const { heed } = state
   const second = Math.floor(nowMs / 1_000)

@@ -140,7 +140,7 @@ export function accuse(state: Membership, said: Omit<Accusation, 'type'>, nowMs:
     suspicion = suspect(incarnation, accuser, living, { nowMs, config: state.config })
     state.suspicions.set(id, suspicion)
     if (member.state === 'alive') updateMember(state, { ...member, state: 'suspect' }, nowMs)
-    // A few members should probe it now, not all. They confirm the accusation or clear it within a second.
+    // Only a few members probe it now. They confirm or clear the accusation within a second.
     if (state.random() < CHECKERS / living) probeSoon(state, id)
   } else if (!confirm(suspicion, accuser, living, state.config)) return
   state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
@@ -149,7 +149,7 @@ export function accuse(state: Membership, said: Omit<Accusation, 'type'>, nowMs:
 
 type Accusation = Extract<Rumour, { type: 'suspect' }>
 
-/** How many members on average probe a member that is accused: enough to confirm it. An estimate. */
+/** The expected number of members that probe an accused member: enough to confirm. An estimate. */
 const CHECKERS = 4
 
 export function declareDead(
@@ -169,7 +169,7 @@ export function declareDead(
   spread(state.rumours, { type: 'dead', id, incarnation })
 }
 
-/** Takes a departure if the member that left has signed it. Returns false if it is not new. */
+/** Applies a departure if the departing member signed it. Returns false if it is invalid or not new. */
 export function depart(
   state: Membership,
   said: Omit<Departure, 'type'>,
@@ -209,7 +209,7 @@ export function refute(state: Membership, said: Standing | LivingMember, nowMs: 
     })
     return
   }
-  // they do not hear us in time, so we may be the slow one (Lifeguard §4.1)
+  // our acks arrive late, so we may be the slow member (Lifeguard §4.1)
   if (!inOurWords && !state.isPublic) lowerLocalHealth(state)
   announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)
 }
@@ -232,16 +232,16 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   state.out.push({ type: 'member', member, was: before?.state })
   const asBefore = before !== undefined && before.addresses.join() === member.addresses.join()
   if (asBefore && member.id !== state.self) return
-  // A node that stops or dies a moment after it met its first member must still find that one again.
+  // Persist the first peer at once, so that a node that stops just after joining can rejoin.
   const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
-  // Nor may it have to rely on that one, which may be gone or behind a router.
+  // Persist early whenever the peer count doubles: the first peers may be gone or behind NAT.
   const areMany = livingCount(state) - 1 >= 2 * state.keptOf
   const sinceMs = areMany ? Number.NEGATIVE_INFINITY : state.keptMs
   const dueMs = Math.max(nowMs + KEEP_AFTER_MS, sinceMs + state.config.keepIntervalMs)
   state.keepDueMs = Math.min(state.keepDueMs, isFirst ? nowMs : dueMs)
 }
 
-/** Changes come in groups. The members are written to disk this long after the first, ms. An estimate. */
+/** Delay between a change and persisting the member list, ms, to batch bursts. An estimate. */
 const KEEP_AFTER_MS = 1_000
 
 /** Clears a suspicion and stops gossiping it. */

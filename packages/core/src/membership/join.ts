@@ -23,17 +23,16 @@ export function createJoining(lookDueMs: number): Joining {
 }
 
 /**
- * How much less often an address is dialled once this member has joined, as multiples of `joinRetryMaxMs`:
- * one that no member has, and one of a peer that no member knows. They are never given up, because members
- * that started on two sides of a cut have never met, and nothing else brings them together. A peer's address
- * may be long outdated. Estimates.
+ * Maximum dial intervals after joining, as multiples of `joinRetryMaxMs`: for a configured address that no
+ * member has, and for a discovered or remembered peer, whose address may be long outdated. Dialling never
+ * stops, because nothing else connects members that started on opposite sides of a partition. Estimates.
  */
 const JOINED_FACTOR = { address: 1, found: 10 }
 
 /** Dial attempts for a member known only from an untrusted report, about 15 s. It may not exist. */
 const REPORTED_TRIES = 4
 
-/** Asks to join through these addresses. If they were asked for before, they are dialled now. */
+/** Queues join addresses for an immediate dial, resetting any backoff. */
 export function joinThrough(state: Membership, addresses: readonly string[], nowMs: number): void {
   for (const address of addresses) {
     state.joining.candidates.delete(address)
@@ -88,7 +87,7 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
   }
 }
 
-/** Of two strangers that hear of each other one dials first, so that there are not two connections, ms. */
+/** Dial delay for the higher id of two members that hear of each other, ms, to avoid two connections. */
 const DIAL_STAGGER_MS = 2_000
 
 /** Dials a member known only from an untrusted report. If it exists, it introduces itself. */
@@ -115,13 +114,13 @@ function consider(
   const before = candidates.get(key)?.addresses
   if (before === undefined && candidates.size >= LIMITS.candidates) return
   if (before !== undefined && to.addresses.every((address) => before.includes(address))) return
-  // The new address comes first, and the one before last: the new one may be wrong.
+  // Try the new addresses first, but keep the old ones: the new ones may be wrong.
   const addresses = [...new Set([...to.addresses, ...(before ?? [])])].slice(0, MEMBER_LIMITS.addresses)
   candidates.set(key, { by: undefined, ...to, addresses, tries: 0, dueMs })
   state.joining.dueMs = Math.min(state.joining.dueMs, dueMs)
 }
 
-/** Delays all attempts to join until then. */
+/** Postpones all join attempts until `untilMs`. */
 export function delayJoining(joining: Joining, untilMs: number): void {
   for (const candidate of joining.candidates.values()) candidate.dueMs = Math.max(candidate.dueMs, untilMs)
   joining.dueMs = firstDueMs(joining)
@@ -146,13 +145,13 @@ export function tickJoining(state: Membership, nowMs: number): void {
  */
 const DIALS_GAP_MS = 1_000
 
-/** Dials as many as it may at a time. Addresses that a person gave come first, and need not wait. */
+/** Dials due candidates up to the limit. Configured addresses go first and ignore the pause. */
 function dialDue(state: Membership, nowMs: number): void {
   const { random, joining } = state
   const joined = livingCount(state) > 1
   let dials = 0
   const due = [...joining.candidates].filter(([, { dueMs }]) => nowMs >= dueMs)
-  due.sort(([, a], [, b]) => a.dueMs - b.dueMs) // each has its turn
+  due.sort(([, a], [, b]) => a.dueMs - b.dueMs) // longest waiting first
   const given = due.filter(([, { peer }]) => peer === undefined)
   const others = nowMs < joining.pausedUntilMs ? [] : due.filter(([, { peer }]) => peer !== undefined)
   for (const [key, candidate] of [...given, ...others]) {
@@ -178,7 +177,7 @@ function waitMs({ config }: Membership, { peer, tries }: Candidate, joined: bool
   return Math.min(config.joinRetryMaxMs * factor, config.joinRetryMs * 2 ** Math.min(tries, 30))
 }
 
-/** Whether a live member has this address. Then it is not dialled, but kept for when we are alone. */
+/** Whether a live member has one of these addresses. The candidate is then skipped but kept for rejoining. */
 function isKnown({ table }: Membership, addresses: readonly string[]): boolean {
   return table.living.some((id) => {
     const own = table.known.get(id)?.member.addresses ?? []
@@ -187,8 +186,8 @@ function isKnown({ table }: Membership, addresses: readonly string[]): boolean {
 }
 
 /**
- * Whether a candidate needs no dial. A dead member that we know is tried elsewhere, at its own addresses.
- * Here it is only tried at others.
+ * Whether a candidate needs no dial. `probe.ts` retries a known dead member at its advertised addresses, so
+ * only other addresses are tried here.
  */
 function isDone({ table }: Membership, candidate: Candidate, joined: boolean): boolean {
   const { peer, addresses, tries } = candidate
@@ -202,7 +201,7 @@ function hasMoved(told: readonly string[], addresses: readonly string[]): boolea
   return addresses.some((address) => !told.some((one) => isSame(one, address)))
 }
 
-/** Compares addresses. Those that a member tells end with its id. */
+/** Compares addresses, ignoring the peer id suffix of an advertised one. */
 function isSame(told: string, address: string): boolean {
   return told === address || told.startsWith(`${address}/p2p/`)
 }

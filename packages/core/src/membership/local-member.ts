@@ -11,7 +11,7 @@ export function describe(state: Membership, facts: Partial<Facts>, nowMs: number
   if (!sameFacts(own, next)) announce(state, { ...raised(state), ...next }, nowMs)
 }
 
-/** Says that this member leaves, or that it stays after all. */
+/** Announces that this member is leaving, or has cancelled leaving. */
 export function announceState(state: Membership, next: 'leaving' | 'alive', nowMs: number): void {
   if (ownMember(state).state !== next) announce(state, { ...raised(state), state: next }, nowMs)
 }

@@ -25,13 +25,13 @@ import { MEMBER_LIMITS as LIMITS } from '../base/limits.ts'
 export interface Facts {
   /** Multiaddrs under which it can be dialled. */
   addresses: string[]
-  /** How many bytes it offers to hold. */
+  /** Offered storage capacity, bytes. */
   capacity: number
   /** Its failure domain, such as a rack. A member without one is a zone of its own. */
   zone: string | undefined
-  /** A name for people. Others may have the same. */
+  /** A display name, not necessarily unique. */
   name: string | undefined
-  /** Whether it is full: it keeps what it has and takes nothing more. */
+  /** Whether it is full: it keeps its blocks but accepts no new ones. */
   full: boolean
   /** URL of its HTTP API. */
   http: string | undefined
@@ -42,7 +42,7 @@ export type MemberState = 'alive' | 'suspect' | 'dead' | 'leaving' | 'left'
 
 export interface Member extends Facts {
   id: PeerId
-  /** The member raises it whenever its facts change or it is suspected. */
+  /** The member raises it whenever its metadata changes or it is suspected. */
   incarnation: number
   state: MemberState
   /** Its signature over the metadata (`signed-facts.ts`). The earliest 0.1.0 nodes do not sign. */
@@ -52,10 +52,10 @@ export interface Member extends Facts {
 /** The fields that order two reports about a member. */
 export type Standing = Pick<Member, 'incarnation' | 'state'>
 
-/** Leaving outranks suspect, because the member itself says it. A suspicion goes on beside it. */
+/** `leaving` outranks `suspect` because it is self-reported. A suspicion of it is tracked separately. */
 const RANK = { alive: 0, suspect: 1, leaving: 2, dead: 3, left: 4 } as const
 
-/** A newer incarnation wins; within one incarnation the worse news wins (SWIM §4.2). */
+/** A newer incarnation wins; within one incarnation, the higher-ranked state wins (SWIM §4.2). */
 export function supersedes(next: Standing, known: Standing | undefined): boolean {
   if (known === undefined) return true
   if (next.incarnation !== known.incarnation) return next.incarnation > known.incarnation
@@ -67,7 +67,7 @@ export function isLiving(state: MemberState): boolean {
   return state !== 'dead' && state !== 'left'
 }
 
-/** Whether a text has more characters. A character outside the first plane has two codes. */
+/** Whether a string has more than `chars` code points. One outside the BMP takes two code units. */
 function isLonger(text: string, chars: number): boolean {
   return text.length > chars && [...text].length > chars
 }
@@ -134,7 +134,7 @@ const SIGNATURE = /^[0-9a-f]{128}$/
 const HEAD = { id: peerIdCodec, incarnation: incarnationCodec }
 
 export type LivingMember = Member & { state: 'alive' | 'leaving' }
-/** What a member signs. */
+/** The signed part of a member record. */
 export const unsignedCodec: Codec<LivingMember> = struct({
   ...HEAD,
   state: oneOf(['alive', 'leaving']),
@@ -144,7 +144,7 @@ export const unsignedCodec: Codec<LivingMember> = struct({
 export const livingCodec = withSignature(unsignedCodec)
 
 export type SettledMember = Member & { state: Exclude<MemberState, 'suspect'> }
-/** A member as tables have it. Suspicions are left out, because they end before tables are compared. */
+/** A member record for table sync. Suspicions are too short-lived to be included. */
 export const settledCodec: Codec<SettledMember> = withSignature(
   struct({ ...HEAD, state: oneOf(['alive', 'leaving', 'dead', 'left']), ...FACTS })
 )
@@ -152,8 +152,8 @@ export const settledCodec: Codec<SettledMember> = withSignature(
 export const signatureCodec = bytes(LIMITS.signatureBytes)
 
 /**
- * The facts without any other fields, checked as a peer would check them. The last of as many addresses as a
- * member may have gives way to the signature. @throws CairnError BAD_CONFIG
+ * Validates metadata as a peer would, and strips other fields. One address position is reserved for the
+ * signature. @throws CairnError BAD_CONFIG
  */
 export function checkFacts(facts: Facts): Facts {
   try {
@@ -175,12 +175,12 @@ export function sameFacts(a: Facts, b: Facts): boolean {
   return x.length === y.length && x.every((byte, i) => byte === y[i])
 }
 
-/** A member that left for good. What it signed of itself before no longer fits. */
+/** The record of a departed member. Its metadata signature no longer matches, so it is removed. */
 export function departed({ signature: _, ...facts }: Member, incarnation: number): Member {
   return { ...facts, incarnation, state: 'left' }
 }
 
-/** What a member signs when it leaves for good. The signature is valid for this incarnation only. */
+/** The statement that a member signs to leave permanently. It is valid for this incarnation only. */
 export function leftStatement(id: PeerId, incarnation: number): Uint8Array {
   return toUtf8(`cairn/left/1\n${id}\n${incarnation}`)
 }

@@ -10,7 +10,7 @@ import { type Digest, PARTS } from './table.ts'
 /** One entry of a member's table. */
 export interface TableEntry {
   member: SettledMember
-  /** Seconds since a member that is gone got into this state, so that all forget it at about one time. */
+  /** Seconds since the member died or left, so that all members forget it at about the same time. */
   agoS: number
   signature: Uint8Array | undefined
 }
@@ -20,38 +20,38 @@ export interface SummaryItem {
   version: number
 }
 
-/** Members of one part, without their facts. */
+/** The tags and versions of the members in one part of the table. */
 export interface PartSummary {
   part: number
   items: SummaryItem[]
 }
 
-/** An entry that is asked for: its part of the table, and its tag in the summary. */
+/** A requested entry: its part of the table and its tag in the summary. */
 export interface Want {
   part: number
   tag: number
 }
 
 export type Gossip =
-  /** Are you there, and do you hear me? */
+  /** Direct probe. */
   | { type: 'ping'; seq: number; digest: Digest; rumours: Rumour[] }
   | { type: 'ack'; seq: number; digest: Digest; rumours: Rumour[] }
-  /** Ping `target` for me. */
+  /** Requests an indirect probe of `target`. */
   | { type: 'probe'; seq: number; target: PeerId; rumours: Rumour[] }
-  /** "It answered", or "it did not, but I am here to say so" (Lifeguard's nack). */
+  /** The result of an indirect probe. `heard: false` is Lifeguard's nack. */
   | { type: 'probed'; seq: number; heard: boolean }
   | { type: 'news'; rumours: Rumour[] }
-  /** Our tables differ: here are digests of 2^bits parts of mine. */
+  /** Opens a table sync with the digests of 2^bits parts of the sender's table. */
   | { type: 'digests'; bits: number; digests: number[] }
-  /** "This is what I have in these parts." `more`: other parts differ, too. */
+  /** The sender's members in the differing parts. `more`: further parts differ. */
   | { type: 'summary'; bits: number; parts: PartSummary[]; more: boolean }
-  /** "You lack these entries or have others. Send me those." `more`: ask again for the rest. */
+  /** Entries that differ at the receiver, and entries wanted in return. `more`: sync again for the rest. */
   | { type: 'entries'; bits: number; entries: TableEntry[]; wants: Want[]; more: boolean }
-  /** "I can't dial `peer`. Tell it, if you are connected to it." This and the rest: `reachability.ts`. */
+  /** Asks the receiver to relay a reverse-dial request to `peer`. See `reachability.ts` for these four. */
   | { type: 'call'; peer: PeerId }
-  /** "`peer` can't dial you: dial it." */
+  /** The relayed request: `peer` cannot dial the receiver, which should dial `peer` instead. */
   | { type: 'called'; peer: PeerId }
-  /** "Try to dial me anew, at my addresses, and tell me whether you could." */
+  /** Requests a dial-back to the sender's advertised addresses. The reply is `dialled`. */
   | { type: 'dial-me' }
   | { type: 'dialled'; reached: boolean }
 
@@ -66,7 +66,7 @@ const item: Codec<SummaryItem> = struct({ tag: u32, version: u32 })
 const part: Codec<PartSummary> = struct({ part: u8, items: list(item, GOSSIP_LIMITS.summaryItems) })
 const want: Codec<Want> = struct({ part: u8, tag: u32 })
 
-/** The most entries on a page: none is shorter than 8 bytes. */
+/** Maximum entries per page: each takes at least 8 bytes. */
 const ENTRIES = Math.ceil(GOSSIP_LIMITS.pageBytes / 8)
 
 export const GOSSIP_CASES = {
@@ -89,7 +89,7 @@ export const GOSSIP_CASES = {
   dialled: struct({ reached: bool })
 }
 
-/** The numbers are on the wire: never use one again. */
+/** Wire tags. Never reuse one. */
 export const GOSSIP_TAGS = {
   ping: 1,
   ack: 2,

@@ -9,7 +9,7 @@ import type { PeerId } from '../base/block.ts'
 import type { Membership } from './state.ts'
 import { mix, place } from './table.ts'
 
-/** How many a member has on average. In 10,000 members the loneliest has a dozen. */
+/** Average number of neighbours. Among 10,000 members, the least connected has about a dozen. */
 const NEIGHBOURS = 32
 
 /**
@@ -30,7 +30,7 @@ export function neighboursOf(state: Own): PeerId[] {
   return state.table.living.filter((id) => isNeighbour(state, id, size))
 }
 
-/** Whether a member is one, or would be one if it were known. @param size how many members there are */
+/** Whether a member, known or not, is a neighbour. @param size the size of the network */
 export function isNeighbour(state: Own, id: PeerId, size = sizeOf(state)): boolean {
   const { table, self } = state
   if (id === self) return false
@@ -39,7 +39,7 @@ export function isNeighbour(state: Own, id: PeerId, size = sizeOf(state)): boole
   return mix(tagOf(self) ^ tagOf(id)) < (NEIGHBOURS / size) * 2 ** 32
 }
 
-/** Whether each member has all others as neighbours. */
+/** Whether the overlay is a full mesh. */
 export function isSmall(state: Own): boolean {
   return sizeOf(state) <= NEIGHBOURS
 }

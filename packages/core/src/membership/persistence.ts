@@ -10,7 +10,7 @@ import { drawSome, excludeFromSync } from './table.ts'
 
 export function persistMembers(state: Membership, nowMs: number): void {
   const { table, random, self, config } = state
-  // What is written early is written again in time: by then it is known for longer.
+  // After an early write, write again at the regular time, to record the members' greater age.
   const dueMs = state.keptMs + config.keepIntervalMs
   const isEarly = nowMs < dueMs
   state.keepDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
@@ -19,8 +19,8 @@ export function persistMembers(state: Membership, nowMs: number): void {
   const kept = ids
     .filter((id) => id !== self)
     .map((id) => ({ id, addresses: table.known.get(id)?.member.addresses ?? [] }))
-  // The first member that is met is written down at once. A member that starts again and knows nobody takes
-  // itself for the whole network.
+  // A write without peers does not count, so the first peer is persisted at once. A member that restarts
+  // without peers would consider itself the whole network.
   if (kept.length > 0 && !isEarly) state.keptMs = nowMs
   state.keptOf = livingCount(state) - 1
   // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
@@ -30,10 +30,10 @@ export function persistMembers(state: Membership, nowMs: number): void {
 }
 
 export function sweepMs(config: Config): number {
-  return Math.min(config.forgetMs / 16, 3_600_000) // forgetting a member may be this late
+  return Math.min(config.forgetMs / 16, 3_600_000) // the maximum delay in forgetting a member
 }
 
-/** Members that are gone for long are no longer compared, and later forgotten. */
+/** Excludes long-gone members from table sync, and later forgets them. */
 export function sweep(state: Membership, nowMs: number): void {
   const { forgetMs } = state.config
   state.sweepDueMs = nowMs + sweepMs(state.config)

@@ -16,7 +16,7 @@ import { digestOf, draw, drawSome } from './table.ts'
 
 export function createProbing(random: Random, nowMs: number): Probing {
   return {
-    seq: pick(random, 2 ** 32), // so that answers to an earlier run do not count
+    seq: pick(random, 2 ** 32), // so that acks for an earlier run are ignored
     ring: [],
     next: 0,
     dueMs: nowMs,
@@ -59,7 +59,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
   startUrgent(state, nowMs)
 }
 
-/** A member answered a ping, which was our own or on behalf of another member. */
+/** Handles an ack of our own probe or of an indirect one. */
 export function onAck(state: Membership, from: PeerId, seq: number): void {
   const { probes, relays } = state.probing
   const relay = relays.get(seq)
@@ -78,7 +78,7 @@ export function onProbed(state: Membership, from: PeerId, answer: { seq: number;
   else probe.nacks++
 }
 
-/** Probes `target` for `asker`. If there is no answer, says so before the asker gives up (Lifeguard). */
+/** Probes `target` for `asker`. Without an ack, sends a nack before the asker times out (Lifeguard). */
 export function relay(state: Membership, asker: PeerId, ask: { seq: number; target: PeerId }, nowMs: number) {
   const { probing, config } = state
   if (probing.relays.size >= GOSSIP_LIMITS.relays || ask.target === state.self) return
@@ -88,12 +88,12 @@ export function relay(state: Membership, asker: PeerId, ask: { seq: number; targ
   ping(state, ask.target, seq)
 }
 
-/** Greets a new connection, or tries a dead member. An answer is not expected, and not missed. */
+/** Introduces this member to a new connection or a dead member. A missing ack has no consequence. */
 export function greet(state: Membership, peer: PeerId): void {
   ping(state, peer, nextSeq(state.probing), true)
 }
 
-/** Connected, but without any member: the first greeting got lost. */
+/** Repeats the introduction when there are connections but no members: the first one was lost. */
 function greetAnyone(state: Membership): void {
   const peer = [...state.connected][pick(state.random, state.connected.size)]
   if (peer !== undefined) greet(state, peer)
@@ -108,7 +108,7 @@ export function startUrgent(state: Membership, nowMs: number): void {
   }
 }
 
-/** After a stall, answers may be waiting unread, so the probes that are under way prove nothing. */
+/** Discards pending probes after a stall, because their acks may still be unread. */
 export function discardProbes(state: Membership, nowMs: number): void {
   const { probing, config } = state
   for (const { target } of probing.probes.values()) probeSoon(state, target)
@@ -163,9 +163,9 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   ping(state, target, seq)
 }
 
-/** In a network of up to this many members SWIM's k is enough. An estimate. */
+/** Network size up to which SWIM's k is enough. An estimate. */
 const HELPED_MEMBERS = 100
-/** For every so many times more members, one more helper is asked. At 10 % loss one in three fails. */
+/** One more indirect probe each time the network grows by this factor. At 10 % loss, one in three fails. */
 const HELPER_FACTOR = 3
 
 /**
@@ -195,7 +195,7 @@ function probeIndirectly(state: Membership, probe: Probe): void {
   const others = drawSome(near, count - both.length, random, (id) => !both.includes(id) && fits(id))
   probe.helpers = [...both, ...others]
   probe.dueMs = probe.endMs
-  // We also probe once more ourselves. With 10 % loss that makes false accusations five times rarer.
+  // Also repeat the direct probe. At 10 % loss this makes false accusations five times rarer.
   ping(state, target, seq)
   for (const helper of probe.helpers) {
     send(state, helper, { type: 'probe', seq, target, rumours: piggyback(state, helper) })
@@ -209,19 +209,19 @@ function succeed(state: Membership, probe: Probe): void {
 
 function fail(state: Membership, probe: Probe, nowMs: number): void {
   state.probing.probes.delete(probe.seq)
-  // If most helpers are silent, too, the fault is probably here (Lifeguard §4.1). Not if only one is: with
-  // 10 % loss one of three is missed in every other round.
+  // If most helpers are silent too, the fault is probably local (Lifeguard §4.1). One is not enough: at 10 %
+  // loss, one of three is missed in every other round.
   const helpers = probe.helpers?.length ?? 0
   if (probe.nacks * 2 < helpers || (helpers === 0 && livingCount(state) > 2)) lowerLocalHealth(state)
   const member = state.table.known.get(probe.target)?.member
   if (member === undefined || !isLiving(member.state)) return
   accuse(state, { id: member.id, incarnation: member.incarnation, accuser: state.self }, nowMs)
-  // It is probed until it refutes or is dead, because an answer brings the refutation. In a large network its
-  // neighbours do so in turn: where many died at once, each member would have all of them to probe.
+  // Keep probing until it refutes or is declared dead, because an ack carries the refutation. A large network
+  // leaves this to the normal rotation: after a mass failure, each member would have too many to probe.
   if (isSmall(state)) probeSoon(state, member.id)
 }
 
-/** Greets a random dead member, so that the halves of a partition find each other again. */
+/** Pings a random dead member, so that the sides of a healed partition reconnect. */
 function retryDead(state: Membership): void {
   const id = draw(state.table.dead, state.random)
   const member = id === undefined ? undefined : state.table.known.get(id)?.member

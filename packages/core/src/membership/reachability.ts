@@ -13,20 +13,24 @@ import { neighboursOf } from './neighbours.ts'
 import { type Membership, ownMember, type Reach, send } from './state.ts'
 import { drawSome } from './table.ts'
 
-/** The zone of all members that nobody can dial. */
+/** The zone of all undialable members. */
 export const BEHIND_ROUTER = 'behind a router'
 
-/** Members that are asked to dial us, or all who are connected if they are fewer. An estimate. */
+/** Members asked for a dial-back per round, if that many are connected. An estimate. */
 const ASKED = 5
-/** Members that are asked to pass a call on. */
+/** Members asked to relay a reverse-dial request. */
 const CALLED = 3
-/** A member that started asks once it has met some, ms. An estimate. */
+/** Delay before the first round, ms, to let some peers connect. An estimate. */
 const FIRST_MS = 3_000
-/** For the answers of a round, ms: a dial may take 10 s, and everybody may be busy. */
+/** Timeout of a round, ms: a dial may take 10 s, and peers may be busy. */
 const ANSWERS_MS = 20_000
-/** Before a second round, so that a moment of overload does not decide, and after a new member came, ms. */
+/**
+ * Delay before a confirming round, so that brief overload does not decide, and after a new connection, ms.
+ */
 const PAUSE_MS = 12_000
-/** Between rounds once it is clear, ms. Routers and addresses seldom change. An estimate. */
+/**
+ * Interval between rounds once the result is stable, ms. Routers and addresses seldom change. An estimate.
+ */
 const REST_MS = 600_000
 /** Consecutive rounds that must agree before the zone changes, because that moves blocks. */
 const ROUNDS = 2
@@ -39,7 +43,7 @@ export function createReach(ownZone: string | undefined, nowMs: number): Reach {
   return { heard: 0, rounds: 0, ...times, ownZone, ...none }
 }
 
-/** Delays what is due: after a stall, answers may still wait to be read. */
+/** Postpones the deadline after a stall, because replies may still be unread. */
 export function delayReach(reach: Reach, nowMs: number): void {
   reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_MS)
 }
@@ -51,7 +55,7 @@ export function tickReach(state: Membership, nowMs: number): void {
   else reach.dueMs = nowMs + ANSWERS_MS
 }
 
-/** Begins a round. Returns how many were asked. */
+/** Starts a round. Returns the number of members asked. */
 function requestDialBacks(state: Membership): number {
   const fit = [...state.connected].filter((id) => supportsDialBack(state, id))
   const asked = fit.length <= ASKED ? fit : drawSome(fit, ASKED, state.random, () => true)
@@ -99,7 +103,7 @@ function toggleHidden(state: Membership, isBehind: boolean, nowMs: number): void
   announce(state, { ...own, zone, incarnation: own.incarnation + 1 }, nowMs)
 }
 
-/** A member has connected. While few have answered, it may know better than they. */
+/** Records a new connection. If few members have replied so far, the next round starts sooner. */
 export function noteConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
   reach.calling.delete(peer)
   if (reach.heard >= ASKED) return

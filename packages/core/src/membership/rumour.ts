@@ -24,7 +24,7 @@ export const rumourCodec: Codec<Rumour> = union(
   { facts: 1, suspect: 2, dead: 3, left: 4 }
 )
 
-/** The limit follows from the length: the shortest rumour has more than 3 bytes, and two may be added. */
+/** The count limit follows from the byte limit: a rumour takes over 3 bytes, and `piggyback` may add two. */
 export const rumoursCodec: Codec<Rumour[]> = list(rumourCodec, Math.floor(GOSSIP_LIMITS.rumourBytes / 3) + 2)
 
 export function subjectOf(rumour: Rumour): PeerId {
@@ -46,7 +46,7 @@ export function createRumours(): Rumours {
   return { levels: [], size: 0 }
 }
 
-/** What a rumour replaces: the last fact about a member, or the last accusation by the same accuser. */
+/** The replacement key: one rumour per member, plus one suspicion per accuser. */
 function keyOf(rumour: Rumour): string {
   return rumour.type === 'suspect' ? `${rumour.id} ${rumour.accuser}` : subjectOf(rumour)
 }
@@ -81,8 +81,8 @@ function dropMostSent(rumours: Rumours): void {
 }
 
 /**
- * How often a member sends a rumour in messages of its own. Then all but one in four hundred have heard it,
- * and it goes on with messages that are sent anyway.
+ * Transmissions of a rumour in dedicated messages. By then all but one member in four hundred have it, and it
+ * continues by piggybacking only.
  */
 const FRESH_TIMES = 6
 
@@ -103,7 +103,7 @@ export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
   let room = bytes
   for (let i = 0; i < rumours.levels.length && room > 0; i++) {
     for (const [key, item] of rumours.levels[i] ?? []) {
-      // Strictly in turn, else a long one would wait behind short ones for ever. The first is always taken.
+      // Strictly in order, or short rumours would starve a long one. The first is always taken.
       if (item.bytes > room && taken.length > 0) return finish(rumours, taken, told, times)
       room -= item.bytes
       taken.push(item.rumour)
@@ -121,7 +121,7 @@ interface Sent {
 
 function finish(rumours: Rumours, taken: Rumour[], told: readonly Sent[], times: number): Rumour[] {
   for (const { key, item, level } of told) age(rumours, key, item, level + 1, times)
-  // An accusation means nothing to a member that does not know the incarnation.
+  // Metadata first: a member ignores accusations against an incarnation that it does not know.
   return taken.sort((a, b) => Number(a.type !== 'facts') - Number(b.type !== 'facts'))
 }
 

@@ -14,12 +14,12 @@ import { type Membership, probeSoon } from './state.ts'
 
 const DOMAIN = toUtf8('cairn/facts/1\n')
 
-/** What a member signs of itself. */
+/** The bytes that a member signs for its metadata. */
 export function factsStatement(member: LivingMember): Uint8Array {
   return concat([DOMAIN, encode(unsignedCodec, member)])
 }
 
-/** Our own facts with our signature. */
+/** Signs the local member's record. */
 export function signFacts(member: Member, { sign }: Pick<Crypto, 'sign'>): LivingMember {
   const { signature: _, ...facts } = member as LivingMember
   return { ...facts, signature: sign(factsStatement(facts)) }
@@ -30,13 +30,13 @@ export function isAuthentic(state: Membership, member: SettledMember, from: Peer
   const { id, signature } = member
   if (signature !== undefined) return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)
   if (state.isPublic) return false
-  if (from === id) return true // its connection has shown who it is
+  if (from === id) return true // authenticated by its connection
   if (state.table.known.get(id)?.member.signature === undefined) return true
   verifyWithMember(state, id)
   return false
 }
 
-/** Has a member probed, and its answer followed by a comparison of tables. */
+/** Queues a probe of a member, followed by a table sync when it acks. */
 function verifyWithMember(state: Membership, id: PeerId): void {
   const { doubted } = state
   doubted.add(id)
@@ -44,7 +44,7 @@ function verifyWithMember(state: Membership, id: PeerId): void {
   probeSoon(state, id)
 }
 
-/** Whether a member has signed these facts. Whoever is dead was alive or leaving when it signed. */
+/** Whether a record has its member's signature. A dead member signed it as alive or leaving. */
 export function hasSigned(member: SettledMember, { verify }: Pick<Crypto, 'verify'>): boolean {
   const { id, state, signature } = member
   if (signature === undefined) return false

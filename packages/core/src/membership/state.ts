@@ -14,10 +14,10 @@ import type { Table } from './table.ts'
 export interface KeptMember {
   id: PeerId
   addresses: string[]
-  /** In a public network: how long it is known, ms, and where, if it was vouched for. */
+  /** In a public network: how long it has been known, ms, and its address range if it was vouched for. */
   knownMs?: number | undefined
   range?: string | undefined
-  /** The same of one that is offline: for how long it took part, and for how long it has been offline, ms. */
+  /** For an offline member of a public network: its participation time and its time offline, ms. */
   tookPartMs?: number | undefined
   awayMs?: number | undefined
   /** In a private network: its placement weight and zone, which decide the first voters of names. */
@@ -29,18 +29,18 @@ export type MembershipAction =
   | { type: 'send'; to: PeerId; message: Gossip }
   /** Connect, unless there is a connection: to `peer` if it is given, else to any peer at these addresses. */
   | { type: 'dial'; peer: PeerId | undefined; addresses: readonly string[] }
-  /** Try the addresses of a member, though there is a connection, and answer with `dialled-anew`. */
+  /** Dial a member's addresses even if it is connected. Reply with `dialled-anew`. */
   | { type: 'dial-anew'; peer: PeerId }
-  /** Most members that tried can't dial this one where it says it is. Find out whether they can elsewhere. */
+  /** Dial-backs to the advertised addresses failed. Look for another address that peers can reach. */
   | { type: 'seek-address' }
-  /** A member has changed. `was` is its state before, and undefined for a new member. */
+  /** A member changed. `was` is its previous state, undefined for a new member. */
   | { type: 'member'; member: Member; was: MemberState | undefined }
   | { type: 'forget'; id: PeerId }
   /** Write this to disk for the next start. */
   | { type: 'keep'; incarnation: number; isHidden: boolean; members: KeptMember[] }
-  /** Ask for members on the local network and answer those that ask, or only answer, or do neither. */
+  /** Set the local discovery mode: query and respond, respond only, or off. */
   | { type: 'look'; how: Looking }
-  /** This member has met nobody for `lookAfterMs`, though it remembers these. Said once. */
+  /** This member has been isolated for `lookAfterMs`, although it remembers these peers. Emitted once. */
   | { type: 'alone'; missed: readonly PeerId[] }
   | { type: 'log'; text: string }
 
@@ -51,7 +51,7 @@ export interface Membership {
   readonly crypto: Pick<Crypto, 'sign' | 'verify'>
   /** Whether the network is permissionless, so that reports about other members are untrusted. */
   readonly isPublic: boolean
-  /** Whether a public network's witnesses say that a member exists. Then it need not introduce itself. */
+  /** Whether a public network's witnesses vouch for a member, which then need not introduce itself. */
   readonly isVouched: (id: PeerId) => boolean
   readonly table: Table
   readonly rumours: Rumours
@@ -61,24 +61,24 @@ export interface Membership {
   readonly exchange: Exchange
   readonly joining: Joining
   readonly reach: Reach
-  /** How many messages each peer has sent in the present second. */
+  /** Messages received from each peer in the current second. */
   readonly meters: Map<PeerId, number>
   metersSecond: number
-  /** Signatures that were verified in the present second, in all and for each peer that told them. */
+  /** Signatures verified in the current second, in total and per sender. */
   readonly checks: { second: number; all: number; of: Map<PeerId, number> }
-  /** Probes begun in the present second since others accused a member, and our last answer to accusations. */
+  /** Probes triggered by accusations in the current second, and the time of our last refutation. */
   readonly heed: { second: number; probes: number; answeredMs: number }
   /** Members with a pending unsigned report. We sync with each when it acks a probe. */
   readonly doubted: Set<PeerId>
-  /** When the first suspicion may be due. */
+  /** Lower bound on the next suspicion deadline. */
   suspicionsDueMs: number
   newsDueMs: number
   keepDueMs: number
   keptMs: number
-  /** How many others lived when members were last written to disk. */
+  /** The number of live peers when the member list was last persisted. */
   keptOf: number
   sweepDueMs: number
-  /** 0 when this node is well. A higher number slows its probing down (Lifeguard §4.1, local health). */
+  /** Lifeguard's local health multiplier (§4.1): 0 when healthy; higher values slow probing down. */
   health: number
   left: boolean
   out: MembershipAction[]
@@ -88,7 +88,7 @@ export function ownMember(state: Membership): Member {
   return (state.table.known.get(state.self) as { member: Member }).member
 }
 
-/** How many members live, this one included. */
+/** The number of live members, including this one. */
 export function livingCount(state: Membership): number {
   return state.table.living.length
 }
@@ -100,14 +100,14 @@ export function send(state: Membership, to: PeerId, message: Gossip): void {
 export interface Probe {
   readonly seq: number
   readonly target: PeerId
-  /** Members that were asked to probe for us. Undefined while we wait for the direct answer. */
+  /** Members asked for an indirect probe. Undefined while waiting for the direct ack. */
   helpers: PeerId[] | undefined
   nacks: number
   dueMs: number
   readonly endMs: number
 }
 
-/** A probe that we run for another member. */
+/** An indirect probe on behalf of another member. */
 export interface Relay {
   readonly target: PeerId
   readonly asker: PeerId
@@ -117,21 +117,21 @@ export interface Relay {
 
 export interface Probing {
   seq: number
-  /** The members in the order of this round, and how many were probed. */
+  /** The probe order of this round, and the position in it. */
   ring: PeerId[]
   next: number
   dueMs: number
   retryDueMs: number
   readonly probes: Map<number, Probe>
   readonly relays: Map<number, Relay>
-  /** Members to be probed next: they were accused, or their connection was closed. */
+  /** Members to probe out of turn, because they were accused or disconnected. */
   readonly urgent: Set<PeerId>
 }
 
-/** Adds a new member to this round at a random place (SWIM §4.3). */
+/** Inserts a new member at a random position in this round (SWIM §4.3). */
 export function addToProbeRing(state: Membership, id: PeerId): void {
   const { ring, next } = state.probing
-  // too many members came and left: the next round will have it
+  // the ring has grown through churn; the next round will include the member
   if (ring.length > 2 * livingCount(state)) return
   ring.splice(next + pick(state.random, ring.length - next + 1), 0, id)
 }
@@ -141,22 +141,22 @@ export function probeSoon(state: Membership, id: PeerId): void {
   if (state.probing.urgent.size < GOSSIP_LIMITS.urgent) state.probing.urgent.add(id)
 }
 
-/** Whether others can dial this member. */
+/** State of NAT detection. */
 export interface Reach {
-  /** Those that were asked in this round, and what they answered. Empty between rounds. */
+  /** The members asked in this round, with their replies. Empty between rounds. */
   readonly answers: Map<PeerId, boolean | undefined>
-  /** How many answered in the last round. */
+  /** Replies in the last round. */
   heard: number
-  /** Rounds in a row that contradict what this member says of itself. */
+  /** Consecutive rounds that contradict the advertised zone. */
   rounds: number
-  /** Between the last round and the next. It grows while too few answer. */
+  /** Interval until the next round. It grows while too few members reply. */
   pauseMs: number
   dueMs: number
-  /** What zone this member said before it turned out that nobody can dial it. */
+  /** The zone that this member advertised before it was found undialable. */
   ownZone: string | undefined
-  /** Members that we are dialling because they asked for it. */
+  /** Members with a dial-back in progress. */
   readonly dialling: Set<PeerId>
-  /** Members that are dialled because they may be connected to one that could not be. */
+  /** Members being dialled to relay a reverse-dial request. */
   readonly calling: Set<PeerId>
 }
 
@@ -170,26 +170,26 @@ export interface Candidate {
 }
 
 export interface Joining {
-  /** Whom to dial, by peer id, or by address if the peer is not known. */
+  /** Dial candidates by peer id, or by address if the id is unknown. */
   readonly candidates: Map<string, Candidate>
-  /** The first may be due then. Kept, because each event asks for it and candidates seldom change. */
+  /** Lower bound on the next dial. Cached, because every event reads it and candidates seldom change. */
   dueMs: number
-  /** Peers are not dialled before this, but those at addresses that a person gave. */
+  /** Until this time, only configured addresses are dialled. */
   pausedUntilMs: number
-  /** Members of the last run that nobody has spoken of in this one. Forgotten after as long as dead ones. */
+  /** Members of the previous run not yet seen in this one. Forgotten after `forgetMs`. */
   readonly remembered: Map<PeerId, KeptMember>
   rememberedUntilMs: number
   looking: Looking
   lookDueMs: number
-  /** Whether `alone` was said. */
+  /** Whether `alone` was emitted. */
   alone: boolean
 }
 
 export type Looking = 'ask' | 'answer' | 'off'
 
 export interface Exchange {
-  /** No exchange begins before this. */
+  /** Earliest time of the next table sync. */
   dueMs: number
-  /** About how many members others know: whoever is new need not connect to the first that it hears of. */
+  /** The network size estimated from peers' tables, so that a new member does not connect to everyone. */
   size: number
 }

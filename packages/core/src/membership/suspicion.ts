@@ -8,23 +8,23 @@ import type { Config } from '../base/config.ts'
 
 export interface Suspicion {
   readonly incarnation: number
-  /** The members that accuse it, the first one first. At most `wanted + 1`. */
+  /** The accusers in order of arrival. At most `wanted + 1`. */
   readonly accusers: PeerId[]
   startMs: number
   dueMs: number
 }
 
-/** How many accusations after the first make the wait shortest: with the first, half of the other members. */
+/** Confirmations needed for the minimum timeout: with the first accuser, about half of the other members. */
 export function confirmationsWanted(members: number, config: Config): number {
   return Math.max(0, Math.min(config.confirmations, Math.floor((members - 1) / 2)))
 }
 
-/** How long a suspect has, given the number of accusations after the first. */
+/** The suspicion timeout for a given number of confirmations. */
 export function suspicionTimeoutMs(confirmations: number, members: number, config: Config): number {
   const min = config.suspicionMinMs * Math.max(1, Math.log10(members))
   const max = config.suspicionMaxFactor * min
   const wanted = confirmationsWanted(members, config)
-  if (confirmations <= 0) return max // also if there are only two members, so that nobody can confirm
+  if (confirmations <= 0) return max // also with only two members, where nobody can confirm
   if (confirmations >= wanted) return min
   return max - ((max - min) * Math.log(confirmations + 1)) / Math.log(wanted + 1)
 }
@@ -34,7 +34,7 @@ export function suspect(incarnation: number, accuser: PeerId, members: number, a
   return { incarnation, accusers: [accuser], startMs: at.nowMs, dueMs }
 }
 
-/** Adds an accuser. Returns false if that changes nothing. The wait never grows. */
+/** Adds an accuser. Returns false if nothing changed. The timeout never grows. */
 export function confirm(suspicion: Suspicion, accuser: PeerId, members: number, config: Config): boolean {
   const confirmations = suspicion.accusers.length
   if (confirmations > confirmationsWanted(members, config)) return false

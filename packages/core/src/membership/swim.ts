@@ -66,21 +66,21 @@ export type MembershipEvent =
   | { type: 'disconnected'; peer: PeerId }
   /** Addresses of members that are not known yet. */
   | { type: 'join'; addresses: readonly string[] }
-  /** Members kept from the last run. */
+  /** Members persisted by the previous run. */
   | { type: 'remember'; members: readonly KeptMember[] }
-  /** There was something to send to this member, and it could not be dialled. */
+  /** A message to this member could not be sent because the dial failed. */
   | { type: 'unreached'; peer: PeerId }
-  /** What became of a `dial-anew`. */
+  /** The result of a `dial-anew`. */
   | { type: 'dialled-anew'; peer: PeerId; reached: boolean }
-  /** In a public network: witnesses now vouch for members that were strangers. */
+  /** In a public network: witnesses now vouch for previously unknown members. */
   | { type: 'vouched' }
   /** Peers found on the local network. */
   | { type: 'found'; members: readonly KeptMember[] }
-  /** Something that this member says about itself has changed. */
+  /** This member's metadata changed. */
   | { type: 'describe'; facts: Partial<Facts> }
   /** This member begins to leave, and hands over its blocks first. */
   | { type: 'leave' }
-  /** This member stays after all. */
+  /** This member cancels leaving. */
   | { type: 'stay' }
   /** This member leaves permanently now. The returned actions announce it. */
   | { type: 'left-now' }
@@ -95,13 +95,13 @@ export interface MembershipOptions {
   crypto: Pick<Crypto, 'sign' | 'verify'>
   /** Whether the network is permissionless. */
   isPublic?: boolean
-  /** Whom its witnesses vouch for there. Nobody unless given. */
+  /** Whether a public network's witnesses vouch for a member. False by default. */
   isVouched?: (id: PeerId) => boolean
-  /** Whether nobody could dial this member in its last run. */
+  /** Whether this member was undialable in its previous run. */
   isHidden?: boolean
 }
 
-/** @throws CairnError BAD_CONFIG for `facts` that no member may have */
+/** @throws CairnError BAD_CONFIG for invalid `facts` */
 export function createMembership(options: MembershipOptions, nowMs: number): Membership {
   const { id, incarnation, config, random, crypto, isPublic = false, isHidden = false } = options
   const { isVouched = () => false } = options
@@ -139,7 +139,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
   const zone = isHidden ? BEHIND_ROUTER : facts.zone
   const own = signFacts({ ...facts, zone, id, incarnation, state: 'alive' }, crypto)
   put(state.table, own, nowMs)
-  spread(state.rumours, { type: 'facts', member: own }) // the greetings may get lost
+  spread(state.rumours, { type: 'facts', member: own }) // introductions may be lost
   // A random delay, so that members that started together do not probe together.
   state.probing.dueMs += random() * config.probeIntervalMs
   state.probing.retryDueMs += random() * config.retryDeadMs
@@ -151,13 +151,13 @@ export function members(state: Membership): Member[] {
   return [...state.table.known.values()].map(({ member }) => member)
 }
 
-/** How long it has been in its state, as far as this node or those who told it know, ms. */
+/** How long a member has been in its current state, as observed or reported, ms. */
 export function stateAgeMs({ table }: Membership, id: PeerId, nowMs: number): number | undefined {
   const known = table.known.get(id)
   return known && nowMs - known.sinceMs
 }
 
-/** When the next `tick` is wanted. If it comes much later, this node was stalled. */
+/** When the next `tick` is due. A much later tick means that this node stalled. */
 export function deadline(state: Membership): number {
   if (state.left) return Number.POSITIVE_INFINITY
   return Math.min(
@@ -200,12 +200,12 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
     case 'connected':
       if (state.connected.size < LIMITS.connections) state.connected.add(event.peer)
       noteConnected(state, event.peer, nowMs)
-      // A member that restarted greets us itself, because it is the one that knows nobody.
+      // A restarted member introduces itself, because it knows nobody.
       if (!isAlive(state, event.peer)) greet(state, event.peer)
       return
     case 'disconnected':
       state.connected.delete(event.peer)
-      // whoever is not its neighbour hears of it if it died
+      // non-neighbours learn of a death by gossip
       if (isNeighbour(state, event.peer)) probeSoon(state, event.peer)
       startUrgent(state, nowMs)
       return
@@ -294,7 +294,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
   }
 }
 
-/** Whether a peer introduces itself: in a public network it learns of us only from ourselves. */
+/** Whether a peer introduces itself. In a public network, it can learn of us only directly. */
 function greets({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): boolean {
   return rumours.some((rumour) => rumour.type === 'facts' && rumour.member.id === from)
 }
@@ -325,13 +325,13 @@ function tickSuspicions(state: Membership, nowMs: number): void {
   }
 }
 
-/** Sends fresh news to a few random neighbours at once, without waiting for the next probe. */
+/** Pushes fresh rumours to a few random neighbours without waiting for the next probe. */
 function pushRumours(state: Membership, nowMs: number): void {
   const { config, random, self, table, probing } = state
   const alone = livingCount(state) === 1
   state.newsDueMs = nowMs + (alone ? config.probeIntervalMs : config.newsIntervalMs)
   const isHere = (id: PeerId) => id !== self && isLiving(table.known.get(id)?.member.state ?? 'dead')
-  // those of this round of probes, as they are connected
+  // prefer the probe ring, whose members are connected
   const near = probing.ring.length > 0 ? probing.ring : table.living
   for (const to of drawSome(near, config.newsPeers, random, isHere)) {
     const rumours = piggyback(state, to)
@@ -351,7 +351,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
     suspicion.dueMs += lateMs
     state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
   }
-  // Everything else that was due is due now. Otherwise each event that waited would look like another stall.
+  // Move all other overdue deadlines to now. Otherwise each queued event would look like another stall.
   state.newsDueMs = Math.max(state.newsDueMs, nowMs)
   state.keepDueMs = Math.max(state.keepDueMs, nowMs)
   state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
@@ -359,11 +359,11 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   delayJoining(state.joining, nowMs)
 }
 
-/** Counts a peer's messages. Returns false if it sends more in a second than we take. */
+/** Counts a peer's message. Returns false if it exceeds the per-second limit. */
 function withinRateLimit(state: Membership, peer: PeerId, nowMs: number): boolean {
   const { meters } = state
   const second = Math.floor(nowMs / 1_000)
-  if (second !== state.metersSecond) meters.clear() // so that the map does not grow for ever
+  if (second !== state.metersSecond) meters.clear() // keeps the map bounded
   state.metersSecond = second
   const count = (meters.get(peer) ?? 0) + 1
   meters.set(peer, count)

@@ -35,12 +35,12 @@ import {
 
 type Message<T extends Gossip['type']> = Extract<Gossip, { type: T }>
 
-/** Begins an exchange with a member whose table differs, but not too often. */
+/** Starts a rate-limited sync with a member whose table digest differs. */
 export function syncIfDifferent(state: Membership, peer: PeerId, theirs: Digest, nowMs: number): void {
   const ours = digestOf(state.table)
   if ((ours.a === theirs.a && ours.b === theirs.b) || nowMs < state.exchange.dueMs) return
   const waitMs = state.config.exchangeIntervalMs * Math.max(1, Math.log10(livingCount(state)))
-  // at another time than the other members
+  // jitter
   state.exchange.dueMs = nowMs + waitMs * (0.75 + state.random() / 2)
   begin(state, peer)
 }
@@ -56,7 +56,7 @@ function begin(state: Membership, peer: PeerId): void {
 export function onDigests(state: Membership, from: PeerId, message: Message<'digests'>): void {
   const { bits, digests } = message
   if (bits > PART_BITS || digests.length !== 2 << bits) return
-  // The larger table says how many parts there are.
+  // The larger table determines the number of parts.
   if (usefulBits(state.table) > bits) {
     begin(state, from)
     return
@@ -107,7 +107,7 @@ export function onEntries(state: Membership, from: PeerId, message: Message<'ent
   if (state.isPublic) notifyDeparted(state, from, message.entries)
   const after = digestOf(state.table)
   if (message.wants.length > 0) sendWanted(state, from, message, nowMs)
-  // Goes on only while something is learned. Two members that can't agree must not exchange for ever.
+  // Continue only while the table changes, so that two members that cannot converge do not sync for ever.
   else if (message.more && (before.a !== after.a || before.b !== after.b)) begin(state, from)
 }
 
@@ -121,7 +121,7 @@ function notifyDeparted(state: Membership, to: PeerId, entries: readonly TableEn
   if (rumours.length > 0) send(state, to, { type: 'news', rumours: rumours.slice(0, DEPARTED_PER_MESSAGE) })
 }
 
-/** At most some 160 bytes each. The next comparison finds the others. */
+/** At most about 160 bytes each. The next sync finds the rest. */
 const DEPARTED_PER_MESSAGE = 8
 
 function sendWanted(
@@ -136,7 +136,8 @@ function sendWanted(
     if (part >> bits !== 0) return
     for (const known of membersOf(state.table, part, bits)) if (known.tag === tag) entries.push(known)
   }
-  sendEntries(state, to, { bits, entries, wants: [], more }, nowMs) // the member that learns most goes on
+  // the member that learns most continues the sync
+  sendEntries(state, to, { bits, entries, wants: [], more }, nowMs)
 }
 
 function sendEntries(
@@ -174,7 +175,7 @@ function entryOf(known: Known, nowMs: number): TableEntry {
   return { member: { ...member, state: settled }, agoS, signature }
 }
 
-/** Takes one entry of another member's table. It may be old, so a death in it is only an accusation. */
+/** Merges one entry of a peer's table. It may be stale, so a death counts only as an accusation. */
 function merge(state: Membership, from: PeerId, entry: TableEntry, nowMs: number): void {
   const { member, agoS, signature } = entry
   const known = state.table.known.get(member.id)
@@ -201,7 +202,7 @@ function merge(state: Membership, from: PeerId, entry: TableEntry, nowMs: number
   mergeDeparted(state, member, { agoS, signature }, nowMs)
 }
 
-/** Adds a member as dead if it is unknown here, or was unknown since it last died. */
+/** Records a dead or departed member, with the age that the peer reported. */
 function mergeDeparted(
   state: Membership,
   member: SettledMember,
@@ -209,7 +210,7 @@ function mergeDeparted(
   nowMs: number
 ): void {
   const sinceMs = nowMs - gone.agoS * 1_000
-  if (gone.agoS * 1_000 > state.config.forgetMs / 2) return // the others are about to forget it
+  if (gone.agoS * 1_000 > state.config.forgetMs / 2) return // the other members are about to forget it
   if (!ensureCapacity(state, member.id)) return
   if (member.state === 'dead') {
     updateMember(state, member, sinceMs)

@@ -14,14 +14,14 @@ import { isLiving } from './member.ts'
 export const PART_BITS = 8
 export const PARTS = 2 ** PART_BITS
 
-/** Never changed, so that tables of one process can share it, as the simulator's do. */
+/** Immutable, so that tables in one process can share it, as the simulator's do. */
 export interface Known {
   readonly member: Member
-  /** When it got into this state, by our clock. */
+  /** When it entered this state, by our clock. */
   readonly sinceMs: number
-  /** The signature of a member that left, made by itself. */
+  /** A departed member's signature on its departure. */
   readonly signature: Uint8Array | undefined
-  /** Whether it is left out when tables are compared. */
+  /** Whether it is excluded from table sync. */
   readonly quiet: boolean
   readonly part: number
   readonly tag: number
@@ -34,7 +34,7 @@ export interface Digest {
 
 export interface Table {
   readonly known: Map<PeerId, Known>
-  /** Members by their part of the id space: some tens in each. An array takes a tenth of a set's memory. */
+  /** Members by part of the id space, a few dozen in each. An array takes a tenth of a set's memory. */
   readonly parts: Known[][]
   readonly sums: Uint32Array
   readonly living: PeerId[]
@@ -51,7 +51,7 @@ export function createTable(): Table {
   }
 }
 
-/** Adds a member or replaces what was known of it. */
+/** Adds or replaces a member's entry. */
 export function put(table: Table, member: Member, sinceMs: number, signature?: Uint8Array): void {
   const { part, tag } = table.known.get(member.id) ?? place(member.id)
   enterKnown(table, { member, sinceMs, signature, quiet: false, part, tag })
@@ -82,7 +82,7 @@ export function remove(table: Table, id: PeerId): void {
   move(table, id, known.member.state, undefined)
 }
 
-/** Leaves a member out of comparisons from now on. */
+/** Excludes a member from table sync. */
 export function excludeFromSync(table: Table, known: Known): void {
   enterKnown(table, { ...known, quiet: true })
 }
@@ -102,12 +102,12 @@ export function partDigests(table: Table, bits: number): number[] {
   return digests
 }
 
-/** How many parts to compare, so that each has about eight members. A small table is not split at all. */
+/** log2 of the number of parts to compare, for about eight members each. A small table is not split. */
 export function usefulBits(table: Table): number {
   return Math.max(0, Math.min(PART_BITS, Math.ceil(Math.log2(table.known.size / 8))))
 }
 
-/** About how many members there are if so many bits are useful. */
+/** The approximate network size implied by a result of `usefulBits`. */
 export function sizeAt(bits: number): number {
   return 6 * 2 ** bits
 }
@@ -129,7 +129,7 @@ export function draw(from: readonly PeerId[], random: Random): PeerId | undefine
   return from[pick(random, from.length)]
 }
 
-/** Up to `count` different random items that pass, within 4 draws for each and a few more. */
+/** Up to `count` distinct random ids that satisfy `fits`, in a bounded number of draws. */
 export function drawSome(
   from: readonly PeerId[],
   count: number,
@@ -171,7 +171,7 @@ function sum(sums: Uint32Array, start: number, width: number): Digest {
   return { a, b }
 }
 
-/** Adds a member to its part's sum (1), or takes it out (-1). */
+/** Adds a member to its part's sum (1) or removes it (-1). */
 function updateDigest(table: Table, known: Known, sign: 1 | -1): void {
   if (known.quiet) return
   const { a, b } = versions(known)
@@ -188,7 +188,7 @@ function versions(known: Known): Digest {
   return { a: mix(low), b: mix(low ^ mix(known.tag + 0x9e3779b9)) }
 }
 
-/** Where an id belongs, and what stands for it. */
+/** The table part and 32-bit tag of an id. */
 export function place(id: PeerId): { part: number; tag: number } {
   let hash = 0x811c9dc5 // FNV-1a, then mixed, because its high bits alone are not random enough
   for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193)

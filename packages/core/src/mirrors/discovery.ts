@@ -14,16 +14,16 @@ const MIRROR_TTL_MS = 35_000
 /** A reader's reporting interval and its TTL, ms. */
 export const HEAT_MS = 5_000
 const READS_TTL_MS = 15_000
-/** How many blocks read within `HEAT_MS` are worth a mirror: ten files, or 10 MiB, a second. An estimate. */
+/** Blocks read per `HEAT_MS` that justify one mirror: ten files, or 10 MiB, a second. An estimate. */
 export const HOT_BLOCKS = 50
-/** Mirrors on demand of one ref. */
+/** Maximum on-demand mirrors per ref. */
 const MIRRORS_MOST = 16
 /** Cap on one reader's reported blocks, so that it cannot summon many mirrors. */
 const READER_BLOCKS_MAX = 4 * HOT_BLOCKS
-/** Refs that are remembered, and members for each, at 100 bytes each. Estimates. */
+/** Tracked refs, and members per ref, at 100 bytes each. Estimates. */
 const REFS_MAX = 4_096
 const PEERS_MAX = 64
-/** Mirrors of one ref, and refs, in one message. */
+/** Per-message limits: mirrors of one ref, and refs in a read report. */
 const THERE_MAX = 32
 const READS_MAX = 256
 
@@ -31,15 +31,15 @@ const id = hex(SHA256_BYTES)
 const peerId = text(64) as Codec<string> as Codec<PeerId>
 
 export const MIRROR_MESSAGES = {
-  /** "I have a whole root of each of these." */
+  /** Advertisement: the sender has a complete root of each of these refs. */
   'mirror-here': tagged(130, { refs: list(id, MIRRORS_MAX) }),
-  /** "These members told me that they mirror it, this many milliseconds ago." */
+  /** Forwarded advertisements for one ref, with their ages. */
   'mirror-there': tagged(131, { id, peers: list(struct({ peer: peerId, agoMs: varint }), THERE_MAX) })
 }
 export const HEAT_MESSAGES = {
-  /** "I asked other members for this many blocks of these refs within the last `HEAT_MS`." */
+  /** Read report: the blocks of each ref that the sender requested from peers within the last `HEAT_MS`. */
   'ref-heat': tagged(132, { refs: list(struct({ id, blocks: varint }), READS_MAX) }),
-  /** "All readers that told me asked for this many blocks." */
+  /** The total of all read reports that the sender received for a ref. */
   'ref-warm': tagged(133, { id, blocks: varint })
 }
 
@@ -81,7 +81,7 @@ function write(
   if (words.size < PEERS_MAX || words.has(peer)) words.set(peer, word)
 }
 
-/** The entries of a ref that still count. */
+/** The unexpired entries of a ref. */
 function read(book: ExpiringTable, ref: string, nowMs: number) {
   const words = book.get(ref)
   for (const [peer, { untilMs }] of words ?? []) if (untilMs <= nowMs) words?.delete(peer)
@@ -89,7 +89,7 @@ function read(book: ExpiringTable, ref: string, nowMs: number) {
   return [...(words ?? [])].map(([peer, word]) => ({ peer, ...word }))
 }
 
-/** Blocks of a ref are being asked of other members. */
+/** Counts blocks of a ref that are requested from other members. */
 export function recordRead(told: MirrorDirectory, ref: string, blocks: number, nowMs: number): void {
   const { own } = told
   if (own.size >= REFS_MAX && !own.has(ref)) return
@@ -121,7 +121,7 @@ function advertiseMirrors(told: MirrorDirectory, { mirrors, carriersOf, nowMs }:
   })
 }
 
-/** Tells how often refs are read. One that is hardly read is left out. */
+/** Reports read counts, omitting refs that are rarely read. */
 function reportReads(told: MirrorDirectory, { self, carriersOf, nowMs }: DirectoryScene): Sent[] {
   if (nowMs < told.tellReadsAtMs) return []
   told.tellReadsAtMs = Number.POSITIVE_INFINITY
@@ -195,7 +195,7 @@ export function mirrorsOf({ mirrors }: MirrorDirectory, ref: string, nowMs: numb
   return read(mirrors, ref, nowMs).map(({ peer }) => peer)
 }
 
-/** How many blocks of a ref all readers together read, as they told us. */
+/** The total of the readers' reported block counts for a ref. */
 function readsOf({ readers }: MirrorDirectory, ref: string, nowMs: number): number {
   return read(readers, ref, nowMs).reduce((sum, { blocks }) => sum + blocks, 0)
 }
@@ -221,15 +221,15 @@ export function shareDirectory(
 }
 
 /**
- * Whether a member that is willing should mirror a ref. The more often it is read, the more members do. They
- * are ordered by their ids, so that all agree on which of them are too many. A new one comes last.
+ * Whether a willing member should mirror a ref. The number of mirrors grows with the read rate. Mirrors are
+ * ordered by id, so that all agree on which are surplus; a new one comes last.
  */
 export function isWorthMirroring(
   told: MirrorDirectory,
   { ref, self, isOne }: { ref: string; self: PeerId; isOne: boolean },
   nowMs: number
 ): boolean {
-  // A carrier that started lately knows of fewer readers than the others.
+  // A recently started member knows of fewer readers, so take the highest total.
   const heard = read(told.carriers, ref, nowMs).map(({ blocks }) => blocks)
   const most = Math.max(readsOf(told, ref, nowMs), ...heard)
   const worth = Math.min(MIRRORS_MOST, Math.floor(most / HOT_BLOCKS))
