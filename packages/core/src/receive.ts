@@ -111,7 +111,9 @@ function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): bool
   return count <= LIMITS.questionsPerSecond
 }
 
-/** An inquiry about no block asks whether this member stays. One that leaves does not answer (`mayLeave`). */
+/**
+ * An inquiry without keys asks whether this member is staying. A leaving member does not reply (`mayLeave`).
+ */
 function surveyed(
   core: Core,
   from: PeerId,

@@ -13,7 +13,7 @@ import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
 import { type Fetches, want } from './transfer/fetch.ts'
 
-/** Another member has blocks that are missing here, or other claims on them. */
+/** Blocks that another member has and that are missing here. */
 export interface Missing {
   from: PeerId
   slot: number
@@ -21,7 +21,7 @@ export interface Missing {
   entries: readonly Listed[]
 }
 
-/** Wants the blocks that this member must hold and has not. A full member fetches nothing. */
+/** Queues repairs of missing blocks that this member must hold. A full member fetches nothing. */
 export function repairMissing(fetches: Fetches, holders: Holders, missing: Missing, nowMs: number): void {
   const { from, slot, replicas, entries } = missing
   if (!mayFetch(holders, fetches.self, slot, replicas)) return
@@ -32,7 +32,7 @@ export function repairMissing(fetches: Fetches, holders: Holders, missing: Missi
   }
 }
 
-/** One of our copies was damaged: the block is wanted at once, from any member. */
+/** Queues an immediate repair of a corrupt local replica, from any member. */
 export function repairLost(
   fetches: Fetches,
   holders: Holders,
@@ -44,7 +44,7 @@ export function repairLost(
   want(fetches, { key, purpose: 'repair', replicas, notBeforeMs: nowMs }, nowMs)
 }
 
-/** Whether a holder of the slot is dead. Then a missing block is not on its way here, and must be fetched. */
+/** Whether a holder of the slot is dead. A missing block is then unlikely to be a write still in flight. */
 function isUrgent({ placement, standing }: Holders, slot: number, replicas: number): boolean {
   return placement.order(slot, replicas).some((id) => !standing.get(id)?.living)
 }

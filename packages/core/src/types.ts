@@ -33,31 +33,31 @@ export type CoreEvent =
   | Exclude<MembershipEvent, { type: 'message' }>
   | AuditEvent
   | { type: 'message'; from: PeerId; message: Message }
-  /** A caller wants blocks kept. */
+  /** A caller's request to store blocks. */
   | ({ type: 'put' } & PutRequest)
   /** The caller of a put gave up waiting. */
   | { type: 'cancel-put'; put: number }
-  /** A member, or our own store, answered for some blocks of a `send-blocks`. */
+  /** Replies of a member or the local store for some blocks of a `send-blocks`. */
   | {
       type: 'answered'
       transfer: number
       items: readonly { key: BlockKey; outcome: SendOutcome; reason?: string }[]
     }
   | { type: 'send-ended'; transfer: number; reason: string }
-  /** Callers want to read blocks that are not here. `ref`: this ref points to them. */
+  /** A request to read blocks that are not stored locally. `ref`: the ref that points to them. */
   | { type: 'want'; keys: readonly BlockKey[]; replicas: number; ref?: string }
-  /** No caller waits for it any more. */
+  /** Cancels the read of a block. */
   | { type: 'unwant'; key: BlockKey }
   /** This node is serving a client. Need not be sent for every request. */
   | { type: 'served' }
   | { type: 'fetched'; transfer: number; key: BlockKey; outcome: FetchOutcome; reason?: string }
   | { type: 'fetch-ended'; transfer: number; reason: string | undefined }
-  /** These blocks are durable here now, whoever sent them. */
+  /** These blocks are now durable locally, from any source. */
   | { type: 'stored'; keys: readonly BlockKey[] }
   | { type: 'summaries'; summaries: readonly SlotSummary[] }
-  /** The store could not be read. No page is sent, and the asker asks again. */
+  /** The store could not be read. No page is sent, and the requester retries. */
   | { type: 'list-failed'; token: number }
-  /** The store's lists for the slots that were asked for, in their order. */
+  /** The store's listings of the requested slots, in request order. */
   | { type: 'listed'; token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] }
   | { type: 'looked-up'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
   /** A local replica was corrupt and has been quarantined. */
@@ -82,7 +82,7 @@ export interface CoreOptions extends Omit<MembershipOptions, 'config' | 'isPubli
   life: string
   config: Partial<Config>
   crypto: Crypto
-  /** The network that refs are signed for, and what the disk kept of them. */
+  /** The network that refs are signed for, and their persisted state. */
   refs?: RefOptions
   /** Admission rules of a public network. Absent if every member counts. */
   seats?: SeatRules
@@ -109,9 +109,9 @@ export interface Core {
   readonly refsTold: MirrorDirectory
   /** Cached replication report, if it showed under-replication, and the placement version it is for. */
   shortTold: { tally: Tally; atMs: number; view: number } | undefined
-  /** Our own member as placement last saw it. */
+  /** The local member's record as last applied to placement. */
   placed: Member
-  /** How long this node was stalled so far, ms. That time counts against no other member. */
+  /** This node's total stall time, ms, which is not counted against other members. */
   stalledMs: number
   /** When this run began. */
   readonly bornMs: number
@@ -123,7 +123,7 @@ export interface Core {
   restDueMs: number
   /** The placement version at the last full pass over the data modules. */
   passVersion: number
-  /** The incarnation of each live member. Another one means that it may have restarted. */
+  /** The incarnation of each live member. A change means that it may have restarted. */
   readonly lives: Map<PeerId, number>
   /** Requests received from each member in the current second. */
   readonly asked: Map<PeerId, number>

@@ -19,7 +19,7 @@ import { ownLeaseMs } from './seats/rounds.ts'
 import type { SeatScene } from './seats/state.ts'
 import type { Core, CoreAction, CoreEvent } from './types.ts'
 
-/** How long after a start this node waits for members that it knows only by address, ms: as a join takes. */
+/** How long a starting node waits for members known only by address, ms: the duration of a join. */
 const JOIN_WAIT_MS = 30_000
 
 /** The view for ref consensus. */
@@ -34,8 +34,8 @@ export function refScene({ holders, membership, bornMs }: Core, nowMs: number): 
 }
 
 /**
- * How many members there are. Dead ones may come back, those that left will not. Unknown while this node
- * still waits for members of which it only knows the address.
+ * The size of the network, counting dead members but not departed ones. Infinite while this node still waits
+ * for members known only by address.
  */
 export function membersKnown(core: Core, nowMs: number): number {
   const { living, dead } = core.membership.table
@@ -50,7 +50,7 @@ export function mirrorScene({ refs, refsTold, self }: Core, nowMs: number): Mirr
   }
 }
 
-/** Who holds what, and who lives, for audits. */
+/** The view for audits. */
 export function viewOf({ holders, membership }: Core, nowMs: number) {
   const lives = (id: PeerId): boolean => {
     const member = membership.table.known.get(id)?.member
@@ -65,7 +65,7 @@ export function viewOf({ holders, membership }: Core, nowMs: number) {
  */
 const TALLY_CACHE_MS = 1_000
 
-/** How safe our own data is. With `without`, as if these members were gone. */
+/** The local replication report. With `without`, as if these members were lost. */
 function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): Tally {
   const { shortTold, holders } = core
   if (without.length > 0) return tally(core, { nowMs, without: new Set(without) })
@@ -76,7 +76,7 @@ function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): T
   return own
 }
 
-/** What this member answers to a survey, and which others are asked. */
+/** The view for surveys: the local results, and the members to ask. */
 export function surveyScene(core: Core, nowMs: number): SurveyScene {
   return {
     others: livingMembers(core.holders).filter((id) => id !== core.self),
@@ -101,10 +101,10 @@ export function seatScene({ holders, membership, auditing, reconciler }: Core): 
   }
 }
 
-/** Audits without an answer after which a member that never answered one is not vouched for. An estimate. */
+/** Unanswered audits after which a member that never answered one is not vouched for. An estimate. */
 const SILENT_MAX = 4
 
-/** In a public network: how long what this member put would stay if it were offline from now on, ms. */
+/** In a public network: the lease that this member's data would have if it went offline now, ms. */
 export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | undefined {
   return rounds && Math.round(ownLeaseMs(rounds, steppedMs - stalledMs))
 }
@@ -139,7 +139,7 @@ export function restorePersisted(
     return awayMs === undefined ? [] : [{ id, awayMs, tookPartMs }]
   })
   restoreSeats(rounds, { seats, away }, nowMs)
-  // Nobody waits for those that were long gone: only their leases are counted.
+  // Do not dial long-gone members. They are persisted only to count their leases.
   return members.filter(({ id, addresses, awayMs }) => {
     return id !== self && (awayMs === undefined || addresses.length > 0)
   })

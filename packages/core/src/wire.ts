@@ -19,22 +19,20 @@ import { SURVEY_MESSAGES, type SurveyMessage } from './safety/survey.ts'
 import { SEAT_MESSAGES, type SeatMessage } from './seats/messages.ts'
 
 /**
- * The version of everything that nodes say to each other. Both ends must have the same.
- * 2: comparing only tells what differs, repairs are fetched, surveys count by copies.
- * 3: tombstones are compared only if all have ended, and are sent with their age.
+ * The peer protocol version, which must be equal at both ends.
+ * 2: anti-entropy reports only differences, repairs are pulled, and surveys count by replicas.
+ * 3: tombstones are compared only if a block has no live claim, and are sent with their age.
  */
 export const PROTOCOL_VERSION = 3
-/** Any message, encoded. */
+/** Maximum size of an encoded message. */
 export const MESSAGE_BYTES_MAX = 64 * 1024
 
-/**
- * Bytes of the reason why a copy is bad, for the holder's log. As characters a quarter, whichever they are.
- */
+/** Maximum size of the logged reason for a bad replica. A quarter as many characters always fit. */
 const REASON_BYTES_MAX = 256
 export const REASON_CHARS_MAX = REASON_BYTES_MAX / 4
 
 const COPY_MESSAGES = {
-  /** "The bytes that you gave me for this block are wrong. Check your copy." */
+  /** Reports that the receiver delivered corrupt bytes for this block and should verify its replica. */
   'bad-copy': tagged(36, { key: blockKeyCodec, reason: text(REASON_BYTES_MAX) })
 }
 
@@ -66,7 +64,7 @@ export function decodeMessage(from: Uint8Array): Message {
   return decode(messageCodec, from)
 }
 
-/** Recognises the messages of one part of the core by its cases. */
+/** Builds a type guard for the messages of one module. */
 const among =
   <M extends Message>(cases: object) =>
   (message: Message): message is M =>

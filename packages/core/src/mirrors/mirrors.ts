@@ -10,74 +10,74 @@ import type { RefEntry } from '../refs/rules/entry.ts'
 import { compareRefs, type RefRecord } from '../refs/rules/record.ts'
 import { keptRoots } from '../refs/rules/retention.ts'
 
-/** Mirrors on one member. Each asks for its ref several times within its lag. An estimate. */
+/** Maximum mirrors per member. Each polls its ref several times per target lag. An estimate. */
 export const MIRRORS_MAX = 64
-/** How far behind a mirror may be unless another lag is asked for, ms. */
+/** The default target lag, ms. */
 export const MIRROR_LAG_MS = 5_000
-/** How often a mirror asks for its ref within its lag, so that most of that is left for fetching. */
+/** Polls per target lag, so that most of the lag remains for fetching. */
 const POLLS_PER_LAG = 4
 const POLL_MS_MIN = 250
 const POLL_MS_MAX = 15_000
-/** A question about the ref that has no answer after this is asked again, ms. Above a read of a ref. */
+/** An unanswered poll is repeated after this, ms. Above the timeout of a ref read. */
 const POLL_TIMEOUT_MS = 10_000
-/** A root that could not be fetched is tried again after this, then after twice this, up to the other, ms. */
+/** Initial and maximum backoff after a failed fetch of a root, ms. It doubles each time. */
 const RETRY_MS = 1_000
 const RETRY_MS_MAX = 60_000
-/** How long a mirror on demand stays after its ref was last read often, ms. An estimate. */
+/** How long an on-demand mirror stays after its ref was last hot, ms. An estimate. */
 export const MIRROR_LEASE_MS = 600_000
-/** For how many updates it is remembered when they were first seen. The lag is counted from that. */
+/** Updates whose arrival time is remembered, to measure the lag. */
 const SEEN_MAX = 64
 
-/** A root of which every block is here. */
+/** A root whose blocks are all stored locally. */
 export interface MirrorRoot {
   record: RefRecord
   blocks: number
   bytes: number
 }
 
-/** What is written to disk about a mirror. */
+/** A mirror's persistent state. */
 export interface KeptMirror {
   ref: { owner: PeerId; name: string }
   lagMs: number
-  /** It mirrors only while the ref is read often, and for this long after, ms. Undefined for always. */
+  /** For an on-demand mirror: how long it stays after its ref was last hot, ms. Undefined if permanent. */
   leaseMs: number | undefined
-  /** Rises with each root that is fetched. It is the sequence of the mirror's claims. */
+  /** Incremented for each fetched root. Used as the sequence of the mirror's claims. */
   generation: number
   whole: MirrorRoot | undefined
 }
 
 export type MirrorEvent =
-  /** This member is asked to mirror a ref, or knows from its disk that it does. */
+  /** Starts a mirror, on request or from persisted state. */
   | { type: 'mirror'; id: string; kept: KeptMirror }
-  /** While a mirror is being promoted, its whole root stays as it is: nothing is fetched or freed. */
+  /** Freezes the complete root during a promotion: nothing is fetched or freed. */
   | { type: 'mirror-hold'; id: string; held: boolean }
   | { type: 'unmirror'; id: string }
-  /** What came of a `mirror-fetch`. `lost`: no member gave a block. */
+  /** The result of a `mirror-fetch`. `lost`: no member delivered one of the blocks. */
   | {
       type: 'mirror-fetched'
       id: string
       generation: number
       outcome: { type: 'whole'; blocks: number; bytes: number } | { type: 'lost' | 'failed'; reason: string }
     }
-  /** The state of a `mirror-keep` is on disk, or could not be written. */
+  /** The result of a `mirror-keep`: the state is durable unless `failed` is set. */
   | { type: 'mirror-kept'; id: string; generation: number; failed?: string }
   | { type: 'mirror-freed'; id: string; generation: number }
 
 export type MirrorAction =
-  /** Hold all blocks below the root under the mirror's claim of this generation; answer `mirror-fetched`. */
+  /** Fetch and claim all blocks below the root with this generation. Reply with `mirror-fetched`. */
   | { type: 'mirror-fetch'; id: string; generation: number; record: RefRecord }
-  /** Write and sync this. Answer with `mirror-kept`. */
+  /** Persist and sync this state. Reply with `mirror-kept`. */
   | { type: 'mirror-keep'; id: string; kept: KeptMirror }
-  /** End the mirror's claims on blocks that its last fetch did not meet, or on all; answer `mirror-freed`. */
+  /** End the mirror's claims on blocks outside its last fetch, or on all. Reply with `mirror-freed`. */
   | { type: 'mirror-free'; id: string; generation: number; all?: true }
   /** End all claims of the mirror, and forget it. */
   | { type: 'mirror-drop'; id: string; kept: KeptMirror }
-  /** Ask a majority of the ref's voters what they know of it. */
+  /** Start a quorum read of the ref. */
   | { type: 'mirror-look'; id: string }
 
 /**
- * What a mirror does now. `resting`: it could not fetch a root, and will try again. `waiting`: it has nothing
- * until its ref is read often.
+ * A mirror's current activity. `resting`: in backoff after a failure. `waiting`: an on-demand mirror that
+ * holds nothing until its ref is hot.
  */
 export type MirrorPhase = 'following' | 'fetching' | 'keeping' | 'freeing' | 'resting' | 'waiting'
 
@@ -85,40 +85,40 @@ export interface Mirror extends KeptMirror {
   readonly id: string
   /** When its lease ends, if it has one. */
   leasedUntilMs: number
-  /** The latest record that is acknowledged, as far as this member knows. */
+  /** The latest acknowledged record known to this member. */
   best: RefRecord | undefined
   phase: MirrorPhase
-  /** The record that is being fetched, or that is whole and being noted on disk. */
+  /** The record being fetched or persisted. */
   target: RefRecord | undefined
   /** Whether it is being promoted. */
   held: boolean
-  /** Whether blocks can be freed once the new root is noted on disk. */
+  /** Whether blocks can be freed once the new root is persisted. */
   frees: boolean
-  /** Whether its lease has ended, so that all of its blocks go or are gone. */
+  /** Whether its lease has expired, so that all its blocks are being freed or already are. */
   lapsed: boolean
-  /** Whether every block of the whole root was found since the start, and none was lost after that. */
+  /** Whether all blocks of the complete root were confirmed in this run, with no loss since. */
   checked: boolean
-  /** Whether a block was lost while a fetch was under way. */
+  /** Whether a block was lost during the current fetch. */
   doubted: boolean
   /** When each update was first seen here. */
   seen: { record: RefRecord; atMs: number }[]
-  /** When a majority of the voters last answered. */
+  /** When a quorum of the voters last replied. */
   heardMs: number | undefined
   lookAtMs: number
   tries: number
   retryAtMs: number
-  /** Why it is resting. */
+  /** The reason for the backoff. */
   reason: string | undefined
 }
 
 export interface Mirrors {
   readonly byId: Map<string, Mirror>
-  /** Questions about refs that are under way, by their number. */
+  /** The ref id of each pending poll, by request number. */
   readonly looks: Map<number, string>
   nextLook: number
 }
 
-/** Questions of mirrors have numbers from here on. Lower ones are those of callers. */
+/** The first request number of polls. Callers' requests use lower numbers. */
 const POLL_IDS_FROM = 2 ** 40
 
 export function createMirrors(): Mirrors {
@@ -165,8 +165,7 @@ function addMirror(
   nowMs: number
 ): MirrorAction[] {
   const known = byId.get(id)
-  // What is here stays for one lease after a start, because it takes a while to hear how often the ref is
-  // read.
+  // After a start, existing data stays for one lease, because read statistics take a while to arrive.
   const leasedUntilMs = nowMs + (whole === undefined ? 0 : (leaseMs ?? 0))
   if (known !== undefined) {
     Object.assign(known, { lagMs, leaseMs, leasedUntilMs: Math.max(leasedUntilMs, known.leasedUntilMs) })
@@ -196,13 +195,13 @@ function keptOf({ ref, lagMs, leaseMs, generation, whole }: Mirror): KeptMirror 
   return { ref, lagMs, leaseMs, generation, whole }
 }
 
-/** What is known of a ref, and whether it is read so often that another mirror is worth it. */
+/** Lookups for a ref: its latest record, and whether its read rate justifies this mirror. */
 export interface MirrorScene {
   bestOf(id: string): RefRecord | undefined
   isWorth(id: string, isOne: boolean): boolean
 }
 
-/** What is due. */
+/** Renews leases, starts due polls and advances each mirror. */
 export function mirrorsTick({ byId }: Mirrors, scene: MirrorScene, nowMs: number): MirrorAction[] {
   const actions: MirrorAction[] = []
   for (const mirror of byId.values()) {
@@ -228,7 +227,7 @@ export function mirrorsDeadline({ byId }: Mirrors): number {
   return next
 }
 
-/** A question about a ref was answered. `quorum`: by a majority of its voters. */
+/** Handles the result of a poll. `quorum`: a majority of the voters replied. */
 export function onMirrorPolled(
   { byId, looks }: Mirrors,
   { request, quorum, entry }: { request: number; quorum: boolean; entry: Pick<RefEntry, 'best'> },
@@ -254,7 +253,7 @@ function see(mirror: Mirror, best: RefRecord | undefined, nowMs: number): void {
   if (best === undefined || (mirror.best !== undefined && compareRefs(best, mirror.best) <= 0)) return
   mirror.best = best
   mirror.seen.push({ record: best, atMs: nowMs })
-  // the first stays: it says since when the mirror is behind
+  // keep the first entry: the lag is measured from it
   if (mirror.seen.length > SEEN_MAX) mirror.seen.splice(1, 1)
 }
 
@@ -262,7 +261,7 @@ function isBeyond(record: RefRecord, { whole }: Pick<Mirror, 'whole'>): boolean 
   return whole === undefined || compareRefs(record, whole.record) > 0
 }
 
-/** Begins what comes next, if nothing is under way. */
+/** Starts the next step if the mirror is idle. */
 function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
   const { phase, best, whole } = mirror
   const isRested = phase === 'resting' && nowMs >= mirror.retryAtMs
@@ -282,7 +281,7 @@ function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
   return []
 }
 
-/** The lease has ended. First the disk notes that no root is whole, then all blocks go. */
+/** Handles lease expiry: first persists that no root is complete, then frees all blocks. */
 function expireLease(mirror: Mirror): MirrorAction[] {
   if (mirror.phase === 'waiting') return []
   mirror.lapsed = true
@@ -325,7 +324,7 @@ function fetched(
   const why = mirror.held ? 'it is being promoted' : 'a copy here was damaged meanwhile'
   const reason = outcome.type === 'whole' ? why : outcome.reason
   backOff(mirror, reason, nowMs)
-  // A block that nobody has does not come back, but the newer root may be there in full.
+  // A lost block will not return, but the newer root may be complete, so try that at once.
   const isNewer = mirror.best !== undefined && compareRefs(mirror.best, target) > 0
   if (outcome.type === 'lost' && isNewer) mirror.retryAtMs = nowMs
   return advance(mirror, nowMs)
@@ -347,7 +346,7 @@ function keep(mirror: Mirror, whole: MirrorRoot, frees: boolean): MirrorAction[]
   return [{ type: 'mirror-keep', id: mirror.id, kept: keptOf(mirror) }]
 }
 
-/** The whole root is noted on disk. Only now may blocks of the one before be freed. */
+/** Handles the result of persisting a root. Only now may the previous root's blocks be freed. */
 function kept(
   mirror: Mirror,
   { generation, failed }: MirrorEvent & { type: 'mirror-kept' },
@@ -368,13 +367,13 @@ function kept(
   return [{ type: 'mirror-free', id: mirror.id, generation }]
 }
 
-/** How far behind a mirror is, as far as this member knows. */
+/** A mirror's lag, as known to this member. */
 export interface MirrorLag {
-  /** Acknowledged updates after the whole root. Undefined if there is no whole root. */
+  /** Acknowledged updates after the complete root. Undefined if no root is complete. */
   updates: number | undefined
   /** How long ago the first of them was seen here; 0 if there is none. */
   ms: number
-  /** How long ago a majority of the voters last answered. Undefined if none has since the start. */
+  /** Time since a quorum of the voters last replied. Undefined if none has in this run. */
   heardMs: number | undefined
 }
 

@@ -23,7 +23,7 @@ export function createCircuitBreaker(): CircuitBreaker {
   return { gone: new Map(), untilMs: Number.NEGATIVE_INFINITY }
 }
 
-/** A member was found dead. `living`: the capacity of all live members, bytes. */
+/** Records a death. `living` is the total capacity of the live members, bytes. */
 export function noteGone(
   brake: CircuitBreaker,
   member: { id: PeerId; capacity: number },

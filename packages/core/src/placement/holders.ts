@@ -24,25 +24,25 @@ interface Standing {
 export interface Holders {
   readonly repairDelayMs: number
   readonly placement: Placement
-  /** Who counts in a public network. Undefined in others, where every live member does. */
+  /** The seats of a public network. Undefined in other networks, where every live member counts. */
   seating: Seating | undefined
-  /** Members that hold copies which are not counted, until they have a seat. */
+  /** Members without a seat yet, whose replicas are not counted. */
   readonly newcomers: Placement
   readonly standing: Map<PeerId, Standing>
   readonly brake: CircuitBreaker
-  /** Members that lied about what they hold. They still act as holders, but their copies are not counted. */
+  /** Members that failed an audit. They still act as holders, but their replicas are not counted. */
   readonly distrusted: Set<PeerId>
-  /** Rises whenever an answer of the functions below may change. */
+  /** Incremented whenever a result of the functions below may change. */
   version: number
-  /** Acting holders by N and then by slot. Emptied when `version` rises. */
+  /** Acting holders by replication factor and slot. Cleared when `version` changes. */
   readonly cache: Map<number, (readonly PeerId[])[]>
-  /** Live members that take part, in the order in which they became known. Undefined until asked for. */
+  /** Cached result of `livingMembers`, in order of discovery. */
   living: readonly PeerId[] | undefined
 }
 
 /**
- * How much of each slot's order is kept. A longer one is computed from all members, and peers choose the
- * slots that we look up.
+ * The cached length of each preference list. A longer list costs a pass over all members, which peers could
+ * trigger at will because they choose the slots that we look up.
  */
 const DEPTH = REPLICAS_MAX + LIMITS.standIns
 
@@ -64,12 +64,14 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
   return Object.assign(holders, { placement: eldersFirst(placement, leads) })
 }
 
-/** Whether a member is not full and not distrusted. One that died a moment ago is likely to be back. */
+/**
+ * Whether a member is neither full nor distrusted. A recently dead one qualifies: it will probably return.
+ */
 function isAble({ standing, distrusted }: Holders, id: PeerId): boolean {
   return standing.get(id)?.full === false && !distrusted.has(id)
 }
 
-/** The seats of a public network have changed. */
+/** Applies a new seating of a public network. */
 export function seatMembers(
   holders: Holders,
   seating: Seating,
@@ -112,14 +114,12 @@ export function placeMember(holders: Holders, member: Member, nowMs: number): vo
   changed(holders)
 }
 
-/** What a member counts for in placement. Undefined if it has no seat. */
+/** A member's placement weight and zone. Undefined if it has no seat. */
 function seatOf({ seating }: Holders, { id, capacity, zone }: Member): PlacedMember | undefined {
   return seating === undefined ? { id, weight: weightOf(capacity), zone } : seating.members.get(id)
 }
 
-/**
- * Places a member without a seat among the newcomers, if it is one of these. Nothing waits for its return.
- */
+/** Places an unseated member among the newcomers, if it is one. No repair delay applies to newcomers. */
 function placeNewcomer(holders: Holders, { id, full }: Member, living: boolean): void {
   const { placement, newcomers, standing, seating } = holders
   const placed = living ? seating?.newcomers.get(id) : undefined
@@ -152,7 +152,7 @@ export function vacatePlaces(holders: Holders, nowMs: number): void {
   }
 }
 
-/** When `vacatePlaces` next has something to do. */
+/** When `vacatePlaces` is next due. */
 export function vacancyDeadline(holders: Holders): number {
   let next = Number.POSITIVE_INFINITY
   for (const { vacantAtMs } of holders.standing.values()) {
@@ -161,7 +161,7 @@ export function vacancyDeadline(holders: Holders): number {
   return Math.max(next, holders.brake.untilMs)
 }
 
-/** How long until every dead member's place is given away, ms. 0 if all are. */
+/** Time until all dead members have lost their places, ms. 0 if none has one. */
 export function vacantInMs({ standing, brake }: Holders, nowMs: number): number {
   let last = nowMs
   for (const { vacantAtMs = nowMs } of standing.values()) last = Math.max(last, vacantAtMs)
@@ -174,7 +174,7 @@ function changed(holders: Holders): void {
   holders.living = undefined
 }
 
-/** Sets whether a member's copies are left out of the count. Others then act beside it. */
+/** Sets whether a member is distrusted. Its replicas then do not count, and another holder is added. */
 export function distrust(holders: Holders, id: PeerId, yes: boolean): void {
   if (holders.distrusted.has(id) === yes) return
   if (yes) holders.distrusted.add(id)
@@ -187,14 +187,14 @@ export function isDistrusted({ distrusted }: Holders, id: PeerId): boolean {
 }
 
 /**
- * Whether a member's copies are left out of the count: it lied, or has no seat yet. It still acts as a
- * holder, and others hold the N copies.
+ * Whether a member's replicas do not count, because it is distrusted or has no seat yet. It still acts as a
+ * holder, in addition to the N counted ones.
  */
 export function isUncounted({ distrusted, newcomers }: Holders, id: PeerId): boolean {
   return distrusted.has(id) || newcomers.has(id)
 }
 
-/** The ones of these whose copies count. */
+/** Filters out members whose replicas do not count. */
 export function onlyCounted(holders: Holders, ids: readonly PeerId[]): readonly PeerId[] {
   const isEach = holders.distrusted.size === 0 && holders.newcomers.size === 0
   return isEach ? ids : ids.filter((id) => !isUncounted(holders, id))
@@ -212,7 +212,7 @@ export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number):
   return own?.living === true && !own.full && actingHolders(holders, slot, n).includes(id)
 }
 
-/** The live members that must hold this slot's blocks of N copies, the first in the order first. */
+/** The live members that must hold this slot's blocks with replication factor `n`, in preference order. */
 export function actingHolders(holders: Holders, slot: number, n: number): readonly PeerId[] {
   let slots = holders.cache.get(n)
   if (slots === undefined) {
@@ -226,7 +226,7 @@ export function actingHolders(holders: Holders, slot: number, n: number): readon
   return acting
 }
 
-/** Adds the newcomer that would be a holder if it had a seat. Its copy is there to be audited. */
+/** Adds the newcomer that would be a holder if it had a seat. Its replicas exist to be audited. */
 function withNewcomer(
   { newcomers, seating, placement }: Holders,
   slot: number,
@@ -284,13 +284,13 @@ export function mayTake(holders: Holders, id: PeerId): boolean {
   return member?.living === true && !member.full && !isUncounted(holders, id)
 }
 
-/** Whether there are members, and all of them are full or read-only. */
+/** Whether all counted live members are full or read-only. False if there are none. */
 export function isFullEverywhere(holders: Holders): boolean {
   const living = onlyCounted(holders, livingMembers(holders))
   return living.length > 0 && living.every((id) => holders.standing.get(id)?.full)
 }
 
-/** The members that a block can be asked of, beyond the first N, too. */
+/** The live members that a read may ask, including those beyond the first N. */
 export function readOrder({ placement, standing }: Holders, slot: number): PeerId[] {
   if (placement.size === 0) return []
   return placement.order(slot, LIMITS.readBreadth).filter((id) => standing.get(id)?.living)

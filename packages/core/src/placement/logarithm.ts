@@ -5,19 +5,21 @@
  */
 
 /**
- * Bits after the point. A cost is at most 32, so 2^31 here, and times the greatest weight (2^20) it
- * stays an exact integer with two bits to spare.
+ * Fraction bits. A cost is at most 32, or 2^31 in fixed point. Its product with the maximum weight (2^20) is
+ * an exact integer, with two bits to spare.
  */
 export const LOG_FRACTION_BITS = 26
-/** 4,096 steps, 16 KiB. With them the line between two entries is off by less than one in the last bit. */
+/** 4,096 steps, 16 KiB. The interpolation error is then below one unit in the last place. */
 const TABLE_BITS = 12
 const STEPS = 1 << TABLE_BITS
 const ONE = 2 ** LOG_FRACTION_BITS
-/** Bits of a 31-bit fraction below the table's steps, cut to 16 bits, so that a product stays below 2^31. */
+/**
+ * The bits of a 31-bit fraction below the table index, truncated to 16 so that a product stays below 2^31.
+ */
 const REST_SHIFT = 31 - TABLE_BITS
 const LINE_BITS = 16
 
-/** Bits after the point while squaring. With this many, each entry of the table is rounded correctly. */
+/** Fraction bits while squaring: enough to round each table entry correctly. */
 const SQUARE_BITS = 47
 const HALF = 2 ** 24
 
@@ -36,10 +38,10 @@ function logOfMantissa(x: number): number {
     log += 1
     mantissa = Math.floor(mantissa / 2)
   }
-  return Math.floor((log + 1) / 2) // one extra bit was worked out, for rounding
+  return Math.floor((log + 1) / 2) // one extra bit was computed for rounding
 }
 
-/** log2(1 + i / STEPS), rounded. Computed when it is first needed: most commands place nothing. */
+/** log2(1 + i / STEPS), rounded. Computed lazily, because most commands need no placement. */
 let logs: Int32Array | undefined
 
 function logsOfSteps(): Int32Array {

@@ -5,7 +5,7 @@ import { type Codec, u8 } from '../base/codec.ts'
 import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 
-/** N on the wire. */
+/** The replication factor on the wire. */
 export const replicasCodec: Codec<number> = {
   write: u8.write,
   read(from) {

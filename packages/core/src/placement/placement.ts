@@ -12,13 +12,11 @@ import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from './rendezv
 import { emptyRoster, enter, indexIn, leave, type Roster } from './roster.ts'
 
 /**
- * All members in a slot's order, best first: weighted rendezvous hashing, zones spread over first.
- *
- * Sorted by (rank within the member's own zone, score, id), so the order for a smaller number of copies
- * is a prefix of that for a larger, and a departure moves only what the departed held.
- *
- * @param slot     0 … SLOTS - 1, from `slotOf(key)`.
- * @param members  in any order, each id once.
+ * A slot's full preference list, by weighted rendezvous hashing with zone spreading.
+ * Members are sorted by (rank within their zone, score, id). So the list for a lower replication factor is a
+ * prefix of that for a higher one, and a departure moves only the departed member's blocks.
+ * @param slot 0 … SLOTS - 1, from `slotOf(key)`
+ * @param members in any order, each id once
  */
 export function order(slot: number, members: readonly PlacedMember[]): PeerId[] {
   checkSlot(slot)
@@ -40,30 +38,29 @@ export function order(slot: number, members: readonly PlacedMember[]): PeerId[] 
 }
 
 /**
- * The members that must hold a slot, best first: `min(n, members.length)` of them.
- *
- * @throws RangeError if `n` < 1: a caller's bug, not an event on the network.
+ * The first `min(n, members.length)` members of a slot's preference list.
+ * @throws RangeError if `n` < 1
  */
 export function holders(slot: number, members: readonly PlacedMember[], n: number): PeerId[] {
   checkCount(n)
   return order(slot, members).slice(0, n)
 }
 
-/** The orders of all slots, kept up to date as members come and go. */
+/** The preference lists of all slots, updated incrementally as members join and leave. */
 export interface Placement {
-  /** Rises with each change of a member. The same version always gives the same orders. */
+  /** Incremented on each membership change. One version always gives the same lists. */
   readonly version: number
   readonly size: number
   has(id: PeerId): boolean
-  /** @throws RangeError when the id is a member already */
+  /** @throws RangeError if the id is already a member */
   add(member: PlacedMember): void
-  /** Takes a member's new weight and zone. @throws RangeError when the id is no member */
+  /** Updates a member's weight and zone. @throws RangeError if the id is not a member */
   update(member: PlacedMember): void
-  /** @throws RangeError when the id is no member */
+  /** @throws RangeError if the id is not a member */
   remove(id: PeerId): void
   /**
-   * The first `min(count, size)` members in a slot's order. The first call for a slot scores every member,
-   * and so does each call for more than the depth. A pass over all slots can therefore be done in pieces.
+   * The first `min(count, size)` members of a slot's preference list. The first call for a slot scores all
+   * members, as does any call beyond the depth. A pass over all slots can therefore be done in pieces.
    */
   order(slot: number, count: number): PeerId[]
 }
@@ -73,7 +70,7 @@ const PAGE_SLOTS = 64
 /** A list's length is one byte. */
 const DEPTH_MAX = 255
 
-/** The kept beginnings of neighbouring slots' orders: `depth` member indexes each, and how many count. */
+/** The cached prefixes of adjacent slots: `depth` member indexes each, and their valid lengths. */
 interface Page {
   readonly lists: Uint16Array
   readonly lengths: Uint8Array
@@ -85,7 +82,7 @@ interface Orders {
   readonly pages: (Page | undefined)[]
 }
 
-/** @param depth how much of each slot's order is kept, 1 … 255: the copies that are wanted, and stand-ins */
+/** @param depth the cached length of each list, 1 … 255: the replication factor plus stand-ins */
 export function createPlacement({ depth }: { depth: number }): Placement {
   if (!Number.isInteger(depth) || depth < 1 || depth > DEPTH_MAX) {
     throw new RangeError(`depth must be 1 to ${DEPTH_MAX}: ${depth}`)
@@ -142,7 +139,7 @@ function depart(orders: Orders, id: PeerId): void {
   leave(orders.roster, departed)
 }
 
-/** Applies `change` to each kept order. A slot that was never asked for has none. */
+/** Applies `change` to each cached prefix. A slot that was never looked up has none. */
 function eachFilled({ depth, pages }: Orders, change: (prefix: Prefix) => void): void {
   for (const [at, page] of pages.entries()) {
     if (page === undefined) continue

@@ -7,19 +7,19 @@
 
 import { ahead, before, NONE, type Roster, scoreAll, scoreOne } from './roster.ts'
 
-/** The first `length` members of a slot's order, as member indexes in `list` from `from` on. */
+/** The first `length` members of a preference list, as member indexes in `list` starting at `from`. */
 export interface Prefix {
   readonly seed: number
   readonly list: Uint16Array
   readonly from: number
-  /** How many it can have. */
+  /** Its capacity. */
   readonly room: number
   length: number
   /** Whether it has every member. */
   complete: boolean
 }
 
-/** Computes as much of the order as fits, by adding one member after the other. */
+/** Computes as much of the list as fits, by inserting members one at a time. */
 export function fillPrefix(roster: Roster, prefix: Prefix): void {
   const { costs, ranks, weights, members } = roster
   const { list, from } = prefix
@@ -30,8 +30,8 @@ export function fillPrefix(roster: Roster, prefix: Prefix): void {
   let lastWeight = 0
   for (let index = 0; index < members.length; index++) {
     const weight = weights[index] as number
-    // In a large network nearly all members are turned away here, by a score worse than that of a bound of
-    // rank 0. While there is no such bound, its weight is 0, and no member is worse.
+    // Fast path for nearly all members of a large network: their score is worse than that of a rank-0 bound.
+    // Until there is such a bound, `lastWeight` is 0 and no member is rejected.
     if (weight === 0 || (costs[index] as number) * lastWeight > lastCost * weight) continue
     admit(roster, prefix, index)
     const last = list[from + prefix.length - 1] as number
@@ -44,13 +44,13 @@ export function fillPrefix(roster: Roster, prefix: Prefix): void {
   }
 }
 
-/** Adds a new member at its place, if that is within the prefix. The prefix never gets shorter. */
+/** Inserts a new member if its position is within the prefix. The prefix never gets shorter. */
 export function joinPrefix(roster: Roster, prefix: Prefix, newcomer: number): void {
   const { seed, list, from } = prefix
   const end = from + prefix.length
   scoreOne(roster, newcomer, seed)
   if (!prefix.complete) {
-    if (prefix.length === 0) return // nothing is known, and so neither is the new member's place
+    if (prefix.length === 0) return // an empty prefix cannot locate the new member
     const bound = list[end - 1] as number
     scoreOne(roster, bound, seed)
     if (rankWithin(roster, prefix, end - 1) === 0 && !before(roster, newcomer, bound)) return
@@ -60,9 +60,9 @@ export function joinPrefix(roster: Roster, prefix: Prefix, newcomer: number): vo
 }
 
 /**
- * Takes out the member at `place`. Those behind it of the same zone move up a rank. If the zone has members
- * that are not in the prefix, the first of these moves up, too, to some place behind the old one of the
- * zone's last member in the prefix. What is behind that place is no longer certain, and is cut off.
+ * Removes the member at `place`. Later members of its zone move up one rank. If the zone has members outside
+ * the prefix, the best of them moves up too, to somewhere after the old position of the zone's last listed
+ * member. The prefix is truncated there, because the rest is no longer certain.
  */
 export function leavePrefix(roster: Roster, prefix: Prefix, place: number): void {
   const { list, from } = prefix
@@ -90,14 +90,14 @@ export function leavePrefix(roster: Roster, prefix: Prefix, place: number): void
   writeSorted(roster, prefix, left)
 }
 
-/** Computes the cost and the rank of the member at a place. */
+/** Computes the cost and rank of the member at a position. */
 function rate(roster: Roster, prefix: Prefix, place: number): void {
   const index = prefix.list[place] as number
   scoreOne(roster, index, prefix.seed)
   roster.ranks[index] = rankWithin(roster, prefix, place)
 }
 
-/** How many members of its own zone come before the one at a place. */
+/** The number of members of the same zone before a position. */
 function rankWithin({ zones }: Roster, { list, from }: Prefix, place: number): number {
   const zone = zones[list[place] as number]
   let rank = 0
@@ -105,7 +105,7 @@ function rankWithin({ zones }: Roster, { list, from }: Prefix, place: number): n
   return rank
 }
 
-/** Adds a member with a score to those of the prefix, if it belongs there. */
+/** Inserts a scored member into the prefix, if it belongs there. */
 function admit(roster: Roster, prefix: Prefix, newcomer: number): void {
   if (!prefix.complete && staysOut(roster, prefix, newcomer)) return
   const { ranks, zones } = roster
@@ -146,7 +146,7 @@ function staysOut(roster: Roster, { list, from, length }: Prefix, member: number
   for (let at = from + length - 1; zone !== NONE && at >= from; at--) {
     const index = list[at] as number
     if (zones[index] !== zone) continue
-    if (before(roster, member, index)) return false // the member takes that one's place or an earlier one
+    if (before(roster, member, index)) return false // it takes that member's position or an earlier one
     rank = (ranks[index] as number) + 1
     break
   }
@@ -155,9 +155,8 @@ function staysOut(roster: Roster, { list, from, length }: Prefix, member: number
 }
 
 /**
- * Puts a new member before others of its zone, which each move down a rank. Each of them takes the old place
- * of the next one of its zone, or an earlier one. The last may fall behind the bound, where nothing is
- * certain, and is taken out.
+ * Inserts a new member before others of its zone, which each move down one rank, at most to the old position
+ * of the zone's next member. The last may fall beyond the bound, where the order is unknown, and is removed.
  */
 function displace(
   roster: Roster,

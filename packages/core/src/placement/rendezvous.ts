@@ -29,7 +29,7 @@ export const WEIGHT_QUANTUM_BYTES = 256 * 1024 * 1024
  */
 export const WEIGHT_MAX = 2 ** 20
 
-/** The weight of a declared capacity: whole quanta, at least 1. @throws RangeError when it is no size */
+/** The weight of a capacity: whole quanta, at least 1. @throws RangeError if it is negative or NaN */
 export function weightOf(capacityBytes: number): number {
   if (!(capacityBytes >= 0)) throw new RangeError(`not a capacity in bytes: ${capacityBytes}`)
   return Math.min(WEIGHT_MAX, Math.max(1, Math.floor(capacityBytes / WEIGHT_QUANTUM_BYTES)))
@@ -49,7 +49,7 @@ export interface IdHash {
   readonly high: number
 }
 
-/** Done once for each member, so it may be slow: both halves mix in every character. */
+/** Runs once per member, so it may be slow: both halves mix in every character. */
 export function hashId(id: string): IdHash {
   let low = id.length
   let high = 0x9e3779b9 | 0 // 2^32 / golden ratio. Any start works that differs from that of `low`.
@@ -60,7 +60,7 @@ export function hashId(id: string): IdHash {
   return { low, high }
 }
 
-/** The part that all costs of one slot share. */
+/** The hash seed shared by all costs of one slot. */
 export function seedOf(slot: number): number {
   return mix(slot + SLOTS)
 }

@@ -6,7 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { costOf, hashId, type PlacedMember } from './rendezvous.ts'
 
-/** Stands for no member, and for the zone of a member that has none. */
+/** Sentinel for no member and for no zone. */
 export const NONE = -1
 const FIRST_CAPACITY = 16
 
@@ -15,7 +15,7 @@ export interface Roster {
   readonly members: (PlacedMember | undefined)[]
   readonly freeIndexes: number[]
   readonly zoneIndexes: Map<string, number>
-  /** Members of each zone, by its index; 0 where the index is free. */
+  /** Member count by zone index; 0 for a free index. */
   readonly zoneSizes: number[]
   readonly freeZones: number[]
   /** Halves of each id's hash. */
@@ -24,7 +24,7 @@ export interface Roster {
   /** 0 for an index without a member. */
   weights: Int32Array
   zones: Int32Array
-  /** Costs and ranks for the slot at hand, by index. Only valid for members that were just scored. */
+  /** Scratch costs and ranks for the current slot, by index. Valid only for members that were just scored. */
   costs: Float64Array
   ranks: Int32Array
 }
@@ -46,17 +46,17 @@ export function emptyRoster(): Roster {
   }
 }
 
-/** The index of a member. @throws RangeError when the id is no member: a caller's bug. */
+/** The index of a member. @throws RangeError if the id is not a member */
 export function indexIn(roster: Roster, id: PeerId): number {
   const index = roster.indexes.get(id)
   if (index === undefined) throw new RangeError(`no member: ${id}`)
   return index
 }
 
-/** An index takes 16 bits in the kept orders. No network has as many members: see `LIMITS.members`. */
+/** Cached lists store indexes in 16 bits, which is more than `MEMBER_LIMITS.members`. */
 const INDEXES = 65_536
 
-/** @returns the newcomer's index. @throws RangeError when the id is a member already, or none is left. */
+/** @returns the new member's index. @throws RangeError if the id is already a member or the roster is full */
 export function enter(roster: Roster, member: PlacedMember): number {
   const { id, weight, zone } = member
   if (roster.indexes.has(id)) throw new RangeError(`a member already: ${id}`)
@@ -124,7 +124,7 @@ export function scoreAll({ lows, highs, costs, members }: Roster, seed: number):
   for (let i = 0; i < members.length; i++) costs[i] = costOf(lows[i] as number, highs[i] as number, seed)
 }
 
-/** Whether member `a` has a better score for the slot at hand than `b`. Ties are broken by id. */
+/** Whether member `a` scores better than `b` for the current slot. Ties are broken by id. */
 export function before({ costs, weights, members }: Roster, a: number, b: number): boolean {
   const left = (costs[a] as number) * (weights[b] as number)
   const right = (costs[b] as number) * (weights[a] as number)
@@ -132,7 +132,7 @@ export function before({ costs, weights, members }: Roster, a: number, b: number
   return (members[a] as PlacedMember).id < (members[b] as PlacedMember).id
 }
 
-/** Whether `a` comes before `b` in the order of the slot at hand. Both must have a score and a rank. */
+/** Whether `a` precedes `b` in the current slot's list. Both must have a score and a rank. */
 export function ahead(roster: Roster, a: number, b: number): boolean {
   const gap = (roster.ranks[a] as number) - (roster.ranks[b] as number)
   return gap === 0 ? before(roster, a, b) : gap < 0

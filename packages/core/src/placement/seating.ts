@@ -7,15 +7,15 @@ import type { Placement } from './placement.ts'
 import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_QUANTUM_BYTES } from './rendezvous.ts'
 
 export interface Seating {
-  /** The members that have a seat, with the weight and the address range that count. The oldest first. */
+  /** Seated members with their counted weight and address range, oldest first. */
   readonly members: ReadonlyMap<PeerId, PlacedMember>
   /** The older half of them by weight. */
   readonly elders: ReadonlySet<PeerId>
-  /** Members that are tried: they hold copies that are not counted. Whoever looks is always here or above. */
+  /** Members on probation, whose replicas are not counted. The local member is here or in `members`. */
   readonly newcomers: ReadonlyMap<PeerId, PlacedMember>
 }
 
-/** Whether the same members have the same weight, range and part in two seatings, in the same order. */
+/** Whether two seatings have the same members in the same order, with the same weight, range and role. */
 export function isSameSeating(a: Seating | undefined, b: Seating): boolean {
   return (
     a !== undefined &&
@@ -39,7 +39,7 @@ function isSamePlaced(a: Placed, b: Placed): boolean {
   )
 }
 
-/** What counts of a member in a public network. Undefined if it has no seat, and in other networks. */
+/** A member's counted capacity, range and elder status. Undefined without a seat or in a private network. */
 export function seatIn(
   { seating }: { seating: Seating | undefined },
   id: PeerId
@@ -50,14 +50,13 @@ export function seatIn(
   return { bytes: weight * WEIGHT_QUANTUM_BYTES, range, isElder: seating.elders.has(id) }
 }
 
-/** How much of an order is searched for elders before all of it is. */
+/** The list prefix searched for elders before falling back to the full list. */
 const SEARCHED = 32
 
 /**
- * The same orders, but with the first elder before all others. So an elder is among the first N for any N,
- * who came later never holds all copies, and the order for a smaller N is still the beginning of that for a
- * larger.
- * @param leads whether a member is an elder that can take blocks
+ * Wraps a placement so that the first elder leads each list. An elder is then among the first N for any N, so
+ * later arrivals never hold all replicas, and the prefix property still holds.
+ * @param leads whether a member is an elder that can accept blocks
  */
 export function eldersFirst(placement: Placement, leads: (id: PeerId) => boolean): Placement {
   return {
@@ -80,9 +79,7 @@ export function eldersFirst(placement: Placement, leads: (id: PeerId) => boolean
   }
 }
 
-/**
- * The members of a slot that vote on its names: elders first, so that keys made to suit a name don't help.
- */
+/** The voters of a slot's names. Elders come first, so that grinding keys for a name does not help. */
 export function votersIn(
   { placement, seating }: { placement: Placement; seating: Seating | undefined },
   slot: number,
@@ -95,7 +92,7 @@ export function votersIn(
   return [...order.filter(isElder), ...order.filter((id) => !isElder(id))].slice(0, count)
 }
 
-/** The beginning of an order if that has enough, else all of it. */
+/** A prefix of the preference list if it satisfies `enough`, otherwise the full list. */
 function orderUntil(
   placement: Placement,
   slot: number,

@@ -4,8 +4,8 @@
  */
 
 /**
- * The range of a multiaddr, such as 203.0.113.0/24 or 2001:db8:1::/48. Undefined for a name, or for what is
- * no address: neither says where a member is.
+ * The range of a multiaddr, such as 203.0.113.0/24 or 2001:db8:1::/48. Undefined for a DNS name or an invalid
+ * address, neither of which locates a member.
  */
 export function rangeOf(address: string): string | undefined {
   const [, family, host = ''] = address.split('/')
@@ -31,7 +31,7 @@ function rangeOf4(host: string): string | undefined {
 
 const GROUPS = 8
 
-/** The eight numbers of an IPv6 address. A zone such as %eth0 says nothing about where it is. */
+/** The eight groups of an IPv6 address, ignoring a zone suffix such as %eth0. */
 function groupsOf(host: string): number[] | undefined {
   const [plain = ''] = host.split('%')
   const dotted = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(plain)

@@ -8,29 +8,29 @@ import { shuffle } from '../base/random.ts'
 import type { Absence, SeatAction, Voucher } from './messages.ts'
 import { type Seats, takeSeats } from './seats.ts'
 
-/** Members that are asked at a time. */
+/** Members asked per attempt. */
 const SOURCES = 5
 /**
- * How long their answers are waited for, ms. If half of them have not answered by then, others are asked, and
- * waited for twice as long: where all have too much to do, each question is more of it.
+ * Initial and maximum timeout of an attempt, ms. Without a majority of replies, other members are asked with
+ * twice the timeout, so that retries do not add to an overload.
  */
 const ANSWER_MS = 1_000
 const ANSWER_MOST_MS = 30_000
-/** Members that one source may name. Twice the number of members that Cairn is made for. */
+/** Members that one source may list. Twice the design size. */
 const NAMED_MAX = 20_000
 
 interface Scene {
   self: PeerId
-  /** All other members that live. */
+  /** All other live members. */
   others: readonly PeerId[]
   random: Random
   emit(action: SeatAction): void
 }
 
 export interface Bootstrap {
-  /** The members that were asked, with what they have said so far. */
+  /** The members asked, with their replies so far. */
   readonly asked: Map<PeerId, { seats: Voucher[]; absences: Absence[]; whole: boolean }>
-  /** Whether this member knew who has a seat, and has fallen behind. */
+  /** Whether this is a resync of a running member that has fallen behind. */
   readonly isAgain: boolean
   untilMs: number
   waitMs: number
@@ -40,9 +40,7 @@ export function createBootstrap(isAgain = false): Bootstrap {
   return { asked: new Map(), isAgain, untilMs: Number.NEGATIVE_INFINITY, waitMs: ANSWER_MS }
 }
 
-/**
- * Asks, or asks others when too few have answered, or agree on nobody. Returns true once it has learned.
- */
+/** Runs the bootstrap, retrying with other members if too few reply or agree. Returns true when done. */
 export function bootstrapTick(
   learning: Bootstrap,
   seats: Seats,
@@ -54,7 +52,7 @@ export function bootstrapTick(
   const lists = answers.map((one) => one.seats).filter((list) => list.length > 0)
   const isOver = nowMs >= learning.untilMs
   if (lists.length > 0 && (isOver ? 2 * answers.length > asked.size : answers.length === asked.size)) {
-    // Strangers may have brought a running member to ask, so that takes as many as a panel does.
+    // Unseated members can provoke a resync, so it requires two thirds, like a panel.
     const needed = isAgain ? Math.ceil((2 * lists.length) / 3) : undefined
     const agreed = agreeOn(lists, ({ knownMs }) => knownMs, needed)
     const named = new Set(lists.flatMap((list) => list.map(({ id }) => id))).size
@@ -66,7 +64,7 @@ export function bootstrapTick(
       takeSeats(seats, agreed, nowMs)
       return true
     }
-    asked.clear() // who knows of no seat takes no voucher, and so would never know of one
+    asked.clear() // retry: a member that knows no seats accepts no vouchers, so it would never learn any
   }
   if (!isOver || others.length === 0) return false
   const isNew = ![...seats.vouched.keys()].some((id) => id !== self)
@@ -81,7 +79,7 @@ export function bootstrapTick(
   return false
 }
 
-/** One that was asked has answered, or a part of its answer is here. */
+/** Handles one page of a source's seat list. */
 export function onSeats(
   { asked }: Bootstrap,
   from: PeerId,
@@ -93,19 +91,19 @@ export function onSeats(
   answer.whole = last
 }
 
-/** One that was asked says who is offline. Those that run an older version say nothing of it. */
+/** Handles a source's list of offline owners. Older versions send none. */
 export function onAbsences({ asked }: Bootstrap, from: PeerId, told: readonly Absence[]): void {
   const answer = asked.get(from)
   if (answer !== undefined) answer.absences.push(...told.slice(0, NAMED_MAX - answer.absences.length))
 }
 
-/** Who is offline, and for how long, as most of those said that were asked and named anybody. */
+/** The offline owners and their times, by majority of the sources that listed any. */
 export function absencesLearned({ asked }: Bootstrap): Absence[] {
   const lists = [...asked.values()].map(({ absences }) => absences).filter(({ length }) => length > 0)
   return agreeOn(lists, ({ awayMs }) => awayMs)
 }
 
-/** Those that so many lists name, most unless told, each as the one in the middle says. */
+/** The entries that appear in `needed` lists, a majority by default, each with its median value. */
 function agreeOn<T extends { id: PeerId }>(
   lists: readonly (readonly T[])[],
   order: (one: T) => number,

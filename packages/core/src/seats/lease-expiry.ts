@@ -26,29 +26,29 @@ import {
 import type { OwnedCopy, OwnedEvent, SeatAction } from './messages.ts'
 import type { SeatRules } from './rules.ts'
 
-/** Slots whose blocks are looked at in one go. All of them take a quarter of the time between two looks. */
+/** Slots per page of a scan. A full scan takes a quarter of the check interval. */
 const PAGE_SLOTS = 4_096
 const WALK_PART = 4
-/** Copies that one page may have. The next walk finds the others. */
+/** Replicas per page. The next scan finds the rest. */
 const PAGE_COPIES_MAX = 1_024
 /** Remembered deletions. At the limit, deletion pauses until the oldest expire. */
 const DROPPED_MAX = 65_536
-/** For how many looks: the slowest holder begins one later, and then walks. */
+/** Check intervals for which a deletion is remembered: the slowest holder starts one later, then scans. */
 const DROPPED_LOOKS = 4
 
 export interface LeaseExpiry {
   readonly leases: Leases
-  /** How many looks there were. */
+  /** Counter of checks, which schedules the periodic full scan. */
   looks: number
-  /** The slot that the walk has come to. Undefined between two walks. */
+  /** The scan's next slot. Undefined between scans. */
   fromSlot: number | undefined
-  /** The page that the disk is asked for. */
+  /** The token of the pending page. */
   listing: number | undefined
   pageDueMs: number
   nextToken: number
   /** Deleted replicas with the digest of their claims, oldest first. */
   readonly dropped: Map<BlockKey, { readonly claims: string; readonly untilMs: number }>
-  /** Copies that the disk is deleting. */
+  /** Replicas that the store is deleting. */
   readonly going: Set<BlockKey>
 }
 
@@ -60,7 +60,7 @@ export interface ExpiryScene {
   lives(id: PeerId): boolean
   /** Since when a member is known, ms. */
   knownSinceMs(id: PeerId): number | undefined
-  /** All other members that live. */
+  /** All other live members. */
   others(): readonly PeerId[]
   /** Whether this member sees most of the network. */
   isTogether(): boolean
@@ -91,7 +91,7 @@ function checkLeases(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): Se
     dropped.delete(key)
   }
   const owners = expiredToReport(leases, nowMs)
-  // Once in a lease all is looked at: somebody may have put something without ever taking part.
+  // Scan once per lease in any case: an owner may have stored data without ever being a member.
   const isWalkDue = owners.length > 0 || lapses.looks++ % CHECKS_PER_LEASE === 0
   if (isWalkDue && lapses.fromSlot === undefined) Object.assign(lapses, { fromSlot: 0, pageDueMs: nowMs })
   if (owners.length === 0) return []
@@ -150,12 +150,14 @@ function mayDelete(
   return owners.length > 0 && owners.every((owner) => isExpired(leases, owner, nowMs) && isAgreed(owner))
 }
 
-/** The disk has deleted these copies, or not. */
+/** Handles the store's reply to `drop-lapsed`, whether or not it deleted the replicas. */
 export function onDropped({ going }: LeaseExpiry, keys: readonly BlockKey[]): void {
   for (const key of keys) going.delete(key)
 }
 
-/** An owner is there. What it still has itself is fetched at once, though its lease was over. */
+/**
+ * Handles an owner's return. If its lease had expired, the blocks that it still has may be fetched at once.
+ */
 export function ownerIsBack({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs: number): void {
   if (isExpired(leases, id, nowMs)) dropped.clear()
   ownerCame(leases, id)

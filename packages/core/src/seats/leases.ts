@@ -9,31 +9,31 @@ import type { PeerId } from '../base/block.ts'
 import { type Absence, LAPSED_MAX } from './messages.ts'
 import type { SeatRules } from './rules.ts'
 
-/** Owners that are offline, and are remembered. Twice the number of members that Cairn is made for. */
+/** Tracked offline owners. Twice the design size. */
 const AWAY_MAX = 20_000
-/** The part of them that stays when there are too many. */
+/** The fraction of them kept on overflow. */
 const AWAY_KEPT = 0.75
-/** How often in the shortest lease each member looks who is offline, and tells. */
+/** Lease checks and reports per minimum lease. */
 export const CHECKS_PER_LEASE = 30
-/** What a member said counts for so many looks, and so does what was found on this disk. */
+/** Validity of a peer's report and of a local scan result, in check intervals. */
 const REPORT_TTL_CHECKS = 3
-/** Sets of owners of whose blocks it is remembered that nobody else claims them. */
+/** Limit on the owner sets in `ripe`. */
 const RIPE_MAX = 20_000
 
-/** By this member's own clock, ms. */
+/** An offline owner. Times are by the local clock, ms. */
 interface Away {
   knownSinceMs: number
   sinceMs: number
-  /** When a claim of it was last seen on this disk. */
+  /** When one of its claims was last seen in the local store. */
   claimedMs: number
 }
 
 export interface Leases {
   readonly rules: SeatRules
   readonly away: Map<PeerId, Away>
-  /** Whose lease is over, as other members say. Only owners of whom this one finds the same. */
+  /** Expired leases reported by each peer, restricted to those that have expired here too. */
   readonly said: Map<PeerId, { readonly over: ReadonlySet<PeerId>; readonly untilMs: number }>
-  /** Owners that blocks here wait for: nobody else claims these. By their ids, with when the last went. */
+  /** Sets of expired owners that alone claim some local block, with the time when the last went offline. */
   readonly ripe: Map<string, { readonly owners: readonly PeerId[]; lastMs: number; untilMs: number }>
   lookedMs: number
 }
@@ -42,7 +42,7 @@ export function createLeases(rules: SeatRules, nowMs: number): Leases {
   return { rules, away: new Map(), said: new Map(), ripe: new Map(), lookedMs: nowMs }
 }
 
-/** Between two looks, ms. */
+/** The interval between lease checks, ms. */
 export function checkIntervalMs({ rules }: Pick<Leases, 'rules'>): number {
   return rules.leaseLeastMs / CHECKS_PER_LEASE
 }
@@ -56,18 +56,18 @@ export function ownerCame({ away }: Leases, id: PeerId): void {
   away.delete(id)
 }
 
-/** An owner is not there. If that was known, it has been offline since then. */
+/** Records that an owner is offline. An existing record keeps its earlier time. */
 export function ownerWent({ away }: Leases, id: PeerId, knownSinceMs: number, nowMs: number): void {
   if (away.has(id)) return
   away.set(id, { knownSinceMs, sinceMs: nowMs, claimedMs: nowMs })
   if (away.size <= AWAY_MAX) return
-  // Those that took part for the shortest time go, so that a swarm displaces nobody else.
+  // Evict the owners with the shortest participation, so that a Sybil swarm displaces nobody else.
   const tookPartMs = (one: Away): number => one.sinceMs - one.knownSinceMs
   const all = [...away].sort(([, a], [, b]) => tookPartMs(b) - tookPartMs(a))
   for (const [one] of all.slice(AWAY_KEPT * AWAY_MAX)) away.delete(one)
 }
 
-/** Something that an owner claims is on this disk. */
+/** Records that the local store has a block claimed by this owner. */
 export function ownerClaims({ away }: Leases, id: PeerId, nowMs: number): void {
   const one = away.get(id)
   if (one !== undefined) one.claimedMs = nowMs
@@ -79,13 +79,13 @@ export function isExpired({ away, rules }: Leases, id: PeerId, nowMs: number): b
   return one !== undefined && nowMs - one.sinceMs >= leaseMs(rules, one.sinceMs - one.knownSinceMs)
 }
 
-/** Everybody whose lease is over, those first that have been offline for longest. */
+/** All owners with an expired lease, longest offline first. */
 export function allExpired(leases: Leases, nowMs: number): PeerId[] {
   const over = [...leases.away].filter(([id]) => isExpired(leases, id, nowMs))
   return over.sort(([, a], [, b]) => a.sinceMs - b.sinceMs).map(([id]) => id)
 }
 
-/** Blocks here are claimed by these owners, whose leases are over, and by nobody else. */
+/** Records that some local blocks are claimed only by these expired owners. */
 export function ownersAlone(leases: Leases, claiming: readonly PeerId[], nowMs: number): void {
   const { away, ripe } = leases
   const owners = [...new Set(claiming)].sort()
@@ -131,7 +131,7 @@ export function advanceLeases(leases: Leases, { isTogether }: { isTogether: bool
   for (const [name, { untilMs }] of ripe) if (untilMs <= nowMs) ripe.delete(name)
 }
 
-/** Another member says whose lease is over. */
+/** Records a peer's report of expired leases. */
 export function onExpiryReport(leases: Leases, from: PeerId, owners: readonly PeerId[], nowMs: number): void {
   const over = new Set(owners.filter((id) => isExpired(leases, id, nowMs)))
   leases.said.set(from, { over, untilMs: nowMs + REPORT_TTL_CHECKS * checkIntervalMs(leases) })
@@ -141,14 +141,14 @@ export function hasReportedExpiry({ said }: Leases, by: PeerId, owner: PeerId): 
   return said.get(by)?.over.has(owner) === true
 }
 
-/** What this member has counted, as it is sent to others and kept for the next start. */
+/** The offline times of all tracked owners, for peers and for persistence. */
 export function absences({ away }: Leases, nowMs: number): Absence[] {
   return [...away].map(([id, { knownSinceMs, sinceMs }]) => {
     return { id, tookPartMs: Math.round(sinceMs - knownSinceMs), awayMs: Math.round(nowMs - sinceMs) }
   })
 }
 
-/** Takes over what others, or the last run of this member, have counted. */
+/** Adopts offline times from peers or from the previous run. */
 export function takeAbsences({ away }: Leases, counted: readonly Absence[], nowMs: number): void {
   for (const { id, tookPartMs, awayMs } of counted.slice(0, AWAY_MAX)) {
     const sinceMs = nowMs - awayMs

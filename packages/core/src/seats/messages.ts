@@ -17,12 +17,12 @@ import { CairnError } from '../base/errors.ts'
 import type { Register } from '../claims/claim.ts'
 import { incarnationCodec, peerIdCodec, signatureCodec } from '../membership/member.ts'
 
-/** Members in one message, which then stays under 64 KiB. For more, several are sent. */
+/** Members per message, which keeps it under 64 KiB. Longer lists are paged. */
 export const VOUCHERS_PER_MESSAGE = 512
-/** The longest is that of an IPv6 range. */
+/** The length of the longest IPv6 range. */
 const RANGE_BYTES_MAX = 24
 
-/** Owners of which one member may say that their lease is over: one message. The others follow in time. */
+/** Expired leases per report, which is one message. Later reports carry the rest. */
 export const LAPSED_MAX = 1_000
 
 const rangeText = text(RANGE_BYTES_MAX)
@@ -36,9 +36,7 @@ const range: Codec<string> = {
   }
 }
 
-/**
- * The longest age on the wire, ms. Members go on counting from it, and then must still be able to encode it.
- */
+/** Maximum age on the wire, ms. It leaves headroom, because receivers keep counting and must re-encode it. */
 export const AGE_MAX_MS = 2 ** 48
 
 const age: Codec<number> = {
@@ -52,74 +50,74 @@ const age: Codec<number> = {
 
 const voucher = struct({
   id: peerIdCodec,
-  /** How long the witness, or those that it learned from, have known the member, ms. */
+  /** How long the witness or its sources have known the member, ms. */
   knownMs: age,
-  /** Where it reached the member anew in this round. Undefined if it could not, or found a fault. */
+  /** The range at which the witness reached the member. Undefined if the dial or an audit failed. */
   range: optional(range)
 })
-/** What a witness says of a member on whose panel it is. */
+/** A witness's statement about a member on whose panel it sits. */
 export type Voucher = Readonly<Decoded<typeof voucher>>
 
 export const vouchersCodec = list(voucher, VOUCHERS_PER_MESSAGE)
 
-/** Bytes of the reports in one message: enough for one with as many vouchers as it may have. */
+/** Bytes of reports per message: enough for one report of maximum size. */
 export const REPORTS_BYTES = 60_000
-/** None is shorter than 60 bytes. */
+/** Each report takes at least 60 bytes. */
 const REPORTS_MAX = 1_000
 
 const said = {
   by: peerIdCodec,
-  /** The witness's incarnation when it said this, and the number of the report in this run of it. */
+  /** The witness's incarnation, and the report's sequence number within its run. */
   life: incarnationCodec,
   number: varint,
-  /** Vouchers. Each report comes from several sides, and only one of them reads what is in it. */
+  /** The encoded vouchers. A report arrives several times, and is decoded only once. */
   vouchers: bytes(REPORTS_BYTES)
 }
 export const unsignedReportCodec = struct(said)
-/** What a witness found, signed, so that others can pass it on. */
+/** A witness's vouchers, signed so that others can forward them. */
 const reportCodec = struct({ ...said, signature: signatureCodec })
 export type Report = Readonly<Decoded<typeof reportCodec>>
-/** Of a report without its vouchers: an upper limit. */
+/** Upper bound on a report's size without its vouchers. */
 export const REPORT_BYTES = 160
 
 const absence = struct({
   id: peerIdCodec,
-  /** How long the owner of claims took part, and for how long it has been offline since, ms. */
+  /** The owner's participation time, and its time offline since then, ms. */
   tookPartMs: age,
   awayMs: age
 })
-/** An owner of claims that is not there. */
+/** An offline owner of claims. */
 export type Absence = Readonly<Decoded<typeof absence>>
 
 export const SEAT_MESSAGES = {
-  /** "I looked at these members in this round." With none it is a greeting to those who will look at us. */
+  /** The sender's vouchers for this round. An empty list introduces a member to its panel. */
   vouchers: tagged(140, { vouchers: vouchersCodec }),
-  /** "I am new, or have been offline. Who was vouched for?" */
+  /** Requests the list of vouched members. Sent by a new or returning member. */
   'ask-seats': tagged(141, {}),
   seats: tagged(142, { seats: vouchersCodec, last: bool }),
-  /** "The leases of these owners are over." */
+  /** Reports the owners whose leases have expired. */
   lapsed: tagged(143, { owners: list(peerIdCodec, LAPSED_MAX) }),
-  /** In a large network: what witnesses say, passed on by others. */
+  /** In a large network: forwarded reports of witnesses. */
   reports: tagged(145, { reports: list(reportCodec, REPORTS_MAX) }),
-  /** Told before `seats`: who is offline, as the asked member has counted. */
+  /** The offline owners as counted by the sender. Sent before `seats`. */
   absences: tagged(144, { absences: list(absence, VOUCHERS_PER_MESSAGE) })
 }
 export type SeatMessage = Tagged<typeof SEAT_MESSAGES>
 
 export type SeatAction =
   | { type: 'send'; to: PeerId; message: SeatMessage }
-  /** Dial a member anew at the addresses that it states. Answered with `reached`. */
+  /** Open a new connection to a member's advertised addresses. Reply with `reached`. */
   | { type: 'reach'; peer: PeerId; addresses: readonly string[] }
   | { type: 'log'; text: string }
   /**
-   * Say who claims blocks in these slots, and which are claimed by nobody but these owners. Answer with
-   * `owned`, whatever came of it.
+   * List the owners of claims in these slots, and the blocks claimed only by the owners in `by`. Always reply
+   * with `owned`.
    */
   | { type: 'list-owned'; token: number; fromSlot: number; slots: number; by: PeerId[]; limit: number }
-  /** Delete these copies if their claims are the same. Answer with `gone` for all of them. */
+  /** Delete each replica whose claims are unchanged. Reply `gone` with all keys. */
   | { type: 'drop-lapsed'; copies: OwnedCopy[] }
 
-/** A block here, and who claims it. */
+/** A local replica and its owners. */
 export interface OwnedCopy {
   key: BlockKey
   replicas: number
@@ -131,7 +129,7 @@ export interface OwnedCopy {
 export interface OwnedEvent {
   type: 'owned'
   token: number
-  /** All that claim something in these slots. */
+  /** All owners of claims in these slots. */
   owners: readonly PeerId[]
   copies: readonly OwnedCopy[]
 }

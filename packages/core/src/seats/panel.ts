@@ -7,14 +7,14 @@ import type { PeerId } from '../base/block.ts'
 import { draw, hashId } from '../placement/rendezvous.ts'
 import type { SeatRules } from './rules.ts'
 
-/** The member that speaks for a range, and the range's part of each draw. */
+/** The member that represents an address range, and the range's hash seed. */
 export interface Witness {
   readonly id: PeerId
   readonly range: string
   readonly seed: number
 }
 
-/** @param seated the oldest first. The first of each range that lives is its witness. */
+/** @param seated oldest first. The first live member of each range is its witness. */
 export function witnessesAmong(
   seated: Iterable<readonly [PeerId, { readonly range: string }]>,
   lives: (id: PeerId) => boolean
@@ -26,7 +26,7 @@ export function witnessesAmong(
   return [...found.values()]
 }
 
-/** The witnesses that report on a member: as many as the rules say, or all that there are. */
+/** A member's panel: the configured number of witnesses, or all if there are fewer. */
 export function panelOf(
   id: PeerId,
   witnesses: readonly Witness[],
@@ -48,7 +48,7 @@ export function panelOf(
   return panel.map(({ witness }) => witness.id)
 }
 
-/** How many of a panel must say the same. */
+/** The quorum of a panel: two thirds. */
 export function quorumOf(panel: readonly PeerId[]): number {
   return Math.ceil((2 * panel.length) / 3)
 }

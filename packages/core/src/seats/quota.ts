@@ -8,26 +8,26 @@ import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
 import type { Seating } from '../placement/seating.ts'
 import type { SeatRules } from './rules.ts'
 
-/** The size of a chunk of a large file. Deviations are counted in these. */
+/** The chunk size of a large file, the unit in which deviations are computed. */
 const BLOCK_BYTES = 2 ** 20
-/** What a small block costs at least: a claim, an index entry and a place in a comparison. */
+/** Minimum charge per block, for its claim, its index entry and its share of anti-entropy. */
 const CHARGE_LEAST_BYTES = 2 ** 16
-/** Elders hold somewhat more than their part, since one copy of everything is on one of them. */
+/** Elders hold somewhat more than their share, because one replica of every block is on an elder. */
 const ELDER_FACTOR = 1.1
-/** Standard deviations that an honest owner's sample may be above the mean, and blocks for small samples. */
+/** Tolerance above an owner's expected share: standard deviations, plus extra blocks for small samples. */
 const DEVIATIONS = 4
 const BLOCKS_MORE = 8
 
-/** What a holder knows when it judges. */
+/** A holder's inputs to a quota decision. */
 export interface QuotaScene {
   readonly rules: SeatRules
   readonly seating: Seating
   readonly self: PeerId
-  /** N of the network. */
+  /** The network's replication factor. */
   readonly replicas: number
   /** Bytes that this member offers. */
   readonly capacity: number
-  /** Bytes that are charged to each owner here. */
+  /** Bytes charged to each owner on this member. */
   readonly charged: ReadonlyMap<PeerId, number>
 }
 
@@ -35,7 +35,7 @@ export function chargeOf(size: number): number {
   return Math.max(size, CHARGE_LEAST_BYTES)
 }
 
-/** Bytes of content that a member may keep in the whole network, each with N copies. */
+/** An owner's network-wide quota in bytes of content, before replication. */
 export function quotaOf(
   { rules, seating, replicas }: Omit<QuotaScene, 'self' | 'capacity' | 'charged'>,
   owner: PeerId
@@ -44,7 +44,7 @@ export function quotaOf(
   return Math.max(rules.newcomerBytes, Math.floor((counted * rules.quotaPercent) / 100 / replicas))
 }
 
-/** Bytes that may be charged to an owner here. */
+/** This member's share of an owner's quota, bytes. */
 export function quotaHere(scene: QuotaScene, owner: PeerId): number {
   const { seating, self, replicas } = scene
   let total = 0
@@ -55,14 +55,14 @@ export function quotaHere(scene: QuotaScene, owner: PeerId): number {
   return (blocks + DEVIATIONS * rootOf(blocks) + BLOCKS_MORE) * BLOCK_BYTES
 }
 
-/** The square root by Newton's method, to a thousandth: core must not depend on an engine's last bits. */
+/** Square root by Newton's method, to a thousandth. The core must not depend on an engine's rounding. */
 function rootOf(value: number): number {
   let root = Math.max(1, value)
   while (root * root - value > root / 500) root = (root + value / root) / 2
   return value === 0 ? 0 : root
 }
 
-/** Why a holder does not take so many bytes more of an owner. Undefined if it does. */
+/** The reason to refuse `charge` more bytes from an owner. Undefined if they are within its quota. */
 export function overQuota(scene: QuotaScene, owner: PeerId, charge: number): string | undefined {
   const { seating, self, charged, rules, capacity } = scene
   if (owner === self) return undefined

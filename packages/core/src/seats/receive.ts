@@ -13,11 +13,9 @@ import { onReport } from './reports.ts'
 import { byAge, hearVouchers, takeSeats } from './seats.ts'
 import type { Rounds } from './state.ts'
 
-/**
- * Between two answers to one member that asks who has a seat, ms: the question is short, and the answer long.
- */
+/** Minimum interval between replies to one member's `ask-seats`, ms, because the reply is much larger. */
 const ANSWER_GAP_MS = 3_000
-/** Members of which it is known when they were answered. */
+/** Members tracked for that rate limit. */
 const ANSWERED_MAX = 1_024
 
 export function onSeatMessage(
@@ -53,7 +51,7 @@ export function onSeatMessage(
   }
 }
 
-/** Who is offline comes first: the asker is done with the last page of seats. */
+/** Sends absences first, because the last page of seats completes the reply. */
 function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
   const away = absences(rounds.lapses.leases, nowMs)
   const messages: SeatMessage[] = [
@@ -67,14 +65,14 @@ function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
   return messages.map((message) => ({ type: 'send', to, message }))
 }
 
-/** All that were vouched for, as they are sent to others and kept for the next start. */
+/** All vouched members, for peers and for persistence. */
 export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
   return byAge(seats.vouched).map(([id, { sinceMs, range }]) => {
     return { id, knownMs: Math.round(nowMs - sinceMs), range }
   })
 }
 
-/** What the last run kept. It holds until the others have said what is now. */
+/** Restores the seats of the previous run. They apply until the bootstrap completes. */
 export function restoreSeats(
   rounds: Rounds,
   { seats: kept, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
@@ -83,11 +81,11 @@ export function restoreSeats(
   takeAbsences(rounds.lapses.leases, away, nowMs)
   if (kept.length === 0 || rounds.learning === undefined) return
   takeSeats(rounds.seats, kept, nowMs)
-  // A founder that nobody has joined yet learns from no stranger what its network is.
+  // A founder that nobody has joined yet must not bootstrap from unseated members.
   if ([...rounds.seats.vouched.keys()].every((id) => id === rounds.self) && rounds.seats.vouched.size > 0) {
     rounds.learning = undefined
   }
-  rounds.endMs = nowMs // so that they count at once
+  rounds.endMs = nowMs // so that they apply at once
 }
 
 export function pagesOf<T>(told: readonly T[]): T[][] {

@@ -22,25 +22,25 @@ import {
 import type { Seats } from './seats.ts'
 
 /**
- * Neighbours that each member passes a report on to. It misses one member in 150, and a panel needs two
- * thirds of its witnesses.
+ * Neighbours that each member forwards a report to. A report misses one member in 150, which is tolerable
+ * because a panel needs only two thirds of its witnesses.
  */
 const FANOUT = 5
 /**
- * Reports wait for others, so that they share a message: for this part of a round, but no longer than so many
- * ms. A report takes some five such steps, and witnesses tell after a quarter of a round.
+ * Batching delay before forwarding: this fraction of a round, up to a maximum in ms. A report takes about
+ * five hops, and witnesses publish after a quarter of a round.
  */
 const GATHER_PART = 40
 const GATHER_MOST_MS = 5_000
-/** Reports of one witness that are taken in a round: of 4,096 members. */
+/** Reports accepted per witness and round, enough for 4,096 members. */
 const TAKEN_A_ROUND = 8
-/** Reports that wait to be passed on: two rounds of 10,000 members. Beyond it the rest of a round is lost. */
+/** Reports queued for forwarding: two rounds of 10,000 members. Further ones are dropped. */
 const WAITING_MAX = 20_000
 
 /**
- * What was agreed on holds without being told again. It is repeated in some of so many rounds, for those
- * that missed it: in the first four, of which a member that came needs up to two until it is agreed on, and
- * then in two of eight. Of two rounds of the witnesses one lies within a round of each other member.
+ * An agreed voucher stays valid without repetition. For members that missed it, it is repeated in the first
+ * four rounds (agreement on a new member takes up to two), and then in two of every eight. Of two consecutive
+ * witness rounds, one falls within a round of every other member.
  */
 const FIRST_ROUNDS = 4
 const REPEAT_ROUNDS = 8
@@ -50,21 +50,21 @@ const UNSEATED_MAX = 1_024
 
 const DOMAIN = toUtf8('cairn/vouchers/1\n')
 
-/** Where a witness is in the order of its reports. */
+/** The latest report accepted from a witness. */
 interface Heard {
   life: number
   number: number
-  /** How many of this round were taken. */
+  /** Reports accepted in this round. */
   taken: number
 }
 
 export interface Reports {
-  /** How many this member has made in this run. */
+  /** Reports that this member has made in this run. */
   made: number
   readonly heard: Map<PeerId, Heard>
-  /** Members that reported in this round, and have no seat as this one knows it. */
+  /** Members that reported in this round but have no seat in our view. */
   readonly unseated: Set<PeerId>
-  /** To be passed on at `passMs`. */
+  /** Reports to forward at `passMs`. */
   waiting: Report[]
   passMs: number
   gatherMs: number
@@ -81,7 +81,7 @@ export function createReports(): Reports {
   }
 }
 
-/** Whether the others must hear a voucher in a round of this length. */
+/** Whether a voucher must be published in this round, because it is new or due for repetition. */
 export function isNews(
   { vouched }: Pick<Seats, 'vouched'>,
   { id, range }: Voucher,
@@ -93,7 +93,7 @@ export function isNews(
   return round < FIRST_ROUNDS || round % REPEAT_ROUNDS < REPEATED_ROUNDS
 }
 
-/** Signs what this member found, to be told with the next reports. @param life its incarnation */
+/** Signs this member's vouchers and queues them for gossip. @param life its incarnation */
 export function report(
   reports: Reports,
   vouchers: readonly Voucher[],
@@ -117,10 +117,7 @@ function wait(reports: Reports, one: Report, nowMs: number): void {
   reports.passMs = Math.min(reports.passMs, nowMs + reports.gatherMs)
 }
 
-/**
- * Takes a report that somebody passed on. Returns what is in it if it is new, and of a member with a seat:
- * those of others count for nothing.
- */
+/** Handles a forwarded report. Returns its vouchers if it is new and signed by a seated member. */
 export function onReport(
   reports: Reports,
   { seated }: Seats,
@@ -142,7 +139,7 @@ export function onReport(
   return vouchers
 }
 
-/** None if the witness signed something else. */
+/** Returns no vouchers if the signed bytes are malformed. */
 function vouchersIn({ vouchers }: Report): Voucher[] {
   try {
     return decode(vouchersCodec, vouchers)
@@ -152,7 +149,7 @@ function vouchersIn({ vouchers }: Report): Voucher[] {
   }
 }
 
-/** A round begins. Whoever lost its seat is forgotten. */
+/** Resets the per-round state, and forgets witnesses that lost their seats. */
 export function renewReports(reports: Reports, { seated }: Seats, lengthMs: number): void {
   const { heard, unseated } = reports
   unseated.clear()
@@ -163,7 +160,7 @@ export function renewReports(reports: Reports, { seated }: Seats, lengthMs: numb
   }
 }
 
-/** Passes on what waits, once it is time. */
+/** Forwards the queued reports when they are due. */
 export function forwardReports(
   reports: Reports,
   { near, random }: { near: () => readonly PeerId[]; random: Random },
@@ -174,7 +171,7 @@ export function forwardReports(
   Object.assign(reports, { waiting: [], passMs: Number.POSITIVE_INFINITY })
   const told = shuffle(random, [...near()]).slice(0, FANOUT)
   return pages.flatMap((page) => {
-    const message = { type: 'reports', reports: page } as const // one for all, which is encoded once
+    const message = { type: 'reports', reports: page } as const // shared, so that it is encoded once
     return told.map((to): SeatAction => ({ type: 'send', to, message }))
   })
 }

@@ -20,20 +20,20 @@ import { knownSinceMs, REACH_GAP_MS, type Rounds, type SeatScene } from './state
 import { seatingOf } from './weights.ts'
 import { onReached, publishVouchers, stillToReach } from './witness.ts'
 
-/** If so many report that have no seat here, and this part of those that have one, a member asks who has. */
+/** A member resyncs its seats if unseated reporters exceed both this count and this fraction of the seats. */
 const BEHIND_LEAST = 4
 const BEHIND_PART = 8
-/** Between two looks for members to learn from, ms. */
+/** Interval between bootstrap ticks, ms. */
 const LEARN_GAP_MS = 200
 
-/** What counts for placement as this member knows it. It always is a holder or a newcomer in its own eyes. */
+/** The seating in this member's view, in which it is always either seated or a newcomer. */
 export function seatingFor({ seats, self }: Rounds, members: readonly Member[], nowMs: number): Seating {
   const known = new Map(members.map((member) => [member.id, member]))
   const capacityOf = (id: PeerId) => known.get(id)?.capacity ?? 0
   const lives = (id: PeerId) => isLiving(known.get(id)?.state ?? 'dead')
   const seating = seatingOf(seats, { capacityOf, lives }, nowMs)
   for (const [id, placed] of seating.members) {
-    // At most one of N copies lies on members that nobody can dial.
+    // At most one of N replicas is placed on undialable members.
     if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...placed, zone: BEHIND_ROUTER })
   }
   if (seating.members.has(self) || seating.newcomers.has(self)) return seating
@@ -41,10 +41,10 @@ export function seatingFor({ seats, self }: Rounds, members: readonly Member[], 
   return { ...seating, newcomers: new Map([...seating.newcomers, [self, own]]) }
 }
 
-/** A member came, or says something else about itself. */
+/** Applies a new or changed member record. */
 export function meetMember(rounds: Rounds, { id, addresses, state }: Member, nowMs: number): void {
   const { seats, lapses, reached } = rounds
-  reached.delete(id) // it may be elsewhere now
+  reached.delete(id) // its address may have changed
   meet(
     seats,
     id,
@@ -55,7 +55,7 @@ export function meetMember(rounds: Rounds, { id, addresses, state }: Member, now
   else ownerWent(lapses.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
 }
 
-/** How long what this member put would stay if it were offline from now on, ms. */
+/** The lease that this member's data would have if it went offline now, ms. */
 export function ownLeaseMs({ seats, self }: Rounds, nowMs: number): number {
   return leaseMs(seats.rules, nowMs - (knownSinceMs(seats, self) ?? nowMs))
 }
@@ -73,7 +73,7 @@ export function roundsDeadline(rounds: Rounds): number {
 }
 
 export function roundsTick(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction[] {
-  // Asked for seldom, because this runs with each event.
+  // Computed lazily, because this function runs for every event.
   const others = (): PeerId[] =>
     scene.members().flatMap(({ id, state }) => (id !== rounds.self && isLiving(state) ? [id] : []))
   const actions =
@@ -116,7 +116,7 @@ function expiryScene(
   }
 }
 
-/** The disk has said who claims what in some slots. */
+/** Handles the reply to `list-owned`. */
 export function onOwnedListed(
   rounds: Rounds,
   scene: SeatScene,
@@ -152,17 +152,15 @@ function askOthers(
     const away = absencesLearned(learning).filter(({ id }) => !isLiving(scene.memberOf(id)?.state ?? 'dead'))
     if (!learning.isAgain) takeAbsences(rounds.lapses.leases, away, nowMs)
     rounds.learning = undefined
-    // The seats count at once. A round that was under way goes on: its vouchers would be missing in the next,
-    // and this member would take itself for one that has fallen behind again.
+    // The seats apply at once. A running round continues: otherwise its vouchers would be missing in the next
+    // round, and this member would again conclude that it has fallen behind.
     if (learning.isAgain) placeAnew(rounds, scene, nowMs)
     else rounds.endMs = nowMs
   }
   return actions
 }
 
-/**
- * Only what changed: else each round would have everybody look at all that is placed, and compare it anew.
- */
+/** Applies the seating only if it changed. Otherwise every round would restart placement and anti-entropy. */
 function placeAnew(rounds: Rounds, { holders, members }: SeatScene, nowMs: number): void {
   const seating = seatingFor(rounds, members(), nowMs)
   if (!isSameSeating(holders.seating, seating)) seatMembers(holders, seating, members(), nowMs)
@@ -178,21 +176,22 @@ function beginRound(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction
   if (isBehind) rounds.learning ??= createBootstrap(true)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
-  // What is found in a short rest would come too late.
+  // With less than half a round left, vouchers would arrive too late.
   const duties = 2 * leftMs < lengthMs ? [] : dutiesOf(seats, self, lives)
   rounds.duties = stillToReach(rounds, scene, duties, nowMs)
   rounds.gapMs = Math.min(REACH_GAP_MS, leftMs / 4 / (rounds.duties.length + 1))
   rounds.tellMs = nowMs + leftMs / 4
   placeAnew(rounds, scene, nowMs)
   renewReports(rounds.reports, seats, lengthMs)
-  // Once more after it was vouched for: those of its panel that had not met it may be missing elsewhere.
+  // Greet once more after being vouched for: other members may lack the votes of witnesses that had not met
+  // it.
   const isNew = !rounds.wasVouched
   rounds.wasVouched = seats.vouched.has(self)
-  // In a small network everybody has met everybody.
+  // In a small network, all members already know each other.
   return isNew && near() !== undefined ? greetPanel(seats, self, lives) : []
 }
 
-/** Connects to the members that will look at this one, so that they hear of it. */
+/** Connects to this member's panel, so that its witnesses learn of it. */
 function greetPanel(seats: Seats, self: PeerId, lives: (id: PeerId) => boolean): SeatAction[] {
   const panel = panelOf(self, witnessesAmong(seats.seated, lives), seats.rules)
   return panel.map((to) => ({ type: 'send', to, message: { type: 'vouchers', vouchers: [] } }))

@@ -6,25 +6,23 @@
 import { CairnError } from '../base/errors.ts'
 import { sized } from '../base/format.ts'
 
-/** Whole numbers, so that they can be written down and compared exactly. */
+/** All values are integers, so that they serialise and compare exactly. */
 export interface SeatRules {
   /** How long a member is known before it gets a seat, ms. Less in a network that is younger itself. */
   readonly ageingMs: number
-  /** Between two reports of a witness, and between two changes of seats, ms. */
+  /** The interval between a witness's reports, and between seat changes, ms. */
   readonly roundMs: number
   /** Seated members, each in another address range, that report on one member. Two thirds must agree. */
   readonly witnesses: number
   /** Members of one address range (IPv4: /24, IPv6: /48) that get a seat: the oldest ones. */
   readonly rangeMembers: number
-  /**
-   * The capacity that counts of a member when it gets its seat, bytes. Doubles with each further `ageingMs`.
-   */
+  /** A member's counted capacity when it gets its seat, bytes. Doubles with each further `ageingMs`. */
   readonly startBytes: number
-  /** What counts of the members of one address range together, bytes. */
+  /** Cap on the total counted capacity of one address range, bytes. */
   readonly rangeBytes: number
   /** Percent of its counted capacity that a member may fill in the network, all N copies together. */
   readonly quotaPercent: number
-  /** What a member without a seat may keep in the network, bytes of content. */
+  /** The network-wide quota of a member without a seat, bytes of content. */
   readonly newcomerBytes: number
   /** Percent of a disk that the blocks of all members without a seat may take. */
   readonly newcomersPercent: number
@@ -64,7 +62,7 @@ export const TESTNET_RULES: SeatRules = {
   leaseMostMs: 7 * DAY_MS
 }
 
-/** From least to most. A network tells its rules to whoever joins, and no rule may keep a node busy. */
+/** Bounds of each rule. A joining node receives the rules from the network, so none may overload it. */
 const BOUNDS: { readonly [K in keyof SeatRules]: readonly [least: number, most: number] } = {
   ageingMs: [MINUTE_MS, 365 * DAY_MS],
   roundMs: [10_000, 7 * DAY_MS],
@@ -79,7 +77,7 @@ const BOUNDS: { readonly [K in keyof SeatRules]: readonly [least: number, most: 
   leaseMostMs: [MINUTE_MS, 3_650 * DAY_MS]
 }
 
-/** The rules without any other fields. @throws CairnError BAD_CONFIG for rules that no network can have */
+/** Validates the rules and strips other fields. @throws CairnError BAD_CONFIG */
 export function checkSeatRules(rules: SeatRules): SeatRules {
   const names = Object.keys(BOUNDS) as (keyof SeatRules)[]
   for (const name of names) {
@@ -100,7 +98,7 @@ function checkOrder(rules: SeatRules, less: keyof SeatRules, more: keyof SeatRul
   throw refused(`${low} must not be above ${high}`)
 }
 
-/** As people write it after `--rule`: `range-members`. */
+/** A rule's name as written after `--rule`: `range-members`. */
 function wordOf(name: keyof SeatRules): string {
   return name.replace(/(Ms|Bytes|Percent)$/, '').replace(/[A-Z]/g, (char) => `-${char.toLowerCase()}`)
 }
@@ -113,7 +111,7 @@ const TIMES = [
   [1, 'ms']
 ] as const
 
-/** In the largest unit that is exact. What is no whole number is shown as it came. */
+/** Formats a value in the largest exact unit. A non-integer is shown unchanged. */
 function shown(name: keyof SeatRules, value: number): string {
   if (!Number.isInteger(value)) return `${value}`
   if (name.endsWith('Bytes')) return sized(value)

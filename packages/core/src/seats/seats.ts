@@ -8,13 +8,13 @@ import type { Voucher } from './messages.ts'
 import { panelOf, quorumOf, type Witness, witnessesAmong } from './panel.ts'
 import type { SeatRules } from './rules.ts'
 
-/** What a panel agreed on. It holds until a panel agrees on something else. */
+/** A panel's decision about a member. It stands until a panel decides otherwise. */
 export interface Vouched {
   readonly sinceMs: number
   readonly range: string
 }
 
-/** A member as this one met it. `range`: that of the address that it states. */
+/** A member as first seen locally. `range` is that of its advertised address. */
 interface Met {
   readonly sinceMs: number
   range: string | undefined
@@ -22,10 +22,10 @@ interface Met {
 
 export interface Seats {
   readonly rules: SeatRules
-  /** All members that there are, in the order in which newcomers are looked at. */
+  /** All known members, in the order in which newcomers are examined. */
   readonly met: Map<PeerId, Met>
   readonly vouched: Map<PeerId, Vouched>
-  /** Those of them that have a seat, the oldest first. Changes once a round. */
+  /** The vouched members that have a seat, oldest first. Changes once a round. */
   seated: ReadonlyMap<PeerId, Vouched>
   /** The vouchers of this round: by member, and then by witness. */
   readonly heard: Map<PeerId, Map<PeerId, { sinceMs: number; range: string | undefined }>>
@@ -40,12 +40,12 @@ type Lives = (id: PeerId) => boolean
 const ACCUSERS_LEAST = 5
 
 /**
- * Newcomers that are looked at: as many as there are seats, but at least so many. The first that came go
- * first, so a swarm costs each witness no more than that, though honest newcomers wait while it lasts.
+ * Newcomers examined per round: as many as there are seats, with this minimum. They are taken in order of
+ * arrival, which bounds a witness's cost during a Sybil swarm, though honest newcomers must wait.
  */
 const NEWCOMERS_LEAST = 64
 
-/** @param vouched what the members of this network agree on, or its founder alone */
+/** @param vouched the network's agreed members, or only its founder */
 export function createSeats(
   rules: SeatRules,
   vouched: Iterable<readonly [PeerId, Vouched]>,
@@ -56,14 +56,14 @@ export function createSeats(
   return Object.assign(seats, { seated: seatedAt(seats, nowMs) })
 }
 
-/** A member came, or states another address. */
+/** Records a new member or a changed address range. */
 export function meet({ met }: Seats, id: PeerId, range: string | undefined, nowMs: number): void {
   const known = met.get(id)
   if (known === undefined) met.set(id, { sinceMs: nowMs, range })
   else if (known.range !== range) met.set(id, { ...known, range })
 }
 
-/** Takes what other members, or the last run of this one, knew of all. */
+/** Replaces the vouched members with a list from peers or from the previous run. */
 export function takeSeats(seats: Seats, known: readonly Voucher[], nowMs: number): void {
   seats.vouched.clear()
   for (const { id, knownMs, range } of known) {
@@ -75,14 +75,14 @@ export function takeSeats(seats: Seats, known: readonly Voucher[], nowMs: number
   seats.seated = seatedAt(seats, nowMs)
 }
 
-/** A member left for good, or has been offline for so long that it is a new one if it comes back. */
+/** Removes a member that left, or was offline for so long that it would return as a new one. */
 export function forget({ met, vouched, heard }: Seats, id: PeerId): void {
   met.delete(id)
   vouched.delete(id)
   heard.delete(id)
 }
 
-/** The members that a panel looks at: all that were vouched for, and the first newcomers of each range. */
+/** The members that panels examine: all vouched ones, and the first newcomers of each range. */
 export function candidates({ met, vouched, seated, rules }: Seats, lives: Lives): PeerId[] {
   const found = [...vouched.keys()].filter(lives)
   const most = found.length + Math.max(NEWCOMERS_LEAST, seated.size)
@@ -99,14 +99,14 @@ export function candidates({ met, vouched, seated, rules }: Seats, lives: Lives)
   return found
 }
 
-/** Whom a member must look at in this round, and tell the others what it found. */
+/** The members that `self` must examine and report on in this round. */
 export function dutiesOf(seats: Seats, self: PeerId, lives: Lives): PeerId[] {
   const witnesses = witnessesAmong(seats.seated, lives)
   if (!witnesses.some(({ id }) => id === self)) return []
   return candidates(seats, lives).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
 }
 
-/** What a member says of another, once it has looked. */
+/** Builds the voucher for an examined member. */
 export function vouchFor(
   { met, vouched }: Seats,
   id: PeerId,
@@ -117,12 +117,12 @@ export function vouchFor(
   return { id, knownMs: Math.round(nowMs - sinceMs), range }
 }
 
-/** Members that this one never met and keeps vouchers of: twice as many as Cairn is made for. */
+/** Limit on members with vouchers, beyond which unknown ones are ignored. Twice the design size. */
 const UNMET_MAX = 20_000
 
 /**
- * Takes the vouchers of a witness. Of one member, the last that it says in a round counts. In a large network
- * most newcomers are first heard of like this.
+ * Records a witness's vouchers. Its last voucher for a member in a round counts. In a large network, this is
+ * how most newcomers first become known.
  */
 export function hearVouchers(
   { seated, heard, met }: Seats,
@@ -139,7 +139,7 @@ export function hearVouchers(
   }
 }
 
-/** Ends a round: applies what the panels agree on, and gives the seats anew. */
+/** Ends a round: applies the panels' decisions and recomputes the seats. */
 export function endRound(seats: Seats, lives: Lives, nowMs: number): void {
   const witnesses = witnessesAmong(seats.seated, lives)
   for (const [id, said] of seats.heard) judge(seats, id, { said, witnesses })
@@ -160,7 +160,7 @@ function judge(
   const agreed = votes.find(({ range }) => votes.filter((vote) => vote.range === range).length >= needed)
   if (agreed === undefined) return
   const { range } = agreed
-  // An age that was agreed on stays, so that no later panel makes a member older.
+  // An agreed age is final, so that no later panel can make a member older.
   if (range !== undefined) vouched.set(id, { sinceMs: vouched.get(id)?.sinceMs ?? medianOf(votes), range })
   else if (!vouched.has(id) || panel.length >= ACCUSERS_LEAST) {
     vouched.delete(id)
@@ -181,15 +181,15 @@ function medianOf(votes: readonly { sinceMs: number }[]): number {
   return sorted[Math.floor(sorted.length / 2)] as number
 }
 
-/** The oldest first. */
+/** Sorts vouched members, oldest first. */
 export function byAge(vouched: ReadonlyMap<PeerId, Vouched>): [PeerId, Vouched][] {
   return [...vouched].sort(([a, x], [b, y]) => x.sinceMs - y.sinceMs || (a < b ? -1 : 1))
 }
 
 /**
- * Members of age, at most a few of each range. In a young network a member waits for as long as the network
- * was old when it came: so its founder counts at once, and a swarm that comes on the second day has to wait a
- * day.
+ * The members old enough for a seat, up to a limit per range. In a young network, a member waits as long as
+ * the network's age when it joined: the founder is seated at once, and a swarm that arrives after a day waits
+ * a day.
  */
 function seatedAt({ rules, vouched }: Pick<Seats, 'rules' | 'vouched'>, nowMs: number): Map<PeerId, Vouched> {
   const all = byAge(vouched)

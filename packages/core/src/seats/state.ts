@@ -12,10 +12,10 @@ import { roundAt } from './round-timing.ts'
 import type { SeatRules } from './rules.ts'
 import { createSeats, meet, type Seats } from './seats.ts'
 
-/** Between two dials, ms, so that a panel's members are not all dialled at once. Less in a short round. */
+/** Interval between a witness's dials, ms, to spread them out. Shorter in a short round. */
 export const REACH_GAP_MS = 1_000
 
-/** The range of the founder until others have reached it. */
+/** The founder's placeholder range until a witness has reached it. */
 const NOWHERE = '0.0.0.0/24'
 
 export interface Rounds {
@@ -24,27 +24,27 @@ export interface Rounds {
   readonly seats: Seats
   /** Deletion of blocks with expired leases. */
   readonly lapses: LeaseExpiry
-  /** Undefined once this member knows who has a seat. */
+  /** The running bootstrap. Undefined once the seats are known. */
   learning: Bootstrap | undefined
-  /** Members that are still to be dialled in this round, and until when those that were may answer. */
+  /** Members still to be dialled in this round, and the deadlines of dials in progress. */
   duties: PeerId[]
   readonly reaching: Map<PeerId, number>
   /** Whether this member was vouched for when the round began. */
   wasVouched: boolean
-  /** Where members were reached lately, and until when that counts. */
+  /** The ranges at which members were recently reached, with an expiry. */
   readonly reached: Map<PeerId, { readonly range: string; readonly untilMs: number }>
-  /** When each member was last told who has a seat. */
+  /** When each member's `ask-seats` was last answered. */
   readonly answered: Map<PeerId, number>
-  /** What was found in this round, until it is sent: not before others have begun their round, too. */
+  /** This round's vouchers, held until `tellMs` so that the other members have begun the round too. */
   found: Voucher[]
   tellMs: number
-  /** What witnesses of a large network found, on its way to all. */
+  /** State of report gossip in a large network. */
   readonly reports: Reports
   readonly crypto: Pick<Crypto, 'sign' | 'verify'>
   nextMs: number
   gapMs: number
   endMs: number
-  /** How long a dial may take, ms. */
+  /** The dial timeout, ms. */
   readonly reachMs: number
 }
 
@@ -54,13 +54,15 @@ export interface SeatScene {
   readonly sha256: Crypto['sha256']
   members(): readonly Member[]
   memberOf(id: PeerId): Member | undefined
-  /** In a large network: to whom this member passes on what it hears. In a small one it tells all. */
+  /**
+   * The neighbours to forward reports to. Undefined in a small network, where vouchers go directly to all.
+   */
   near(): readonly PeerId[] | undefined
-  /** Whether audits found nothing against a member. */
+  /** Whether a member responds to audits. */
   isSound(id: PeerId): boolean
 }
 
-/** @param founds whether this member makes the network now, and so has its first seat */
+/** @param founds whether this member is founding the network, and so takes the first seat */
 export function createRounds(
   rules: SeatRules,
   options: Pick<Rounds, 'self' | 'random' | 'crypto' | 'reachMs'> & { founds: boolean },
@@ -88,7 +90,7 @@ export function createRounds(
   return { ...given, seats, lapses, learning, reports, ...none, endMs }
 }
 
-/** Since when a member is known, as most agree, or as this one met it. */
+/** Since when a member is known: the agreed time, or else the locally observed one. */
 export function knownSinceMs({ vouched, met }: Seats, id: PeerId): number | undefined {
   return (vouched.get(id) ?? met.get(id))?.sinceMs
 }

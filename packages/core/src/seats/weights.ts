@@ -9,13 +9,13 @@ import type { Seating } from '../placement/seating.ts'
 import type { SeatRules } from './rules.ts'
 import { byAge, type Seats, type Vouched } from './seats.ts'
 
-/** How often the weight of a member may have doubled. The cap of its range ends it long before. */
+/** Maximum doublings of a member's weight. The cap on its range applies long before. */
 const DOUBLINGS_MAX = 30
 
 interface Known {
-  /** Bytes that a member says it offers. */
+  /** A member's advertised capacity, bytes. */
   capacityOf: (id: PeerId) => number
-  /** The elders are half of the members that live. Dead ones can't hold the copy that has to survive. */
+  /** Elders are chosen among live members, because a dead one cannot hold the replica that must survive. */
   lives: (id: PeerId) => boolean
 }
 
@@ -34,7 +34,7 @@ export function seatingOf(seats: Seats, { capacityOf, lives }: Known, nowMs: num
   return { members, newcomers, elders } satisfies Seating
 }
 
-/** How much of what a member offers counts. */
+/** The part of a member's advertised capacity that counts at its age. */
 function countedBytes(
   { startBytes, ageingMs }: SeatRules,
   { offered, knownMs }: { offered: number; knownMs: number }
@@ -43,7 +43,7 @@ function countedBytes(
   return Math.min(offered, startBytes * 2 ** doublings)
 }
 
-/** The placed members, the oldest first. Those of a range that is too heavy are made lighter alike. */
+/** The placed members, oldest first. Weights in a range above the cap are scaled down proportionally. */
 function capped(
   seated: ReadonlyMap<PeerId, Vouched>,
   weights: ReadonlyMap<PeerId, number>,
@@ -77,7 +77,7 @@ function eldersOf(members: readonly PlacedMember[]): Set<PeerId> {
   return elders
 }
 
-/** Those that were vouched for and are too young for a seat: of each range only as many as could get one. */
+/** Vouched members that are too young for a seat, limited to the free seats of their range. */
 function newcomersOf({ seated, vouched, rules }: Seats): [PeerId, Vouched][] {
   const inRange = new Map<string, number>()
   for (const { range } of seated.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)

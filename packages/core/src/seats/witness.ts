@@ -13,8 +13,8 @@ import { hearVouchers, vouchFor } from './seats.ts'
 import type { Rounds, SeatScene } from './state.ts'
 
 /**
- * A young network has many short rounds. There a member that was reached is not dialled again for this part
- * of the rules' round. Who is reached late in one of these is still dialled in the next.
+ * A young network has many short rounds, so a successful dial is reused for this fraction of a full-length
+ * round. In full-length rounds, even a member reached late is still dialled in the next.
  */
 const REACHED_PART = 3 / 4
 
@@ -35,7 +35,7 @@ function isGood({ isSound, holders }: SeatScene, peer: PeerId): boolean {
   return isSound(peer) && !isDistrusted(holders, peer)
 }
 
-/** Vouches for those that were reached lately, and returns the others. */
+/** Vouches for recently reached members, and returns those that must be dialled. */
 export function stillToReach(
   rounds: Rounds,
   scene: SeatScene,

@@ -9,17 +9,17 @@ import type { Loads } from './peer-load.ts'
 import { type RtoEstimator, rtoMs } from './rto.ts'
 import type { Transfer } from './transfers.ts'
 
-/** What is needed to know of a transfer. */
+/** The fields of a transfer that timeouts depend on. */
 export type Asked = Pick<Transfer, 'from' | 'purpose' | 'startedMs' | 'heardMs'> & { keys: { size: number } }
 
-/** How long to wait for members now, ms. */
+/** The current timeouts, ms. */
 export interface FetchTimeouts {
   readonly loads: Loads
   readonly hedge: Hedge
-  /** After this time between answers a member counts as silent. */
+  /** The gap between replies after which a member counts as silent. */
   readonly readMs: number
   readonly repairMs: number
-  /** After this time another member is asked for what this one was to bring for repair. */
+  /** The delay after which a repair also asks another member. */
   readonly lateMs: number
   readonly givenUpMs: number
 }
@@ -28,15 +28,15 @@ interface Pacing {
   readonly config: DataConfig
   readonly loads: Loads
   readonly hedge: Hedge
-  /** How long members take between answers to reads, and to repairs. */
+  /** Estimators of the gap between replies, for reads and for repairs. */
   readonly readPace: RtoEstimator
   readonly pace: RtoEstimator
 }
 
-/** A member that answers other transfers first may take this many times as long. No longer, though. */
+/** Maximum timeout multiplier for a member that is busy replying to other transfers. */
 const BUSY_FACTOR = 5
 
-/** The times as of now. They change with each answer of any member. */
+/** Computes the current timeouts, which change with every reply. */
 export function currentTimeouts({ config, loads, hedge, readPace, pace }: Pacing): FetchTimeouts {
   const { hedgeAfterMs, readTimeoutMs, repairHedgeMs, fetchTimeoutMs } = config
   const unknown = readPace.meanMs === undefined
@@ -50,12 +50,12 @@ export function currentTimeouts({ config, loads, hedge, readPace, pace }: Pacing
   }
 }
 
-/** Since when a member has answered neither this transfer nor another one. */
+/** Since when a member has replied to neither this transfer nor any other. */
 export function quietSinceMs(loads: Loads, { from, startedMs }: Asked): number {
   return Math.max(startedMs, loads.get(from)?.heardMs ?? 0)
 }
 
-/** When another member is asked, too. If nothing of a read has come yet, this may be sooner. */
+/** When to ask another member too. A read without any reply yet may be hedged sooner. */
 export function silentAtMs(lateness: FetchTimeouts, asked: Asked): number {
   const { purpose, heardMs, keys } = asked
   const failedMs = failedAtMs(lateness, asked)
@@ -69,7 +69,7 @@ export function failedAtMs(lateness: FetchTimeouts, asked: Asked): number {
   return waitUntilMs(lateness, asked, asked.purpose === 'read' ? lateness.readMs : lateness.repairMs)
 }
 
-/** Reads are never late: they ask another member when the first is silent. */
+/** When a repair counts as late. Reads never do: they ask another member when the first is silent. */
 export function lateAtMs(lateness: FetchTimeouts, asked: Asked): number {
   if (asked.purpose === 'read') return Number.POSITIVE_INFINITY
   return waitUntilMs(lateness, asked, lateness.lateMs)

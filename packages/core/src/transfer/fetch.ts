@@ -47,13 +47,13 @@ import {
   wantsDeadline
 } from './want-list.ts'
 
-/** What a block of unknown size takes of the window, bytes. */
+/** Window space charged for a block of unknown size, bytes. */
 const SIZE_UNKNOWN_BYTES = BLOCK_BYTES_MAX / 2
 
 export type FetchAction =
   /**
-   * Fetch these blocks. Answer each with `fetched`, and the end of the transfer with `fetch-ended`. `yields`:
-   * the member that gives them may serve people first.
+   * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-ended`. `yields`:
+   * the source may give its clients priority.
    */
   | {
       type: 'fetch-blocks'
@@ -64,20 +64,20 @@ export type FetchAction =
       yields: boolean
     }
   | { type: 'cancel-fetch'; transfer: number }
-  /** A read is over: its bytes were handed to the reader, or nobody had them. */
+  /** A read has ended: the reader got the bytes, or no member delivered them. */
   | { type: 'read-over'; key: BlockKey; found: boolean; tried: Tried[] }
 
 export interface Fetches extends Transfers {
   readonly config: DataConfig
   readonly self: PeerId
   readonly wants: Wants
-  /** The bytes that repair brought. */
+  /** Repair throughput. */
   readonly repaired: Meter
   readonly pace: RtoEstimator
   readonly hedge: Hedge
-  /** How long members take between answers to reads. */
+  /** Estimator of the gap between replies to reads. */
   readonly readPace: RtoEstimator
-  /** Blocks that members were asked for by readers, since the start. */
+  /** Counts of blocks requested for reads in this run. */
   readonly asked: { first: number; hedged: number; again: number }
   readonly ration: RepairThrottle
   /** No want may start before this. */
@@ -99,13 +99,13 @@ export interface WantRequest {
   key: BlockKey
   purpose: FetchPurpose
   replicas: number
-  /** A member that said that it has the block, and the size that it said. */
+  /** A member that reported the block, and the size that it reported. */
   source?: PeerId
   size?: number
   notBeforeMs: number
 }
 
-/** Wants a block, or adds to what is known of one already wanted. */
+/** Adds a block to the want list, or merges the request into its existing entry. */
 export function want(fetches: Fetches, request: WantRequest, nowMs: number): void {
   const { key, purpose, source, replicas } = request
   const known = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
@@ -114,7 +114,7 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
   if (purpose === 'repair') {
     known.repair = true
     known.replicas = replicas
-    // A member that was asked in vain is not asked again any sooner because it says once more that it has it.
+    // A member that already failed us cannot shorten the backoff by reporting the block again.
     const isNew = source === undefined || !known.asked.has(source)
     if (isNew) known.notBeforeMs = Math.min(known.notBeforeMs, request.notBeforeMs)
   } else if (!known.read) {
@@ -131,7 +131,7 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
 
 function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | undefined {
   const { key, purpose, replicas, source, size = SIZE_UNKNOWN_BYTES } = request
-  if (purpose === 'repair' && !hasRepairRoom(fetches, source)) return undefined // comparing finds it again
+  if (purpose === 'repair' && !hasRepairRoom(fetches, source)) return undefined // anti-entropy finds it again
   const none = { asked: new Set<PeerId>(), pending: new Map<PeerId, Transfer>(), tried: [] }
   const never = { notBeforeMs: Number.POSITIVE_INFINITY, deadlineMs: Number.POSITIVE_INFINITY }
   const flags = { read: false, repair: false, resting: false, attempts: 0 }
@@ -149,13 +149,13 @@ export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefi
   return source === undefined || (loads.get(source)?.told ?? 0) < LIMITS.repairQueuePerSource
 }
 
-/** The block is here, so nobody needs to fetch it any more. */
+/** Removes the want for a block that is now stored. */
 export function unwant(fetches: Fetches, key: BlockKey): FetchAction[] {
   const known = fetches.wants.byKey.get(key)
   return known === undefined ? [] : forget(fetches, known, true)
 }
 
-/** No caller waits for the block any more. A repair of it goes on. */
+/** Cancels the read of a block. A repair of it continues. */
 export function unread(fetches: Fetches, key: BlockKey, nowMs: number): FetchAction[] {
   const known = fetches.wants.byKey.get(key)
   if (known === undefined || !known.read) return []
@@ -196,7 +196,7 @@ export function onFetched(
   return []
 }
 
-/** A block has arrived. If only a read had asked for it, its bytes went to the reader and not to the disk. */
+/** Handles a delivered block. A read transfer hands the bytes to the reader without storing them. */
 function arrived(fetches: Fetches, known: Want, transfer: Transfer, nowMs: number): FetchAction[] {
   if (transfer.purpose === 'repair') count(fetches.repaired, known.size, nowMs)
   if (transfer.purpose === 'repair' || !known.repair) {
@@ -206,7 +206,7 @@ function arrived(fetches: Fetches, known: Want, transfer: Transfer, nowMs: numbe
     return actions
   }
   if (known.read) return endRead(fetches, known, true, nowMs)
-  queueWant(fetches.wants, known, nowMs) // a second answer to the same read, which is over already
+  queueWant(fetches.wants, known, nowMs) // a duplicate reply to a finished read
   return []
 }
 
@@ -231,7 +231,7 @@ function abortTransfer(fetches: Fetches, transfer: Transfer, why: Omit<Tried, 'p
   fetches.wakeMs = nowMs
 }
 
-/** Starts fetches, asks others in place of silent members, and gives up what took too long. */
+/** Starts fetches, hedges silent transfers and cancels those that timed out. */
 export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): FetchAction[] {
   const actions: FetchAction[] = []
   updateThrottle(fetches.ration, fetches.repairing > 0, nowMs)
@@ -268,7 +268,7 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
   return actions
 }
 
-/** A member is late, so another is asked for the same blocks, too. The first to send a block wins. */
+/** Requests a late transfer's blocks from another member too. The first delivery wins. */
 function bypassLate(fetches: Fetches, transfer: Transfer, nowMs: number): void {
   leaveWindow(fetches, transfer)
   raiseLatency(fetches.loads, transfer.from, nowMs - (transfer.heardMs ?? transfer.startedMs))
@@ -296,15 +296,15 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: Pass): void {
       }
       if (fetches.repairing === 0) ration.copies = copies
       assign(fetches, holders, known, pass)
-      // All members that have it are busy. If that is so for many blocks, wait for the next answer.
+      // All its sources are busy. After too many such blocks, wait for the next reply.
       if (known.rank !== undefined && ++passed === LIMITS.repairsPassed) return
     }
   }
 }
 
 /**
- * The number of known copies: 1, or 2 for more than that. If only one member told of the block, that is its
- * last copy if no other holder lives, or if there was time to compare with the others.
+ * The number of known replicas. A block reported by one member counts as a last replica if no other holder is
+ * alive, or if anti-entropy has had time to find others; otherwise it counts as 2.
  */
 function copiesOf({ config, self }: Fetches, holders: Holders, known: Want, nowMs: number): number {
   const { sources, sinceMs, key, replicas } = known
@@ -342,7 +342,7 @@ export function fetchDeadline(fetches: Fetches): number {
   return next
 }
 
-/** A member died. Others are asked for what it was to send. */
+/** Cancels a dead member's transfers and requeues their blocks. */
 export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): FetchAction[] {
   const actions: FetchAction[] = []
   for (const transfer of [...fetches.transfers.values()]) {
@@ -358,7 +358,7 @@ export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): Fetc
   return actions
 }
 
-/** A block of a transfer was answered, or never will be. Returns the want that waited for it, if any. */
+/** Releases an answered or abandoned block of a transfer. Returns the want that waited for it, if any. */
 function release(fetches: Fetches, transfer: Transfer, key: BlockKey, nowMs: number): Want | undefined {
   releaseWindow(fetches, transfer, key)
   fetches.wakeMs = nowMs // window space is free
@@ -368,7 +368,7 @@ function release(fetches: Fetches, transfer: Transfer, key: BlockKey, nowMs: num
   return known
 }
 
-/** Drops a want, and transfers that nobody else needs, such as the slower of two. */
+/** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
 function forget(fetches: Fetches, known: Want, found: boolean): FetchAction[] {
   const { key, pending, toldBy, read, tried } = known
   dropWant(fetches.wants, known)
@@ -392,7 +392,7 @@ function isNeeded({ wants }: Fetches, transfer: Transfer): boolean {
   return false
 }
 
-/** Ends a read. If the block belongs on this disk, too, its repair goes on; after a failure, later. */
+/** Ends a read. A repair of the same block continues, after a backoff if the read failed. */
 function endRead(fetches: Fetches, known: Want, found: boolean, nowMs: number): FetchAction[] {
   if (!known.repair) return forget(fetches, known, found)
   const { key, tried } = known
@@ -433,7 +433,7 @@ function assign(fetches: Fetches, holders: Holders, known: Want, pass: Pass): vo
       if (pending.size === 0) exhausted(fetches, known, pass)
       else unready(fetches.wants, known) // wait for a member that is late
     }
-    return // all that may have it are busy, so wait for the next answer
+    return // all candidates are busy, so wait for the next reply
   }
   if (read) countAsked(fetches, known)
   asked.add(from)
@@ -463,7 +463,7 @@ function allSilent({ pending }: Want): boolean {
   return true
 }
 
-/** All members were asked. A read ends. A repair waits and begins again, a limited number of times. */
+/** Handles running out of candidates: a read fails, and a repair retries with backoff up to a limit. */
 function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: Pass): void {
   if (known.read) actions.push(...endRead(fetches, known, false, nowMs))
   else if (known.attempts >= LIMITS.repairAttempts) actions.push(...forget(fetches, known, false))

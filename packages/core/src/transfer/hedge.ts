@@ -5,35 +5,34 @@
  */
 
 export interface Hedge {
-  /** 19 of 20 first answers come within this, ms, as far as was seen. Undefined before the first. */
+  /** Estimated p95 of the time to the first reply, ms. Undefined before the first sample. */
   p95Ms: number | undefined
-  /** How many more blocks a second member may be asked for, in twentieths. */
+  /** The remaining hedge budget, in twentieths of a block. */
   allowance: number
 }
 
-/** One block in so many may be asked for twice. */
+/** At most one block in this many is hedged. */
 const ONE_IN = 20
-/** How many at once, after a time without any. An estimate. */
+/** Maximum accumulated budget, which limits a burst of hedges. An estimate. */
 const ALLOWANCE_MAX = 16 * ONE_IN
-/**
- * The first estimate, as a multiple of the first answer's time; and how far each answer moves it. Estimates.
- */
+/** The initial estimate as a multiple of the first sample, and the step size per sample. Estimates. */
 const FIRST_FACTOR = 3
 const STEP = 0.05
-/** Shorter times only measure how this machine schedules its work. */
+/** Minimum hedge delay, ms. Shorter times only measure local scheduling. */
 const LEAST_MS = 10
 
 export function createHedge(): Hedge {
   return { p95Ms: undefined, allowance: ONE_IN }
 }
 
-/** A first member was asked for this many blocks. */
+/** Records a primary request for `blocks` blocks, which earns budget. */
 export function askedOnce(hedge: Hedge, blocks: number): void {
   hedge.allowance = Math.min(ALLOWANCE_MAX, hedge.allowance + blocks)
 }
 
 /**
- * A first answer took this long. A longer time raises the estimate by 19 steps, a shorter lowers it by one.
+ * Records a time to first reply. A sample above the estimate raises it by 19 steps; one below lowers it by
+ * one.
  */
 export function answeredAfter(hedge: Hedge, tookMs: number): void {
   if (hedge.p95Ms === undefined) hedge.p95Ms = FIRST_FACTOR * tookMs
@@ -41,13 +40,13 @@ export function answeredAfter(hedge: Hedge, tookMs: number): void {
   else hedge.p95Ms -= (STEP / ONE_IN) * hedge.p95Ms
 }
 
-/** How long to wait before a second member is asked for this many blocks. Undefined if none may be. */
+/** The delay before hedging a request for `blocks` blocks. Undefined without an estimate or enough budget. */
 export function hedgeAfter(hedge: Hedge, blocks: number): number | undefined {
   if (hedge.p95Ms === undefined || hedge.allowance < blocks * ONE_IN) return undefined
   return Math.max(LEAST_MS, hedge.p95Ms)
 }
 
-/** A second member was asked for this many blocks. */
+/** Records a hedged request for `blocks` blocks, which spends budget. */
 export function askedTwice(hedge: Hedge, blocks: number): void {
   hedge.allowance -= blocks * ONE_IN
 }

@@ -6,17 +6,17 @@ import type { PeerId } from '../base/block.ts'
 import { createWindow, type Window } from './read-window.ts'
 
 interface Load {
-  /** Blocks that it was asked for and has not sent. */
+  /** Outstanding blocks. */
   pending: number
   /** Of these, the blocks that only a read waits for. */
   reading: number
-  /** How many blocks reads may ask it for at a time. */
+  /** The limit on outstanding blocks for reads. */
   readonly window: Window
-  /** When it last answered. If it had nothing to answer before, when it was asked. */
+  /** The time of its last reply, or of the request that ended its idle period. */
   heardMs: number
   /** Smoothed time from a request to its first block, ms (RFC 6298's 1/8). Undefined before the first. */
   latencyMs: number | undefined
-  /** Missing blocks that it told us of and that are still wanted. Each member has a limit. */
+  /** Queued repairs that it reported, counted against its share of the repair queue. */
   told: number
 }
 
@@ -32,29 +32,29 @@ export function loadOf(loads: Loads, peer: PeerId): Load {
   return load
 }
 
-/** The first block of a transfer took this long. */
+/** Records the time to the first block of a transfer. */
 export function recordLatency(loads: Loads, peer: PeerId, tookMs: number): void {
   const load = loadOf(loads, peer)
   load.latencyMs = load.latencyMs === undefined ? tookMs : load.latencyMs + (tookMs - load.latencyMs) / 8
 }
 
-/** The member has taken at least this long, and not answered yet. */
+/** Raises a member's latency estimate to the time already spent waiting for it. */
 export function raiseLatency(loads: Loads, peer: PeerId, atLeastMs: number): void {
   const load = loadOf(loads, peer)
   load.latencyMs = Math.max(load.latencyMs ?? 0, atLeastMs)
 }
 
-/** A member with this many blocks under way counts as twice as far away. A guess: a quarter of the window. */
+/** Outstanding blocks that double a member's score. An estimate: a quarter of the window. */
 const FAR_PENDING = 16
 
-/** The nearest member has the lowest value. Members that were never asked come first, so all are tried. */
+/** A member's selection score; lower is better. Unmeasured members come first, so that all are tried. */
 export function latencyScore(loads: Loads, peer: PeerId): number {
   const load = loads.get(peer)
   if (load?.latencyMs === undefined) return load?.pending ?? 0
   return load.latencyMs * (1 + load.pending / FAR_PENDING)
 }
 
-/** The member is gone, and will send nothing more. */
+/** Discards the statistics of a member that died or left. */
 export function forgetLoad(loads: Loads, peer: PeerId): void {
   loads.delete(peer)
 }

@@ -4,19 +4,19 @@
  * another member could send.
  */
 
-/** The number to begin with, while nothing is known of the member's speed. An estimate. */
+/** The initial window, in blocks. An estimate. */
 const WINDOW_FIRST = 16
 /** Enough for two requests of two blocks each, whatever the delay. */
 const WINDOW_LEAST = 4
-/** If blocks wait longer than this for each other, ms, fewer are asked for: 3 MiB at 20 MB/s. An estimate. */
+/** Queueing delay above which the window shrinks, ms: 3 MiB at 20 MB/s. An estimate. */
 const QUEUE_MS = 150
-/** After this long without a block, ms, what was learned of a member's speed is forgotten. */
+/** Idle time after which the measurements are reset, ms. */
 const FORGET_MS = 10_000
 
 export interface Window {
-  /** How many blocks may be under way. */
+  /** The limit on blocks in flight. */
   blocks: number
-  /** How long the fastest block took, ms. Undefined before the first. */
+  /** The minimum observed latency, ms. Undefined before the first block. */
   quickestMs: number | undefined
   atMs: number
 }
@@ -25,7 +25,7 @@ export function createWindow(): Window {
   return { blocks: WINDOW_FIRST, quickestMs: undefined, atMs: 0 }
 }
 
-/** A block came this long after it was asked for. So many were under way. */
+/** Adapts the window to a block's latency and the number of blocks that were in flight. */
 export function adaptWindow(
   window: Window,
   { tookMs, underWay }: { tookMs: number; underWay: number },

@@ -8,15 +8,15 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 
 /** The node counts as busy for this long after a client request, ms: its next reads may go elsewhere. */
 const BUSY_MS = 3_000
-/** The longest rest, ms. On a slow link a block takes a minute, and a rest of two would help nobody. */
+/** Maximum pause, ms. On a slow link a block takes a minute, and a two-minute pause would help nobody. */
 const REST_MS_MAX = 1_000
 
 export interface RepairThrottle {
-  /** Until when people count as served. -Infinity if none ever was. */
+  /** Until when the node counts as serving clients. -Infinity before the first request. */
   busyUntilMs: number
-  /** When the present piece was begun. */
+  /** When the current batch began. */
   sinceMs: number | undefined
-  /** The least number of known copies of the blocks that it brings. */
+  /** The lowest known replica count among the batch's blocks. */
   copies: number
   restUntilMs: number
 }
@@ -32,7 +32,7 @@ export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean 
 
 /** Records a client read or write. */
 export function noteServed(ration: RepairThrottle, nowMs: number): void {
-  // what was begun at full speed is no piece, so no rest follows
+  // time spent unthrottled does not count towards the pause
   if (!isBusy(ration, nowMs) && ration.sinceMs !== undefined) ration.sinceMs = nowMs
   ration.busyUntilMs = nowMs + BUSY_MS
 }
@@ -46,7 +46,7 @@ export function updateThrottle(ration: RepairThrottle, underWay: boolean, nowMs:
   if (ration.sinceMs === undefined) return
   const tookMs = nowMs - ration.sinceMs
   ration.sinceMs = undefined
-  // a third of the time with two copies left, a quarter with three
+  // repair gets a third of the time with two replicas left, a quarter with three
   if (isBusy(ration, nowMs)) ration.restUntilMs = nowMs + Math.min(tookMs * ration.copies, REST_MS_MAX)
 }
 

@@ -17,11 +17,11 @@ interface Asker {
 }
 
 export interface Selected {
-  /** Undefined if all members that may have it are busy, and if none is left. */
+  /** Undefined if all candidates are busy or none is left. */
   from: PeerId | undefined
-  /** Until then a holder can be expected to answer. Undefined if there is none. */
+  /** Until when a reply from a holder can be expected. Undefined if none can. */
   busyUntilMs: number | undefined
-  /** Whether all members that may have it were asked. */
+  /** Whether all candidates have been asked. */
   isNobodyLeft: boolean
 }
 
@@ -39,7 +39,7 @@ export function selectReplica(asker: Asker, holders: Holders, known: Want, nowMs
   return { from, busyUntilMs, isNobodyLeft: first.length + past.length === 0 }
 }
 
-/** Members that said that they have the block, and its other holders. */
+/** The candidates not yet asked: members that reported the block, and its other holders. */
 function candidatesFor(
   { self }: Asker,
   holders: Holders,
@@ -73,7 +73,7 @@ function nearestFree(asker: Asker, known: Want, peers: readonly PeerId[]): PeerI
   return nearest
 }
 
-/** Until when a member that can't be asked for more counts as working on what it was asked for. */
+/** Until when a member counts as still working on its outstanding requests. */
 function answersUntilMs({ loads, config }: Asker, peer: PeerId): number {
   return (loads.get(peer)?.heardMs ?? 0) + config.hedgeAfterMs
 }

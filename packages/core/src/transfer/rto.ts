@@ -14,9 +14,7 @@ export function createRtoEstimator(): RtoEstimator {
   return { meanMs: undefined, devMs: 0 }
 }
 
-/**
- * A block came this long after the one before it in its transfer, or after the request if it is the first.
- */
+/** Records the time since the transfer's previous block, or since the request for its first block. */
 export function recordGap(pace: RtoEstimator, tookMs: number): void {
   if (pace.meanMs === undefined) {
     pace.meanMs = tookMs
@@ -27,7 +25,7 @@ export function recordGap(pace: RtoEstimator, tookMs: number): void {
   pace.meanMs += (tookMs - pace.meanMs) / 8
 }
 
-/** Before the first block came, the wait is this many times the least one. An estimate. */
+/** The timeout before the first sample, as a multiple of the minimum. An estimate. */
 const UNKNOWN_FACTOR = 3
 
 /** How long to wait for the next block, between `leastMs` and `mostMs`. */

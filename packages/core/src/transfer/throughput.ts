@@ -1,12 +1,12 @@
 /** Throughput meter over fixed windows. */
 
-/** How long a rate is measured, ms. Long enough for a batch of large blocks on a slow link. An estimate. */
+/** The measurement window, ms. Long enough for a batch of large blocks on a slow link. An estimate. */
 export const WINDOW_MS = 5_000
 
-/** After less than this, ms, a new window says nothing yet. */
+/** Minimum age of a partial window before its rate is used, ms. */
 const WINDOW_MIN_MS = 2_500
 
-/** Counts what comes in, window by window. */
+/** A byte counter for the current window. */
 export interface Meter {
   sinceMs: number
   bytes: number
@@ -24,12 +24,12 @@ export function count(meter: Meter, bytes: number, nowMs: number): void {
   meter.bytes += bytes
 }
 
-/** Nothing more is to come for now. Single blocks would not show how fast many come. */
+/** Resets the meter when the backlog is empty, because isolated blocks would understate the throughput. */
 export function restartMeter(meter: Meter): void {
   Object.assign(meter, createMeter())
 }
 
-/** Bytes a second now. 0 if nothing has come for a while. */
+/** The current rate in bytes per second; 0 after an idle period. */
 export function rateOf(meter: Meter, nowMs: number): number {
   roll(meter, nowMs)
   const passedMs = nowMs - meter.sinceMs
@@ -40,7 +40,7 @@ export function rateOf(meter: Meter, nowMs: number): number {
 export function roll(meter: Meter, nowMs: number): void {
   const passedMs = nowMs - meter.sinceMs
   if (passedMs < WINDOW_MS) return
-  // nothing came for a second window, so the rate is unknown
+  // after two windows without a rollover, the rate is unknown
   meter.rate = passedMs < 2 * WINDOW_MS ? (1_000 * meter.bytes) / passedMs : 0
   meter.sinceMs = meter.rate === 0 ? Number.NEGATIVE_INFINITY : nowMs
   meter.bytes = 0

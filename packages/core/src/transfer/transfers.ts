@@ -11,24 +11,24 @@ export type FetchPurpose = 'read' | 'repair'
 export interface Transfer {
   id: number
   from: PeerId
-  /** Blocks that were not answered yet, with the bytes that each takes of the window. */
+  /** Outstanding blocks, with the window space that each occupies, bytes. */
   keys: Map<BlockKey, number>
   purpose: FetchPurpose
   startedMs: number
-  /** When it was last answered. Undefined before the first answer. */
+  /** The time of its last reply. Undefined before the first. */
   heardMs: number | undefined
-  /** It was silent for so long that another member was asked for its reads, too. */
+  /** It was silent for so long that its reads were also sent to another member. */
   silent: boolean
-  /** It was only late then, which made that a hedge. */
+  /** That happened before the timeout, so it counts as a hedge. */
   hedged: boolean
-  /** It was late with blocks for repair, and no longer occupies the window. */
+  /** It is a late repair, and no longer occupies the window. */
   late: boolean
 }
 
 export interface Transfers {
   readonly transfers: Map<number, Transfer>
   readonly loads: Loads
-  /** Blocks for repair that are under way, and their bytes. */
+  /** Repair blocks and bytes in flight. */
   repairing: number
   repairingBytes: number
   nextTransfer: number
@@ -89,7 +89,7 @@ export function leaveWindow(state: Transfers, transfer: Transfer): void {
   for (const bytes of transfer.keys.values()) state.repairingBytes -= bytes
 }
 
-/** Nobody waits for any block of it. */
+/** Drops a transfer that no want needs, releasing its window space. */
 export function dropTransfer(state: Transfers, transfer: Transfer): void {
   const load = loadOf(state.loads, transfer.from)
   load.pending -= transfer.keys.size

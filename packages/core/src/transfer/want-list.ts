@@ -7,10 +7,10 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import { createQueue, dequeue, enqueue, nextMs, type Queue } from '../base/timer-queue.ts'
 import type { Transfer } from './transfers.ts'
 
-/** What came of asking one member for a block. `corrupt`: it sent other bytes. */
+/** The result of requesting a block from one member. `corrupt`: the bytes failed verification. */
 export type FetchOutcome = 'held' | 'absent' | 'corrupt' | 'failed'
 
-/** A member that was asked for a block, and what went wrong. */
+/** A failed attempt to fetch a block from a member. */
 export interface Tried {
   peer: PeerId
   outcome: FetchOutcome | 'silent'
@@ -26,37 +26,37 @@ export interface Want {
    * handed to the reader.
    */
   repair: boolean
-  /** N, which says who its holders are. For a read, that of the network. */
+  /** The replication factor, which determines its holders. For a read, the network's default. */
   replicas: number
-  /** Bytes, as the member said that told of it. It takes as much of the window. */
+  /** Its reported size, bytes, which is charged to the window. */
   size: number
-  /** Members that said that they have it. So many copies are known. */
+  /** Members that reported it: its known replicas. */
   sources: Set<PeerId>
   /** When it was first wanted. */
   readonly sinceMs: number
-  /** The first member that told of it. It counts towards that member's limit. */
+  /** The first member that reported it, whose share of the repair queue it uses. */
   toldBy: PeerId | undefined
   asked: Set<PeerId>
   pending: Map<PeerId, Transfer>
   tried: Tried[]
-  /** Not to be fetched before this: it may be on its way, or its last holder may come back. */
+  /** Earliest fetch time: the block may still be in flight, or its last holder may return. */
   notBeforeMs: number
-  /** All members were asked in vain. They are asked again after the wait. */
+  /** In backoff after all candidates failed. */
   resting: boolean
   deadlineMs: number
   attempts: number
-  /** The number of known copies when it became ready. Undefined while it is not. */
+  /** Its known replica count when it became ready. Undefined while it is not ready. */
   rank: number | undefined
-  /** When it is looked at again. The heap has the same time. */
+  /** The time of its valid entry in the timer queue. */
   dueMs: number | undefined
 }
 
 export interface Wants {
   readonly byKey: Map<BlockKey, Want>
   readonly reads: Set<Want>
-  /** Repairs that can start, by the number of known copies. Equal ones are in the order of becoming ready. */
+  /** Ready repairs by known replica count, first in first out within each count. */
   readonly ready: Set<Want>[]
-  /** Repairs by time. An entry counts only if the want still has that time. */
+  /** Delayed repairs. An entry is valid only if its time equals the want's `dueMs`. */
   readonly later: Queue<{ atMs: number; known: Want }>
 }
 
@@ -64,7 +64,7 @@ export function createWants(): Wants {
   return { byKey: new Map(), reads: new Set(), ready: [], later: createQueue() }
 }
 
-/** Sorts a want in again, after any change of what it waits for. */
+/** Re-indexes a want after any change of its state. */
 export function queueWant(wants: Wants, known: Want, nowMs: number): void {
   unready(wants, known)
   if (known.read) wants.reads.add(known)
@@ -73,8 +73,8 @@ export function queueWant(wants: Wants, known: Want, nowMs: number): void {
   if (known.notBeforeMs > nowMs) {
     if (known.dueMs === known.notBeforeMs) return
     known.dueMs = known.notBeforeMs
-    // In random order among those of one time. Members that lack the same blocks should not ask for them in
-    // the same order.
+    // A constant tie-breaker leaves equal times in arbitrary order, so that members that lack the same blocks
+    // do not request them in the same order.
     enqueue(wants.later, known.dueMs, { atMs: known.dueMs, known }, 0)
     return
   }
@@ -88,13 +88,13 @@ export function queueWant(wants: Wants, known: Want, nowMs: number): void {
   wants.ready[rank]?.add(known)
 }
 
-/** Whether a member was asked for it and is not late. */
+/** Whether the block is in a transfer that is not late. */
 export function isUnderWay({ pending }: Want): boolean {
   for (const { late } of pending.values()) if (!late) return true
   return false
 }
 
-/** The block was asked for or dropped. */
+/** Removes a want from the ready index. */
 export function unready(wants: Wants, known: Want): void {
   if (known.rank === undefined) return
   wants.ready[known.rank]?.delete(known)
@@ -107,7 +107,7 @@ export function dropWant(wants: Wants, known: Want): void {
   wants.byKey.delete(known.key)
 }
 
-/** Makes those repairs ready that have waited long enough. */
+/** Moves due repairs from the timer queue to the ready index. */
 export function wakeWants(wants: Wants, nowMs: number): void {
   while (nextMs(wants.later) <= nowMs) {
     const { known, atMs } = dequeue(wants.later) as { known: Want; atMs: number }
@@ -117,7 +117,7 @@ export function wakeWants(wants: Wants, nowMs: number): void {
   }
 }
 
-/** When the first is to be made ready. */
+/** When the next delayed repair is due. */
 export function wantsDeadline({ later }: Wants): number {
   return nextMs(later)
 }

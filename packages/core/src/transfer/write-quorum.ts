@@ -11,19 +11,19 @@ export type Ack = 'all' | 'quorum' | 'one'
 /** Prefix of a failure reason that means no free space. */
 export const FULL_MARK = 'full: '
 
-/** What came of asking a member. One that broke off is asked again if no other is left. */
+/** The state of a write to one member. A `broken` transfer is retried if no other member is left. */
 export type Asked = 'pending' | 'held' | 'broken' | 'failed'
 
 export interface BlockWrite {
   key: BlockKey
   wanted: number
-  /** One map for each block, not a set for each state: thousands of small blocks are under way at once. */
+  /** One map per block rather than a set per state: thousands of small blocks are in flight at once. */
   asked: Map<PeerId, Asked>
   failures: string[]
   absent: boolean
-  /** Whether the bytes are sent, too. Then no member can say that it lacks them. */
+  /** Whether the bytes are sent with the claim. If so, `absent` is not a valid reply. */
   bytes: boolean
-  /** The members that can be asked, as they were when the holders had this version. */
+  /** Cached write targets, and the placement version that they are for. */
   takers: readonly PeerId[]
   takersVersion: number
 }
@@ -31,15 +31,15 @@ export interface BlockWrite {
 /** The properties of a put that determine its targets. */
 export interface Purpose {
   ack: Ack
-  /** Whether the claims end. */
+  /** Whether the put writes tombstones. */
   ends: boolean
   /** Full holders store the blocks in their reserved space. */
   reserve?: boolean
-  /** How often broken transfers were tried again. */
+  /** The number of retries of broken transfers so far. */
   resends: number
 }
 
-/** The members that can be asked, in the slot's order. It is looked at whenever one has answered. */
+/** A block's write targets in preference order. Cached, because every reply needs them. */
 export function writeTargets(
   holders: Holders,
   { ends, reserve }: Purpose,
@@ -52,7 +52,7 @@ export function writeTargets(
   return block.takers
 }
 
-/** How many receipts `ack` asks for, but no more than there are members that could give one. */
+/** The receipts that `ack` requires, capped at the number of write targets. */
 export function neededFor(holders: Holders, put: Purpose, block: BlockWrite): number {
   const { wanted } = block
   const asked = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
@@ -60,14 +60,14 @@ export function neededFor(holders: Holders, put: Purpose, block: BlockWrite): nu
   return Math.max(1, Math.min(asked, living))
 }
 
-/** `done`: there are enough receipts, or nobody could give another. `resend`: only a second try can help. */
+/** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */
 export function verdict(holders: Holders, put: Purpose, block: BlockWrite): 'done' | 'wait' | 'resend' {
   const { wanted, absent, asked } = block
   const receipts = countOf(block, 'held')
   if (receipts >= wanted) return 'done'
-  // A stranger that has just joined still learns who has a seat.
+  // A member that has just joined a public network is still learning the seats.
   if (holders.placement.size === 0 && holders.seating !== undefined) return 'wait'
-  if (absent && !put.ends) return 'done' // the bytes must be sent, whatever others answer
+  if (absent && !put.ends) return 'done' // the bytes must be sent, whatever the others reply
   const isPending = countOf(block, 'pending') > 0
   if (isPending && put.ack === 'all') return 'wait'
   if (receipts >= neededFor(holders, put, block)) return 'done'
@@ -76,7 +76,7 @@ export function verdict(holders: Holders, put: Purpose, block: BlockWrite): 'don
   return writeTargets(holders, put, block).some((peer) => asked.get(peer) === 'broken') ? 'resend' : 'done'
 }
 
-/** `PEER: disk full`; a reason that names the peer itself is not led by it once more. */
+/** Formats `PEER: disk full`, unless the reason already starts with the peer. */
 export function failureOf(peer: PeerId, reason: string): string {
   return reason.startsWith(peer) ? reason : `${peer}: ${reason}`
 }

@@ -15,25 +15,25 @@ const SLOW_MOST_MS = 10_000
 /** Decay of a member's peak response time per reply: a half-life of about seven replies. */
 const SLOW_KEPT = 0.9
 
-/** A silent member is not asked again for this long, ms. By then one that has stopped is known to be dead. */
+/** How long a silent member is bypassed, ms. By then a stopped member has been declared dead. */
 const SILENT_MS = 5_000
 
 export interface WriteTimeouts {
   readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs'>
-  /** When each member last answered anything. One that has much to answer is not silent. */
+  /** Each member's last reply to any transfer. A member working through a backlog is not silent. */
   readonly heardMs: Map<PeerId, number>
-  /** When any other member last answered. */
+  /** The last reply from any remote member. */
   lastHeardMs: number
-  /** How long members take to answer now. */
+  /** Estimator of the current response time. */
   readonly pace: RtoEstimator
   /** Each member's recent peak response time, ms, and the median of these. */
   readonly slowMs: Map<PeerId, number>
   usualMs: number
-  /** Members that others stand in for, since when. They are asked last until they answer. */
+  /** Bypassed members, and since when. They are asked last until they reply. */
   readonly passed: Map<PeerId, number>
 }
 
-/** What a member was sent, and when. */
+/** The recipient and start time of a transfer. */
 export interface Awaited {
   to: PeerId
   startedMs: number
@@ -44,7 +44,9 @@ export function createWriteTimeouts(config: WriteTimeouts['config']): WriteTimeo
   return { config, ...maps, lastHeardMs: 0, usualMs: 0, pace: createRtoEstimator() }
 }
 
-/** A member has answered. `isSelf`: our own disk does not show how long others take over a slow link. */
+/**
+ * Records a reply. Replies of the local store (`isSelf`) say nothing about the network and are not sampled.
+ */
 export function noteReply(silence: WriteTimeouts, awaited: Awaited, isSelf: boolean, nowMs: number): void {
   const { to } = awaited
   if (!isSelf) {
@@ -57,12 +59,12 @@ export function noteReply(silence: WriteTimeouts, awaited: Awaited, isSelf: bool
   silence.passed.delete(to)
 }
 
-/** Others stand in for a member from now on. */
+/** Marks a member as bypassed, so that others stand in for it. */
 export function markBypassed({ passed }: WriteTimeouts, peer: PeerId, nowMs: number): void {
   passed.set(peer, nowMs)
 }
 
-/** Whether others stood in for a member a moment ago, and it has not answered since. */
+/** Whether a member was recently bypassed and has not replied since. */
 export function isBypassed({ passed }: WriteTimeouts, peer: PeerId, nowMs: number): boolean {
   return nowMs < (passed.get(peer) ?? Number.NEGATIVE_INFINITY) + SILENT_MS
 }
@@ -72,8 +74,8 @@ export function forgetWriteTimeouts({ heardMs, slowMs, passed }: WriteTimeouts, 
 }
 
 /**
- * When a member that has not answered counts as silent. If none of several answers, the fault may be with
- * this node, or with a disk that all share. `isLast`: only this one is awaited.
+ * When an unresponsive member counts as silent. If several are unresponsive, the wait is longer, because the
+ * fault may be local or in a shared disk. `isLast`: it is the only member still awaited.
  */
 export function silentAtMs(silence: WriteTimeouts, awaited: Awaited, isLast: boolean): number {
   const { standInLeastMs, standInAfterMs } = silence.config

@@ -28,13 +28,13 @@ import {
   type WriteTimeouts
 } from './write-timeouts.ts'
 
-/** What a member answered about one block that it was sent. */
+/** A member's reply for one block. */
 export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
 
 export type WriteAction =
-  /** Send these blocks, or only their claims if the put has no bytes for them. Answer with `answered`. */
+  /** Send these blocks, or only their claims if the put has no bytes for them. Reply with `answered`. */
   | { type: 'send-blocks'; transfer: number; put: number; to: PeerId; keys: BlockKey[] }
-  /** The caller can be answered. Transfers may still go on. After `put-over` the bytes can be forgotten. */
+  /** The put's result is final, though transfers may continue. Its bytes can be released after `put-over`. */
   | { type: 'put-settled'; put: number; blocks: SettledBlock[] }
   | { type: 'put-over'; put: number; late: number[] }
 
@@ -43,9 +43,9 @@ export interface SettledBlock {
   receipts: PeerId[]
   wanted: number
   needed: number
-  /** A member was asked to claim a block, and does not have it. */
+  /** A member was sent only the claim and does not have the block. */
   absent: boolean
-  /** Why it has too few receipts. Undefined if it has all. */
+  /** The reason for missing receipts. Undefined if none is missing. */
   reason: string | undefined
 }
 
@@ -58,21 +58,21 @@ interface Put extends Purpose {
   graceUntilMs: number
   id: number
   blocks: Map<BlockKey, BlockWrite>
-  /** Blocks that have fewer receipts than `ack` asks for. */
+  /** Blocks that have fewer receipts than `ack` requires. */
   open: Set<BlockKey>
   transfers: Set<number>
   settled: boolean
   deadlineMs: number
-  /** When broken transfers are tried again. */
+  /** When broken transfers are retried. */
   resendAtMs: number
-  /** Which version of the holders its blocks were last checked with. */
+  /** The placement version at which its blocks were last checked. */
   viewVersion: number
 }
 
 interface Transfer extends Awaited {
   put: number
   keys: Set<BlockKey>
-  /** Another member was asked to stand in for what is left of it. */
+  /** A stand-in was asked for its remaining blocks. */
   stoodIn: boolean
 }
 
@@ -137,7 +137,7 @@ export function startPut(
   return advance(writes, holders, put, [...blocks.values()], nowMs)
 }
 
-/** A member has answered for some blocks of a transfer. */
+/** Handles a member's replies for some blocks of a transfer. */
 export function onAnswered(
   writes: Writes,
   holders: Holders,
@@ -162,7 +162,7 @@ export function onAnswered(
   return advance(writes, holders, put, touched, nowMs)
 }
 
-/** A transfer ended. Other members are asked for what it did not answer. */
+/** Handles the end of a transfer: sends its unanswered blocks to other members. */
 export function onSendEnded(
   writes: Writes,
   holders: Holders,
@@ -181,7 +181,7 @@ export function onSendEnded(
   return advance(writes, holders, put, left, nowMs)
 }
 
-/** A member died. Others are asked at once for what it was sent. */
+/** Redirects a dead member's transfers to other members at once. */
 export function writesForget(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
   forgetWriteTimeouts(writes.silence, peer)
@@ -189,7 +189,7 @@ export function writesForget(writes: Writes, holders: Holders, peer: PeerId, now
   return dead.flatMap((transfer) => onSendEnded(writes, holders, { transfer, reason: 'died' }, nowMs))
 }
 
-/** Nobody waits for the put any more. No other member is asked, and its bytes can be forgotten. */
+/** Cancels a put. No further member is asked, and its bytes can be released. */
 export function cancelPut(writes: Writes, id: number): WriteAction[] {
   const put = writes.puts.get(id)
   if (put === undefined) return []
@@ -199,11 +199,11 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
   return [{ type: 'put-over', put: id, late }]
 }
 
-/** Asks others in place of silent members, tries again, and ends what took too long. */
+/** Starts stand-ins for silent members, retries broken transfers and expires puts. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
   const wasLast = oneIsAwaited(writes)
   const actions = standIn(writes, holders, wasLast, nowMs)
-  // Once others are stood in for, the one that is left may be silent by the rule for a last one.
+  // After that, a single remaining member may be silent under the shorter timeout for the last one.
   if (!wasLast && oneIsAwaited(writes)) actions.push(...standIn(writes, holders, true, nowMs))
   for (const put of [...writes.puts.values()]) {
     if (nowMs >= put.deadlineMs) actions.push(...expire(writes, holders, put))
@@ -227,7 +227,7 @@ function standIn(writes: Writes, holders: Holders, isLast: boolean, nowMs: numbe
   return actions
 }
 
-/** Members come and go while a put waits. Those that can help now are asked. */
+/** Re-evaluates a waiting put after a placement change or when a retry is due. */
 function lookAgain(writes: Writes, holders: Holders, put: Put, nowMs: number): WriteAction[] {
   const isDue = nowMs >= put.resendAtMs
   if (!isDue && put.viewVersion === holders.version) return []
@@ -278,7 +278,7 @@ export function writesDeadline(writes: Writes): number {
   return next
 }
 
-/** Whether only one member is still to answer. If so, its silence is not the fault of this node. */
+/** Whether at most one remote member is awaited. If so, its silence is not this node's fault. */
 function oneIsAwaited({ self, transfers }: Writes): boolean {
   let awaited: PeerId | undefined
   for (const { to, stoodIn } of transfers.values()) {
@@ -294,7 +294,7 @@ function dropTransfer(writes: Writes, put: Put, id: number): void {
   put.transfers.delete(id)
 }
 
-/** Asks as many more members as the blocks need, and then looks whether the put is done. */
+/** Sends the blocks to as many more members as they need, then settles the put if it is done. */
 function advance(
   writes: Writes,
   holders: Holders,
@@ -346,11 +346,11 @@ function nextTargets(
   if (hopeful >= block.wanted) return targets
   const passed = (peer: PeerId) => isBypassed(writes.silence, peer, nowMs)
   const able = [...writeTargets(holders, put, block)]
-  // Even if no other member can be reached, there is still our own disk. It has no claim that could end.
+  // Fall back to the local store if no other member is reachable. Not for tombstones: it has no claim to end.
   if (!put.ends && !able.includes(writes.self) && mayTake(holders, writes.self)) able.push(writes.self)
   const order = able.filter((peer) => !block.asked.has(peer))
   for (const peer of order) if (!passed(peer) && hopeful++ < block.wanted) targets.push(peer)
-  if (hopeful < block.wanted) targets.push(...order.filter(passed)) // no others are left to ask
+  if (hopeful < block.wanted) targets.push(...order.filter(passed)) // last resort: bypassed members
   return targets
 }
 
@@ -371,7 +371,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
       receipts: [...block.asked.keys()].filter((peer) => block.asked.get(peer) === 'held'),
       wanted: block.wanted,
       needed: neededFor(holders, put, block),
-      // A member that could not be asked may still have the claim that is to end.
+      // An unreachable member may still have the claim that the tombstone is to end.
       absent: block.absent && !(put.ends && countOf(block, 'broken') > 0),
       reason: countOf(block, 'held') >= block.wanted ? undefined : shortfallReason(holders, block)
     }))
