@@ -1,6 +1,7 @@
-/** Bytes as the body of an answer, as fast as the reader takes them. */
+/** Response bodies with backpressure, in memory that is bounded however many clients stall. */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
-import { blockBuffers } from '@cairn/node'
+import { CairnError } from '@cairn/core'
+import { blockBuffers, createSemaphore, type Range } from '@cairn/node'
 import { write } from './streams.ts'
 
 export interface Head {
@@ -31,4 +32,113 @@ export async function sendBytes(
   } finally {
     await bytes.return?.()
   }
+}
+
+const MIB = 1024 * 1024
+/** Blocks of 1 MiB that a download fetches ahead, when memory is plentiful and when it is not. */
+const WIDE_BLOCKS = 16
+const NARROW_BLOCKS = 1
+/** Memory of all downloads of this process: blocks fetched ahead, and blocks that sockets still refer to. */
+const READ_AHEAD_BYTES = 96 * MIB
+const readAheadMemory = createSemaphore(READ_AHEAD_BYTES)
+const socketMemory = createSemaphore(32 * MIB)
+/** The most that a stalled client holds once `socketMemory` is used up. */
+const SLICE_BYTES = 64 * 1024
+/** After so many bytes a download lets waiting ones go first, or widens its read-ahead. */
+const TURN_BYTES = 8 * MIB
+/** How long a write may block before the read-ahead is dropped, ms: while others wait, and otherwise. */
+const CONTENDED_MS = 25
+const PAUSED_MS = 1_000
+
+/** Event of a response that bounds its own memory from now on, and so needs no admission slot. */
+export const SELF_LIMITED = Symbol('self-limited')
+
+export interface Download extends Head {
+  signal: AbortSignal
+  /** Not empty. */
+  range: Range
+  /** The size of the whole file. A tiny one needs no read-ahead memory and never waits. */
+  size: number
+  read(range: Range, readAhead: number): AsyncIterable<Uint8Array>
+}
+
+/**
+ * Sends a range of a file. While the client is stalled the source is closed and its memory is released; it is
+ * reopened at the same offset when the client reads again. So stalled clients delay nobody.
+ * @throws what the source throws, TIMEOUT when the client reads too little
+ */
+export async function sendRange(res: ServerResponse, download: Download): Promise<void> {
+  const { range, size, signal } = download
+  res.emit(SELF_LIMITED)
+  for (let start = range.start, wasStalled = false; start <= range.end; ) {
+    const memoryFor = (blocks: number): number =>
+      size <= SLICE_BYTES ? 0 : Math.min(size, range.end - start + MIB, (blocks + 2) * MIB)
+    const isWide: boolean =
+      !wasStalled && readAheadMemory.free - memoryFor(WIDE_BLOCKS) >= READ_AHEAD_BYTES / 4
+    const blocks = isWide ? WIDE_BLOCKS : NARROW_BLOCKS
+    const release = size <= SLICE_BYTES ? undefined : await readAheadMemory.acquire(memoryFor(blocks), signal)
+    const source = download.read({ start, end: range.end }, blocks)
+    const turn: Turn = await sendTurn(res, source, download, isWide).finally(() => release?.())
+    if (turn.sent === 0) throw new CairnError('BAD_DAG', 'the file is shorter than its recorded size')
+    start += turn.sent
+    wasStalled = turn.blocked !== undefined
+    await turn.blocked
+  }
+  res.end()
+}
+
+interface Turn {
+  sent: number
+  /** The write on which the client stalled. */
+  blocked?: Promise<void>
+}
+
+async function sendTurn(
+  res: ServerResponse,
+  source: AsyncIterable<Uint8Array>,
+  { status, headers, signal }: Download,
+  isWide: boolean
+): Promise<Turn> {
+  let sent = 0
+  for await (const piece of source) {
+    if (!res.headersSent) res.writeHead(status, headers)
+    for (let at = 0; at < piece.length; ) {
+      const { bytes, onTaken } = lend(res, piece, at)
+      at += bytes.length
+      sent += bytes.length
+      const blocked = write(res, bytes, { signal, onTaken })
+      if (!res.writableNeedDrain) await blocked
+      else if (await stalls(blocked)) return { sent, blocked }
+    }
+    if (sent >= TURN_BYTES && (!isWide || readAheadMemory.waiting > 0)) break
+  }
+  return { sent }
+}
+
+/** The whole piece without a copy if `socketMemory` allows it, else a copy of its next slice. */
+function lend(res: ServerResponse, piece: Uint8Array, at: number): { bytes: Uint8Array; onTaken(): void } {
+  const release =
+    at === 0 && piece.length > SLICE_BYTES && !res.destroyed && socketMemory.tryAcquire(piece.length)
+  if (!release) return { bytes: Buffer.from(piece.subarray(at, at + SLICE_BYTES)), onTaken() {} }
+  const onClose = (): void => release()
+  res.once('close', onClose)
+  blockBuffers.share(piece)
+  return {
+    bytes: piece,
+    onTaken() {
+      res.off('close', onClose)
+      release()
+      blockBuffers.give(piece)
+    }
+  }
+}
+
+function stalls(writing: Promise<void>): Promise<boolean> {
+  const sinceMs = performance.now()
+  const { promise, resolve, reject } = Promise.withResolvers<boolean>()
+  const timer = setInterval(() => {
+    if (readAheadMemory.waiting > 0 || performance.now() - sinceMs >= PAUSED_MS) resolve(true)
+  }, CONTENDED_MS)
+  writing.then(() => resolve(false), reject)
+  return promise.finally(() => clearInterval(timer))
 }

@@ -12,11 +12,8 @@ const CHECK_MS = 2_000
  * guess.
  */
 const CONNECTIONS_MAX = 2_000
-/**
- * Bytes of an uploaded body that are read ahead. For all uploads that may be under way that is 64 MiB. With
- * 256 KiB a put takes a quarter longer, since the socket is stopped and started again each time.
- */
-const READ_BYTES = 1024 * 1024
+/** Bytes that each connection buffers. `readBody` reads further ahead for a body that is being consumed. */
+const READ_BYTES = 64 * 1024
 /** How long requests under way may take to end before `close` cuts them, ms. */
 const CLOSE_MS = 2_000
 

@@ -152,8 +152,8 @@ export async function* readBody(
   }
 }
 
-/** How many pieces wait here for their reader. Behind them the stream has its own limit. */
-const PIECES_MAX = 4
+/** The most bytes queued for a reader. With less, pausing the socket slows puts down. */
+const QUEUED_BYTES_MAX = 1024 * 1024
 
 /**
  * What comes, piece by piece. The stream's own iterator joins all that waits, so that whoever reads slower
@@ -162,9 +162,13 @@ const PIECES_MAX = 4
 async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
   const pieces: Uint8Array[] = []
   let [isOver, failure] = [false, undefined as Error | null | undefined]
+  let [queued, consumed] = [0, 0]
   let wake = (): void => {}
   const take = (piece: Uint8Array): void => {
-    if (pieces.push(piece) >= PIECES_MAX) req.pause()
+    pieces.push(piece)
+    queued += piece.length
+    // The queue grows with what was consumed, so a request that waits for admission holds little.
+    if (queued >= Math.min(QUEUED_BYTES_MAX, consumed / 4)) req.pause()
     wake()
   }
   const leave = finished(req, { writable: false }, (error) => {
@@ -176,8 +180,11 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
     for (;;) {
       const piece = pieces.shift()
-      if (piece !== undefined) yield piece
-      else if (failure) throw failure
+      if (piece !== undefined) {
+        queued -= piece.length
+        consumed += piece.length
+        yield piece
+      } else if (failure) throw failure
       else if (isOver) return
       else {
         req.resume()

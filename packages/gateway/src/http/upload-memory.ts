@@ -4,7 +4,7 @@
  * has not arrived, and hands on block by block from then on: a slow client, or one that stopped, delays
  * nobody.
  */
-import { createBudget } from './budget.ts'
+import { createSemaphore } from '@cairn/node'
 
 /**
  * Room for what is on its way to a slow client's next block, bytes: the size of a chunk. A larger block takes
@@ -48,7 +48,7 @@ interface Held {
 
 /** @param onWait is called again and again while somebody waits */
 export function createRooms(total: number, nowMs: () => number, onWait: () => void): Rooms {
-  const budget = createBudget(total)
+  const budget = createSemaphore(total)
   const all = new Set<Held>()
   const makeRoom = (): void => {
     for (const held of all) {
@@ -61,13 +61,13 @@ export function createRooms(total: number, nowMs: () => number, onWait: () => vo
   const waited = async (announced: number, signal: AbortSignal) => {
     const looking = setInterval(makeRoom, LOOK_MS)
     try {
-      return await budget.take(announced, signal)
+      return await budget.acquire(announced, signal)
     } finally {
       clearInterval(looking)
     }
   }
   return {
-    used: budget.used,
+    used: () => budget.used,
     async take(announced, signal) {
       const bytes = Math.min(announced, total)
       const give = await waited(bytes, signal)

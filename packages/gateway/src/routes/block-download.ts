@@ -2,10 +2,10 @@
 
 import { type Block, carLength, carOf } from '@cairn/blocks'
 import { NOT_WANTED } from '@cairn/core'
+import type { Semaphore } from '@cairn/node'
 import { blockBuffers, type CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import type { Place } from '../http/admission.ts'
-import type { Budget } from '../http/budget.ts'
 import {
   BLOCKS_BODY_BYTES_MAX,
   type Blocks,
@@ -29,7 +29,7 @@ const LOOKED_UP_BYTES_MIN = 64 * 1024
 export async function answer(
   node: CairnNode,
   { req, res, query }: BulkRequest,
-  { answering, place }: { answering: Budget; place: Place }
+  { answering, place }: { answering: Semaphore; place: Place }
 ): Promise<void> {
   const signal = disconnectSignal(res)
   const asItIs = isVerifiedByReader(query)
@@ -81,7 +81,7 @@ async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Pr
 function ahead(
   node: CairnNode,
   { cids, ref }: Blocks,
-  { answering, signal, asItIs }: { answering: Budget; signal: AbortSignal; asItIs: boolean }
+  { answering, signal, asItIs }: { answering: Semaphore; signal: AbortSignal; asItIs: boolean }
 ): { blocks: AsyncGenerator<Block, void>; stepBack: () => void } {
   let fetching: Promise<Fetched>[] = []
   let taken: Promise<unknown> = Promise.resolve()
@@ -96,7 +96,7 @@ function ahead(
     const gone = asking.signal
     const place = taken.then(() => {
       waiting = 1
-      return answering.take(COMING_BYTES, gone).finally(() => {
+      return answering.acquire(COMING_BYTES, gone).finally(() => {
         waiting = 0
       })
     })
@@ -147,7 +147,7 @@ function ahead(
   return {
     blocks: blocks(),
     stepBack() {
-      if (answering.waiting() <= waiting) return // nobody else needs the room
+      if (answering.waiting <= waiting) return // nobody else needs the room
       next -= fetching.length
       letGo()
       asking = new AbortController()

@@ -4,8 +4,8 @@
  */
 
 import type { CairnNode } from '@cairn/node'
+import { createSemaphore } from '@cairn/node'
 import { createPlaces, type Place } from '../http/admission.ts'
-import { createBudget } from '../http/budget.ts'
 import {
   acceptsNdjson,
   bodyReceived,
@@ -37,7 +37,7 @@ export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patien
   const nowMs = (): number => performance.now()
   const places = createPlaces(BULK_MAX, nowMs)
   const sending = createRooms(SENDING_BYTES, nowMs, places.dropIdle)
-  const answering = createBudget(ANSWERING_BYTES)
+  const answering = createSemaphore(ANSWERING_BYTES)
 
   const bounded = async (
     who: string,
@@ -66,7 +66,7 @@ export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patien
       }),
     blocks: (request) =>
       bounded(readerOf(request), request, (place) => answer(node, request, { answering, place })),
-    held: () => ({ sending: sending.used(), answering: answering.used() })
+    held: () => ({ sending: sending.used(), answering: answering.used })
   }
 }
 

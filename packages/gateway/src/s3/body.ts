@@ -10,6 +10,7 @@ import { readChunked } from './aws-chunked.ts'
 import { type Algorithm, base64Of, type Expected, expectedChecksum, verifyChecksum } from './checksums.ts'
 import { S3Error } from './errors.ts'
 import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
+import { admitted } from './upload-admission.ts'
 
 /** The longest body of XML, bytes: a thousand keys of 1,024 bytes, each escaped. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
@@ -181,7 +182,7 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
 async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
   const late = new S3Error('RequestTimeout', `No byte of the body came for ${STALL_MS / 1_000} s.`)
-  yield* readBody(req, { copied: true, late })
+  yield* admitted(readBody(req, { copied: true, late }), res)
 }
 
 /** A small body as a whole. @throws S3Error EntityTooLarge, BadDigest */

@@ -2,7 +2,7 @@
 import { given } from '@cairn/core'
 import type { StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
-import { sendBytes } from '../http/download.ts'
+import { sendRange } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
 import { decode, unescapeBucketName } from './address.ts'
 import { checkEncrypted, mayOpen } from './authorization.ts'
@@ -121,8 +121,16 @@ export async function getObject(asked: S3Request): Promise<void> {
     return
   }
   const { signal } = asked
-  const bytes = s3.files.get(object.cid, { reuse: true, signal, ...(range === undefined ? {} : { range }) })
-  await sendBytes(res, bytes, { status, headers, signal })
+  const { cid, size } = object
+  const release = s3.files.hold?.(cid)
+  await sendRange(res, {
+    status,
+    headers,
+    signal,
+    size,
+    range: range ?? { start: 0, end: size - 1 },
+    read: (part, readAhead) => s3.files.get(cid, { reuse: true, signal, range: part, readAhead })
+  }).finally(release)
 }
 
 interface AskedBytes {

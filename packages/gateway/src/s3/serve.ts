@@ -5,8 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError } from '@cairn/core'
-import type { Buckets, Files, StoredFile } from '@cairn/node'
-import { type Budget, createBudget } from '../http/budget.ts'
+import { type Buckets, createSemaphore, type Files, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
 import { createHttpServer, listen } from '../http/listen.ts'
 import { disconnectSignal } from '../http/streams.ts'
@@ -21,10 +20,9 @@ import { type Keys, verifyV4 } from './signature-v4.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
-/** How many objects come or go at once. The next wait for their turn. */
-const TRANSFERS_MAX = 64
-/** How many requests wait. Others are told SlowDown, and every client then comes back later. */
-export const WAITING_MAX = 1_024
+/** Part copies that run at once, each with up to 16 blocks in memory, and those that wait. */
+const COPIES_MAX = 8
+const WAITING_MAX = 1_024
 /**
  * For how long an idle connection is kept, ms. Clients keep theirs for a minute, and trip over one that just
  * closed.
@@ -75,7 +73,7 @@ interface Parts {
   s3: S3Backend
   keys: Keys
   hosts: Hosts
-  transfers: Budget
+  copies: ReturnType<typeof createSemaphore>
 }
 
 /** Serves S3 until closed. @throws PORT_IN_USE, BAD_CONFIG */
@@ -88,7 +86,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     s3: { files, buckets, region, now, encrypt, onBug, heartbeatMs, release: releases.release },
     keys,
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
-    transfers: createBudget(TRANSFERS_MAX)
+    copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
   const server = createHttpServer({
     async answer(req, res) {
@@ -127,7 +125,7 @@ function nextRequestId(): string {
 }
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  const { s3, keys, hosts, transfers } = parts
+  const { s3, keys, hosts, copies } = parts
   const { method = 'GET', headers } = req
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
@@ -147,10 +145,8 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     const files = await s3.buckets.encrypted(asked.bucket)
     if (files !== undefined) asked.s3 = { ...s3, files }
   }
-  if (!/^(GetObject|PutObject|UploadPart)/.test(operation.name)) return operation.run(asked)
-  if (transfers.waiting() >= WAITING_MAX)
-    throw new S3Error('SlowDown', `${TRANSFERS_MAX} transfers are under way and ${WAITING_MAX} wait.`)
-  const leave = await transfers.take(1, asked.signal)
+  if (operation.name !== 'UploadPartCopy') return operation.run(asked)
+  const leave = await copies.acquire(1, signal)
   try {
     await operation.run(asked)
   } finally {

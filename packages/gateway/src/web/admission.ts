@@ -3,7 +3,8 @@
  * download whose client has stalled is disconnected. A paused media player resumes with a range request.
  */
 import type { ServerResponse } from 'node:http'
-import { createBudget } from '../http/budget.ts'
+import { createSemaphore } from '@cairn/node'
+import { SELF_LIMITED } from '../http/download.ts'
 import { HttpError } from './http-error.ts'
 
 /** How many answers are under way at once, each with up to 16 blocks in memory. */
@@ -19,7 +20,7 @@ const LOOK_MS = 250
 export type Turns = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
 
 export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turns {
-  const budget = createBudget(answersMax)
+  const budget = createSemaphore(answersMax)
   /** Bytes sent to each client when it last made progress. */
   const running = new Map<ServerResponse, { bytes: number; atMs: number }>()
 
@@ -31,11 +32,15 @@ export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turn
     }
   }
   return async (res, signal, work) => {
-    if (budget.waiting() >= WAITING_MAX)
+    if (budget.waiting >= WAITING_MAX)
       throw new HttpError(503, `${answersMax} answers are under way`, { 'retry-after': '5' })
     const looking = setInterval(cutIdle, LOOK_MS)
-    const leave = await budget.take(1, signal).finally(() => clearInterval(looking))
+    const leave = await budget.acquire(1, signal).finally(() => clearInterval(looking))
     running.set(res, { bytes: -1, atMs: nowMs() })
+    res.once(SELF_LIMITED, () => {
+      running.delete(res)
+      leave()
+    })
     try {
       await work()
     } finally {

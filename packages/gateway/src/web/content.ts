@@ -2,7 +2,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { Range } from '@cairn/node'
 import { evaluateRead, matchesIfRange } from '../http/conditions.ts'
-import { sendBytes } from '../http/download.ts'
+import { sendRange } from '../http/download.ts'
 import { rangeOf } from '../http/range.ts'
 import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
@@ -13,7 +13,9 @@ export interface Content {
   etag: string
   modifiedMs?: number
   headers: OutgoingHttpHeaders
-  read(range: Range | undefined): AsyncIterable<Uint8Array>
+  read(range: Range | undefined, readAhead: number): AsyncIterable<Uint8Array>
+  /** Protects the content from garbage collection until the returned function is called. */
+  hold?(): (() => void) | undefined
 }
 
 export async function sendContent(asked: FileRequest, content: Content): Promise<void> {
@@ -32,7 +34,14 @@ export async function sendContent(asked: FileRequest, content: Content): Promise
   headers['content-length'] = length
   const status = range === undefined ? 200 : 206
   if (req.method !== 'HEAD' && length > 0)
-    return sendBytes(res, content.read(range), { status, headers, signal })
+    return sendRange(res, {
+      status,
+      headers,
+      signal,
+      size,
+      range: range ?? { start: 0, end: size - 1 },
+      read: content.read
+    }).finally(content.hold?.())
   res.writeHead(status, headers)
   res.end()
 }

@@ -203,7 +203,9 @@ async function tellFile(asked: FileRequest, file: File, version: CID): Promise<v
       ...keptHeaders(file, isNamed),
       ...named(asked)
     },
-    read: (range) => site.files.get(cid, { reuse: true, signal, ...(range === undefined ? {} : { range }) })
+    hold: () => site.files.hold?.(cid),
+    read: (range, readAhead) =>
+      site.files.get(cid, { reuse: true, signal, readAhead, ...(range === undefined ? {} : { range }) })
   })
 }
 
