@@ -1,8 +1,7 @@
 /**
- * Who may transfer now. So many do at once. The others are told BUSY, with a time after which to ask again,
- * and keep their place in line if they come back in time: the first told is the first let in, so nobody is
- * overtaken for ever by luckier ones. While others wait, a transfer whose client neither sends nor reads for
- * some seconds loses its place.
+ * Admission control for block transfers. Beyond the limit a client gets BUSY with a retry time, and keeps its
+ * position in the queue if it returns on time, so nobody starves. While others wait, an idle transfer is
+ * evicted.
  */
 import { CairnError } from '@cairn/core'
 

@@ -1,4 +1,4 @@
-/** The bearer token of a request, and who guesses at it. */
+/** Bearer token authentication, with a rate limit on failed attempts per address. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'

@@ -1,4 +1,4 @@
-/** Whether a read is answered, by its conditions in the order of RFC 9110 (13.2.2), or a change made. */
+/** Conditional requests (RFC 9110, 13.2.2) for reads and writes. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { given } from '@cairn/core'
 import type { Condition } from '@cairn/node'

@@ -1,8 +1,7 @@
 /**
- * Answers of work that may take long. One that is there soon is plain JSON, with its own status. Else the
- * head goes out before the work is over, since who waits gives up on a node that says nothing (Node's `fetch`
- * after 300 s): as lines of JSON, with how far the work is, for who accepts them; for all others as JSON
- * after white space.
+ * Keep-alive for slow responses. A quick result is plain JSON with its own status. Otherwise the headers are
+ * sent early, because clients time out on silence (Node's `fetch` after 300 s): NDJSON with progress for
+ * clients that accept it, and JSON after white space for the others.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { CairnError } from '@cairn/core'

@@ -1,4 +1,4 @@
-/** Which bytes a Range header asks for (RFC 9110, 14.1). */
+/** Parser of the Range header (RFC 9110, 14.1). */
 import type { Range } from '@cairn/node'
 
 /**

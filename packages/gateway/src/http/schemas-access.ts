@@ -1,4 +1,4 @@
-/** What a request about tokens and origins asks for, checked. */
+/** Validation of requests about tokens and origins. */
 import { CairnError, LIFETIME_MAX_MS, toRefName } from '@cairn/core'
 import type { Right } from '@cairn/node'
 import * as z from 'zod'

@@ -1,4 +1,4 @@
-/** What a change of one object of a bucket asks for, checked. */
+/** Validation of requests that change a bucket. */
 import { parseCid } from '@cairn/blocks'
 import type { Change, ChangedBucket } from '@cairn/node'
 import * as z from 'zod'

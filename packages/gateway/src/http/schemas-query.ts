@@ -1,4 +1,4 @@
-/** What stands behind the question mark of a URL. What is not known there is passed over. */
+/** Schemas of simple query strings. Unknown parameters are ignored. */
 import * as z from 'zod'
 
 const TEXT_MAX = 4_096

@@ -1,4 +1,4 @@
-/** What a request about refs asks for, checked. */
+/** Validation of requests about refs. */
 import { parseCid } from '@cairn/blocks'
 import {
   CairnError,

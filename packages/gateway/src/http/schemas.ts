@@ -1,4 +1,4 @@
-/** What a request asks for, checked: bodies, query and path of every route. */
+/** Validation of the bodies, queries and path parameters of the HTTP API. */
 
 import { parseCid } from '@cairn/blocks'
 import { CairnError, isRefName, type PeerId, REF_NAME_BYTES_MAX, REPLICAS_MAX } from '@cairn/core'

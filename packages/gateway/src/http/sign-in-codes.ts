@@ -1,7 +1,4 @@
-/**
- * Codes that let a browser in once, in place of the token. An address with such a code may lie in the history
- * of a terminal, because it opens nothing any more when it is found there.
- */
+/** Single-use sign-in codes for the web UI. A used code in a terminal's history grants nothing. */
 import { randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 

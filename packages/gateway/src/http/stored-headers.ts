@@ -1,4 +1,4 @@
-/** Headers that an object is stored with, and how they are written again. */
+/** HTTP headers that are stored with an object, and their encoding in responses. */
 
 /** Headers that are given back as they came. */
 export const STORED_HEADERS = [

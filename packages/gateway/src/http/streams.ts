@@ -1,4 +1,4 @@
-/** How answers are written on raw node:http: errors, lines of JSON, bytes with backpressure. */
+/** Request and response streams on node:http, with backpressure and stall timeouts, and JSON errors. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { finished } from 'node:stream'

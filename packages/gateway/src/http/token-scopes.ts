@@ -1,4 +1,4 @@
-/** What the holder of a token may. */
+/** Authorization of API tokens by scope. */
 import { CairnError } from '@cairn/core'
 import type { AccessToken, Right } from '@cairn/node'
 

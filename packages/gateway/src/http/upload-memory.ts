@@ -1,8 +1,6 @@
 /**
- * Memory for what clients upload. Each takes room for what it announces, so that what it sends is handed on
- * in large groups. While others wait, whoever has been sending one group for long gives back the room of what
- * has not arrived, and hands on block by block from then on: a slow client, or one that stopped, delays
- * nobody.
+ * Memory reservations for block uploads. Each reserves its announced size so that blocks are stored in large
+ * groups. While others wait, a slow upload releases the unused part and continues block by block.
  */
 import { createSemaphore } from '@cairn/node'
 

@@ -1,4 +1,4 @@
-/** Parts of the pages that Cairn itself shows: they run their own script, and nothing else. */
+/** Assets of the web UI, served with a Content-Security-Policy that allows only its own script. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'

@@ -1,4 +1,4 @@
-/** What a URL names: bucket, key and query, and how S3 writes them when it signs. */
+/** Parsing of a request URL into bucket, key and query, and the URI encoding that S3 signatures use. */
 import { S3Error } from './errors.ts'
 
 /** The longest key, bytes of UTF-8. S3's own limit. */
@@ -62,10 +62,10 @@ export function decode(text: string): string {
   try {
     decoded = decodeURIComponent(text)
   } catch {
-    throw new S3Error('InvalidURI', 'The URL has an escape that is no UTF-8.')
+    throw new S3Error('InvalidURI', 'The URL has a percent-escape that is not valid UTF-8.')
   }
   // the keys of unfinished uploads begin with it, and XML cannot tell it
-  if (decoded.includes('\0')) throw new S3Error('InvalidURI', 'U+0000 is in no key.')
+  if (decoded.includes('\0')) throw new S3Error('InvalidURI', 'A key cannot contain U+0000.')
   return decoded
 }
 

@@ -1,4 +1,4 @@
-/** GetObjectAttributes: those facts of an object that are asked for, and its parts page by page. */
+/** GetObjectAttributes: the requested attributes of an object, with its parts paginated. */
 import type { StoredObject } from '@cairn/node'
 import { checksumElement } from './checksums.ts'
 import { evaluateConditions } from './conditions.ts'
@@ -36,7 +36,7 @@ export async function getObjectAttributes(asked: S3Request): Promise<void> {
   const object = await objectAt(asked.s3, asked.bucket, asked.key)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
-    throw new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
+    throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
   asked.res.setHeader('last-modified', new Date(object.modifiedMs).toUTCString())
   if (verdict === 'unchanged') return sendEmpty(asked, 304)
   const told = Object.entries(ATTRIBUTES).flatMap(([name, tell]) => {
@@ -63,7 +63,7 @@ function numberIn(asked: S3Request, header: string): number | undefined {
   const text = headerOf(asked, header)
   if (text === undefined || text === '') return undefined
   if (/^\d{1,10}$/.test(text)) return Number(text)
-  throw new S3Error('InvalidArgument', `${header} is a whole number, not below 0.`, { ArgumentName: header })
+  throw new S3Error('InvalidArgument', `${header} must be a non-negative integer.`, { ArgumentName: header })
 }
 
 function tellSums(headers: Readonly<Record<string, string>> = {}): Xml[] {

@@ -1,4 +1,6 @@
-/** What a key opens. Whatever a request touches is asked here: its bucket, and the source of a copy. */
+/**
+ * Authorization of an access key. Every bucket that a request touches is checked, including a copy's source.
+ */
 import type { IncomingHttpHeaders } from 'node:http'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { toRefName } from '@cairn/core'
@@ -22,7 +24,7 @@ export function checkOwner(headers: IncomingHttpHeaders): void {
 export function mayOpen(access: Access, bucket: string): void {
   if (isHidden(bucket)) throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
   if (opens(access, bucket)) return
-  throw new S3Error('AccessDenied', 'This key is for other buckets.', { BucketName: bucket })
+  throw new S3Error('AccessDenied', 'This access key has no access to the bucket.', { BucketName: bucket })
 }
 
 export function opens({ buckets }: Access, bucket: string): boolean {

@@ -1,7 +1,6 @@
 /**
- * The body of a `STREAMING` request: pieces with their lengths, each signed or not, and headers behind the
- * last. Bytes are passed on as they come; what follows a wrong signature never counts, since the body then
- * throws.
+ * Decoder of aws-chunked bodies, with chunk signatures and trailers. Bytes are passed on as they arrive; a
+ * wrong signature makes the stream throw, so nothing of that body is committed.
  */
 import { createHash } from 'node:crypto'
 import { S3Error } from './errors.ts'

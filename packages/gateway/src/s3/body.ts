@@ -1,6 +1,5 @@
 /**
- * A request's body on raw streams, verified by its length while it comes in, and by what was signed and the
- * checksums that the client sent once it is there: whoever stores it has the sums computed beside.
+ * Streaming request body. Its length is verified while it arrives, its signed hash and checksums at the end.
  */
 import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -98,11 +97,11 @@ export function openBody(
       const found = await sums.end()
       if (found.bytes !== seen) throw new RangeError(`${found.bytes} bytes of ${seen} were summed up`)
       if (md5 !== undefined && md5 !== actualMd5)
-        throw new S3Error('BadDigest', 'The Content-MD5 that you sent is not that of what arrived.')
+        throw new S3Error('BadDigest', 'The Content-MD5 does not match the received body.')
       if (signed !== undefined && found.of('sha256') !== signed)
         throw new S3Error(
           'XAmzContentSHA256Mismatch',
-          'The SHA-256 that was signed is not that of what arrived.'
+          'The signed SHA-256 does not match the received body.'
         )
       if (expected === undefined) return
       value = base64Of(found.of(expected.algorithm))

@@ -1,4 +1,4 @@
-/** Buckets as a whole: listed, made, found and removed. */
+/** Bucket operations: list, create, head, location and delete. */
 import { given } from '@cairn/core'
 import { escapeBucketName, isBucketName } from './address.ts'
 import { isHidden, opens } from './authorization.ts'

@@ -1,4 +1,4 @@
-/** The checksums that S3 knows by name: of what comes in, and of an object made of parts. */
+/** S3's checksum algorithms, for request bodies and for multipart objects. */
 import type { IncomingHttpHeaders } from 'node:http'
 import { CRCS, createSum, joinCrcs } from '@cairn/blocks/hashing'
 import { S3Error } from './errors.ts'
@@ -47,7 +47,7 @@ export function expectedChecksum(headers: IncomingHttpHeaders): Expected | undef
     .filter((name) => name.startsWith(PREFIX))
   const [name, another] = [...given, ...trailing]
   if (name === undefined) return undefined
-  if (another !== undefined) throw new S3Error('InvalidRequest', 'A body has one checksum, not several.')
+  if (another !== undefined) throw new S3Error('InvalidRequest', 'A request may have only one checksum.')
   const algorithm = parseAlgorithm(name.slice(PREFIX.length))
   return trailing.length > 0 ? { algorithm } : { algorithm, value: headerText(headers, name) ?? '' }
 }
@@ -56,7 +56,7 @@ export function expectedChecksum(headers: IncomingHttpHeaders): Expected | undef
 export function verifyChecksum(algorithm: Algorithm, expected: string, actual: string): void {
   if (expected === actual) return
   const name = algorithm.toUpperCase()
-  throw new S3Error('BadDigest', `The ${name} that you sent is not that of what arrived, ${actual}.`)
+  throw new S3Error('BadDigest', `The ${name} does not match the received body, ${actual}.`)
 }
 
 /** The checksum of an object made of parts. Undefined if a part has none. */

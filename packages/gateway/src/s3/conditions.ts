@@ -1,7 +1,4 @@
-/**
- * When an object is told, copied or replaced: conditions on reads as RFC 9110 orders them, those on writes as
- * S3 has them.
- */
+/** Conditional requests: reads in the order of RFC 9110, writes as S3 defines them. */
 
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, ObjectFacts } from '@cairn/node'
@@ -30,8 +27,8 @@ export async function failedCondition(
   { key, ifMatch }: Pick<Change, 'key' | 'ifMatch'>
 ): Promise<S3Error> {
   if (ifMatch !== undefined && (await buckets.get(bucket, key)) === undefined)
-    return new S3Error('NoSuchKey', 'There is no object of this key, and If-Match asks for one.', {
+    return new S3Error('NoSuchKey', 'If-Match requires an object, but the key does not exist.', {
       Key: key
     })
-  return new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
+  return new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
 }

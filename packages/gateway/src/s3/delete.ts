@@ -1,4 +1,4 @@
-/** Objects removed, one or a thousand: what is not there any more is removed, too. */
+/** DeleteObject and DeleteObjects. Deleting a key that does not exist succeeds. */
 import type { StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
 import { KEY_BYTES_MAX } from './address.ts'
@@ -38,7 +38,7 @@ async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): P
   const object = await buckets.get(bucket, key)
   if (object === undefined) return
   if (!isMeant(object, doomed))
-    throw new S3Error('PreconditionFailed', 'The object is another than the one to be removed.', { Key: key })
+    throw new S3Error('PreconditionFailed', 'The object does not match the conditions of the delete.', { Key: key })
   try {
     // This removes only the object that was compared above, not one that took its place since.
     await changeOne(buckets, bucket, { key, ifMatch: etag === undefined ? object.etag : etag })
@@ -96,7 +96,7 @@ function readDoomed(root: XmlElement): { doomed: Doomed[]; quiet: boolean } {
     if (key === '' || key.includes('\0') || Buffer.byteLength(key) > KEY_BYTES_MAX)
       throw new S3Error('MalformedXML', `A key has from 1 to ${KEY_BYTES_MAX} bytes.`)
     if ((childText(object, 'VersionId') ?? 'null') !== 'null')
-      throw new S3Error('NoSuchVersion', 'Objects have one version here, null.')
+      throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
     const etag = childText(object, 'ETag')
     const [size, modified] = [childText(object, 'Size'), childText(object, 'LastModifiedTime')]
     return { key, etag: etag && plainEtag(etag), size, modified }

@@ -1,4 +1,4 @@
-/** S3's errors by their codes, and which of them tells a client what went wrong in Cairn. */
+/** S3 error codes, their HTTP statuses, and the mapping from Cairn's error codes. */
 import { CairnError, type ErrorCode } from '@cairn/core'
 
 /** The HTTP status of each code that this server answers with. */

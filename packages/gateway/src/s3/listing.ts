@@ -1,6 +1,4 @@
-/**
- * What is in a bucket, page by page: ListObjectsV2, ListObjects, and ListObjectVersions as if unversioned.
- */
+/** Paginated listings: ListObjectsV2, ListObjects, and ListObjectVersions of an unversioned bucket. */
 import type { Page, StoredObject } from '@cairn/node'
 import { encode, escapeBucketName } from './address.ts'
 import { OWNER } from './authorization.ts'
@@ -20,7 +18,7 @@ export function owner(name = 'Owner'): Xml {
 export function keyWriter(asked: S3Request): { write: (key: string) => string; told: Xml | undefined } {
   const type = queryOf(asked, 'encoding-type')
   if (type === undefined || type === '') return { write: (key) => key, told: undefined }
-  if (type !== 'url') throw new S3Error('InvalidArgument', 'The one encoding-type is url.')
+  if (type !== 'url') throw new S3Error('InvalidArgument', 'encoding-type must be url.')
   return { write: (key) => encode(key, '/'), told: element('EncodingType', type) }
 }
 
@@ -148,5 +146,5 @@ function writeToken(key: string): string {
 function readToken(token: string): string {
   const key = Buffer.from(token, 'base64url').toString()
   if (writeToken(key) === token && key !== '') return key
-  throw new S3Error('InvalidArgument', 'The continuation token is none that this server gave.')
+  throw new S3Error('InvalidArgument', 'The continuation token is not valid.')
 }

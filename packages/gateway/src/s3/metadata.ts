@@ -1,4 +1,4 @@
-/** What is kept of an object beside its bytes, and how it goes through HTTP's headers. */
+/** Object metadata, and its conversion from and to HTTP headers. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectFacts, StoredObject } from '@cairn/node'
 import { headerBytes, isPlain, STORED_HEADERS } from '../http/stored-headers.ts'
@@ -100,7 +100,7 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
     const allowed = ALLOWED[name]
     if (allowed?.includes(value)) continue
     if (name === 'x-amz-storage-class')
-      throw new S3Error('InvalidStorageClass', 'All objects are kept alike here: the class is STANDARD.')
+      throw new S3Error('InvalidStorageClass', 'The only storage class is STANDARD.')
     if (allowed !== undefined || MISSING.some((each) => name.startsWith(each)))
       throw new S3Error('NotImplemented', `Cairn does not support ${name}: ${value}.`, { Header: name })
   }

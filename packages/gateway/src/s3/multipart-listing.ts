@@ -1,4 +1,4 @@
-/** ListMultipartUploads and ListParts: what is under way in a bucket, and what of one upload has arrived. */
+/** ListMultipartUploads and ListParts. */
 import { escapeBucketName } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'

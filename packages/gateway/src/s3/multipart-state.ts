@@ -1,6 +1,6 @@
 /**
- * Unfinished multipart uploads, kept in the bucket itself so that any node goes on with them. An upload is an
- * empty object with the facts of the one to be; its parts are objects. Clients see none of these keys.
+ * State of unfinished multipart uploads, stored under hidden keys of the bucket so that any node can continue
+ * them. An upload is an empty object with the final object's metadata, and each part is an object.
  */
 import { randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
@@ -58,7 +58,7 @@ export async function findUpload(
 ): Promise<StoredObject> {
   const upload = ID.test(id) ? await buckets.get(bucket, uploadKey(key, id)) : undefined
   if (upload !== undefined) return upload
-  throw new S3Error('NoSuchUpload', 'There is no such upload: it was finished, ended, or never begun.', {
+  throw new S3Error('NoSuchUpload', 'The upload does not exist. It may have been completed or aborted.', {
     UploadId: id
   })
 }

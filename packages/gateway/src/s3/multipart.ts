@@ -1,4 +1,4 @@
-/** Objects that come in parts, in any order and through any nodes: begun, sent, finished or given up. */
+/** Multipart upload operations. Parts may arrive in any order and through any node. */
 import { createHash } from 'node:crypto'
 import { CairnError, given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
@@ -272,7 +272,7 @@ function readParts(root: XmlElement): NamedPart[] {
   })
   if (named.every(({ number }, i) => number >= (named[i - 1]?.number ?? 0)))
     return named.filter(({ number }, i) => number !== named[i + 1]?.number) // sent again: the last one counts
-  throw new S3Error('InvalidPartOrder', 'Parts are named in the order of their numbers.')
+  throw new S3Error('InvalidPartOrder', 'Parts must be listed in ascending order.')
 }
 
 /** Those of the kept parts that the client names. @throws S3Error InvalidPart, EntityTooSmall, BadDigest */
@@ -280,7 +280,7 @@ function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedP
   return named.map(({ number, etag, checksum }, i) => {
     const part = kept.get(number)
     if (part === undefined || part.etag !== etag)
-      throw new S3Error('InvalidPart', `Part ${number} was not uploaded, or is another by now.`, {
+      throw new S3Error('InvalidPart', `Part ${number} was not uploaded, or has a different ETag.`, {
         PartNumber: String(number),
         ETag: etag
       })

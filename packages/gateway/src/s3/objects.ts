@@ -1,4 +1,4 @@
-/** Objects one by one: put, got, copied and removed. */
+/** PutObject, GetObject, HeadObject and CopyObject. */
 import { given } from '@cairn/core'
 import type { StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
@@ -95,7 +95,7 @@ export async function getObject(asked: S3Request): Promise<void> {
   const object = await objectAt(s3, bucket, key)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
-    throw new S3Error('PreconditionFailed', 'The object is not what a condition of the request asks for.')
+    throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
   if (verdict === 'unchanged') {
     res.writeHead(304, headersOf(object, false))
     res.end()
@@ -234,11 +234,11 @@ export async function copySource(asked: S3Request): Promise<{ bucket: string; ob
   if (shown === undefined || key === undefined)
     throw new S3Error('InvalidArgument', 'x-amz-copy-source is /BUCKET/KEY, escaped as in a URL.')
   if (version !== undefined && version !== 'null')
-    throw new S3Error('NoSuchVersion', 'Objects have one version here, null.')
+    throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
   const bucket = unescapeBucketName(shown)
   mayOpen(asked.signed.access, bucket)
   await checkEncrypted(asked.signed.access, asked.s3.buckets, bucket)
   const object = await objectAt(asked.s3, bucket, key)
   if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
-  throw new S3Error('PreconditionFailed', 'The source is not what a condition of the request asks for.')
+  throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')
 }

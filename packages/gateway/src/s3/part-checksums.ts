@@ -1,4 +1,4 @@
-/** The checksums of an object's parts, which stay with it once the parts are gone. */
+/** Per-part checksums, stored with a multipart object after its parts are deleted. */
 import type { StoredObject } from '@cairn/node'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { checksumHeaders } from './metadata.ts'

@@ -1,4 +1,4 @@
-/** Which bytes of an object are asked for: a range, or a part as it was uploaded. */
+/** Byte ranges of an object, selected by a Range header or by a part number. */
 import type { Range, StoredObject } from '@cairn/node'
 import { rangeOf } from '../http/range.ts'
 import { S3Error } from './errors.ts'
@@ -7,7 +7,7 @@ import { S3Error } from './errors.ts'
 export function parseRange(header: string | undefined, size: number): Range | undefined {
   const range = rangeOf(header, size)
   if (range !== 'none') return range
-  throw new S3Error('InvalidRange', 'The object has nothing in this range.', {
+  throw new S3Error('InvalidRange', 'The requested range is outside the object.', {
     RangeRequested: header ?? '',
     ActualObjectSize: String(size)
   })
@@ -48,7 +48,7 @@ export function partOf({ headers, size }: Pick<StoredObject, 'headers' | 'size'>
     throw noPart(1)
   }
   if (text.startsWith('#'))
-    throw new S3Error('NotImplemented', 'The parts of this object are of too many sizes to be told apart.')
+    throw new S3Error('NotImplemented', 'The part sizes of this object were not stored. Use a Range.')
   const runs = runsOf(text)
   const count = runs.reduce((sum, run) => sum + run.count, 0)
   let start = 0

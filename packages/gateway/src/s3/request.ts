@@ -1,7 +1,4 @@
-/**
- * What each operation is given: the request as it was understood, and the parts of the server that it stands
- * on.
- */
+/** The parsed request that every operation receives, and functions that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, StoredFile, StoredObject } from '@cairn/node'
 import { type Address, queryValue } from './address.ts'
@@ -93,7 +90,7 @@ export function numberOf(
   const text = queryOf(asked, name)
   if (text === undefined || text === '') return usual
   if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), most)
-  throw new S3Error('InvalidArgument', `${name} is a whole number, not below 0.`, { ArgumentName: name })
+  throw new S3Error('InvalidArgument', `${name} must be a non-negative integer.`, { ArgumentName: name })
 }
 
 /** What a change that keeps the file must carry, because it is stored nowhere else. */
@@ -119,5 +116,5 @@ export async function withStoredFile<T>(
 export async function objectAt({ buckets }: S3Backend, bucket: string, key: string): Promise<StoredObject> {
   const object = await buckets.get(bucket, key)
   if (object !== undefined) return object
-  throw new S3Error('NoSuchKey', 'There is no object of this key.', { Key: key })
+  throw new S3Error('NoSuchKey', 'The key does not exist.', { Key: key })
 }

@@ -1,4 +1,4 @@
-/** S3 on a node: its files and buckets, with keys of access that every node of the network has. */
+/** S3 server on a node's files, buckets and access keys. */
 import type { CairnNode } from '@cairn/node'
 import { keyRingOf } from './access-keys.ts'
 import { type ServeS3Options, type ServingS3, serveS3 } from './serve.ts'

@@ -1,6 +1,6 @@
 /**
- * An S3 server on files and buckets: every request is signed, finds its operation, and is answered on raw
- * streams. Memory is bounded by the transfers at once, whatever the size of objects.
+ * S3 server: authentication, routing and error responses. Bodies are streamed, so memory does not depend on
+ * object size.
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -140,7 +140,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   if (asked.bucket !== '') await checkEncrypted(signed.access, s3.buckets, asked.bucket)
   checkOwner(headers)
   if (isWrite(method) && signed.access.readOnly)
-    throw new S3Error('AccessDenied', 'This key is for reading only.')
+    throw new S3Error('AccessDenied', 'This access key is read-only.')
   if (isWrite(method) && asked.bucket !== '') {
     const files = await s3.buckets.encrypted(asked.bucket)
     if (files !== undefined) asked.s3 = { ...s3, files }
@@ -178,8 +178,8 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
 
 /** What a browser asks before it lets another page's script go on; it signs nothing. */
 function noCors(origin: string | undefined): S3Error {
-  if (origin === undefined) return new S3Error('BadRequest', 'A browser says by Origin which page asks.')
-  return new S3Error('AccessForbidden', 'No bucket is open to the scripts of other pages.')
+  if (origin === undefined) return new S3Error('BadRequest', 'A preflight request needs an Origin header.')
+  return new S3Error('AccessForbidden', 'CORS is not supported. Add its headers in a reverse proxy.')
 }
 
 /**

@@ -1,7 +1,4 @@
-/**
- * What clients ask about a bucket or an object though there is none of it here: policies, tags, versions, …
- * Each question gets the true answer; whoever wants to change one of them is told that it is not there.
- */
+/** Bucket and object settings that Cairn does not store. Reads return the default or "not set". */
 
 import { openBody, readWhole } from './body.ts'
 import { bucketExists } from './buckets.ts'
@@ -65,7 +62,7 @@ export async function putAcl(asked: S3Request): Promise<void> {
   if (body.length > 0 && !isPrivate(readXml(body)))
     throw new S3Error(
       'NotImplemented',
-      'Everything is private to the keys of the network; other grants are not there.'
+      'Only the private ACL is supported. Use restricted keys: `cairn s3 keys add --help`.'
     )
   await (key === '' ? bucketExists(asked) : objectAt(s3, bucket, key))
   sendEmpty(asked, 200)

@@ -1,6 +1,6 @@
 /**
- * Presigned URLs of Signature Version 2, which `aws s3 presign` and boto3 make unless told otherwise.
- * Nothing else is signed that way here.
+ * AWS Signature Version 2 in presigned URLs, the default of `aws s3 presign` and boto3. It is not accepted in
+ * headers.
  */
 import { createHmac } from 'node:crypto'
 import { encode, queryValue } from './address.ts'
@@ -50,7 +50,7 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
   const signed = stringToSign(request, expires)
   const signature = createHmac('sha1', access.secret).update(signed).digest('base64')
   if (!constantTimeEqual(signature, field('Signature')))
-    throw new S3Error('SignatureDoesNotMatch', 'The signature is not that of this request.', {
+    throw new S3Error('SignatureDoesNotMatch', 'The signature does not match the request.', {
       AWSAccessKeyId: accessKeyId,
       StringToSign: signed
     })
@@ -58,7 +58,7 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
 }
 
 function noPieces(): never {
-  throw new S3Error('InvalidRequest', 'What comes by a URL is not signed in pieces.')
+  throw new S3Error('InvalidRequest', 'A presigned URL cannot be used with signed chunks.')
 }
 
 /** Headers may stand in the query, where clients put those that they signed: the first of a name counts. */

@@ -1,7 +1,4 @@
-/**
- * Who asks: AWS's Signature Version 4, in a header or in the query of a presigned URL. What was signed is
- * worked out anew from the request, and every header that S3 acts on must have been signed.
- */
+/** AWS Signature Version 4, in a header or a presigned URL. Every header that S3 acts on must be signed. */
 import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { type Address, encode, queryValue } from './address.ts'
@@ -80,7 +77,7 @@ export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Pr
   if (!isSigned('latin1') && !isSigned('utf8'))
     throw new S3Error(
       'SignatureDoesNotMatch',
-      'The signature is not that of this request: the secret is another, or a proxy changed it.',
+      'The signature does not match: the secret is wrong, or a proxy changed the request.',
       { AWSAccessKeyId: claim.accessKeyId, CanonicalRequest: canonical }
     )
   let before = claim.signature
@@ -115,7 +112,7 @@ function claimOf(request: Signable): Claim {
     return claimOfQuery(request)
   }
   if (authorization === undefined)
-    throw new S3Error('AccessDenied', 'The request is not signed: this server answers nobody without a key.')
+    throw new S3Error('AccessDenied', 'The request is not signed. Anonymous access is not supported.')
   if (!authorization.startsWith(`${ALGORITHM} `)) throw oldSignature()
   const fields = new Map(
     authorization
@@ -204,7 +201,7 @@ function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: 
   if (Number.isNaN(atMs) || date.length !== 16)
     throw new S3Error('AccessDenied', 'The time of signing is not written as 20261220T120000Z.')
   if (!scope.startsWith(date.slice(0, 8)))
-    throw new S3Error('SignatureDoesNotMatch', 'The credential is of another day than the signature.')
+    throw new S3Error('SignatureDoesNotMatch', 'The dates of credential and signature differ.')
   const times = () => ({ RequestTime: date, ServerTime: new Date(nowMs).toISOString() })
   if (!presigned) {
     if (Math.abs(nowMs - atMs) <= SKEW_MS) return

@@ -1,7 +1,4 @@
-/**
- * XML as S3 speaks it: answers are written with every text escaped, bodies are read strictly and within
- * limits.
- */
+/** XML writer that escapes all text, and a strict parser with limits on size and depth. */
 import { isError } from '@cairn/core'
 import { SaxesParser } from 'saxes'
 import { S3Error } from './errors.ts'

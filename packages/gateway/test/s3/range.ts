@@ -21,7 +21,7 @@ range('a range is the bytes that it names, and what is none is all of them', () 
   for (const [header, start, end] of table)
     assert.equal(parseRange(header, 10), start === undefined ? undefined : { start, end }, header)
   for (const beyond of ['bytes=10-', 'bytes=10-20', 'bytes=-0'])
-    assert.throws(() => parseRange(beyond, 10), /nothing in this range/, beyond)
+    assert.throws(() => parseRange(beyond, 10), /outside the object/, beyond)
   assert.throws(() => parseRange('bytes=0-', 0))
   assert.throws(() => parseRange('bytes=-5', 0))
 })
@@ -43,7 +43,7 @@ range('the parts of an object are found again by their numbers', () => {
 range('of parts in a thousand sizes the number is kept, and nothing wrong is said', () => {
   const text = writePartSizes(Array.from({ length: 1_000 }, (_, i) => i))
   assert.is(text, '#1000')
-  assert.throws(() => partOf({ headers: { 'x-amz-mp-parts': text }, size: 499_500 }, 2), /too many sizes/)
+  assert.throws(() => partOf({ headers: { 'x-amz-mp-parts': text }, size: 499_500 }, 2), /sizes of this object were not stored/)
 })
 
 range.run()
