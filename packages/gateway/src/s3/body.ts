@@ -99,10 +99,7 @@ export function openBody(
       if (md5 !== undefined && md5 !== actualMd5)
         throw new S3Error('BadDigest', 'The Content-MD5 does not match the received body.')
       if (signed !== undefined && found.of('sha256') !== signed)
-        throw new S3Error(
-          'XAmzContentSHA256Mismatch',
-          'The signed SHA-256 does not match the received body.'
-        )
+        throw new S3Error('XAmzContentSHA256Mismatch', 'The signed SHA-256 does not match the received body.')
       if (expected === undefined) return
       value = base64Of(found.of(expected.algorithm))
       compare(expected, value, trailers, req)

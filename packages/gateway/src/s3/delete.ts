@@ -38,7 +38,9 @@ async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): P
   const object = await buckets.get(bucket, key)
   if (object === undefined) return
   if (!isMeant(object, doomed))
-    throw new S3Error('PreconditionFailed', 'The object does not match the conditions of the delete.', { Key: key })
+    throw new S3Error('PreconditionFailed', 'The object does not match the conditions of the delete.', {
+      Key: key
+    })
   try {
     // This removes only the object that was compared above, not one that took its place since.
     await changeOne(buckets, bucket, { key, ifMatch: etag === undefined ? object.etag : etag })

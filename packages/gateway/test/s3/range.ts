@@ -43,7 +43,10 @@ range('the parts of an object are found again by their numbers', () => {
 range('of parts in a thousand sizes the number is kept, and nothing wrong is said', () => {
   const text = writePartSizes(Array.from({ length: 1_000 }, (_, i) => i))
   assert.is(text, '#1000')
-  assert.throws(() => partOf({ headers: { 'x-amz-mp-parts': text }, size: 499_500 }, 2), /sizes of this object were not stored/)
+  assert.throws(
+    () => partOf({ headers: { 'x-amz-mp-parts': text }, size: 499_500 }, 2),
+    /sizes of this object were not stored/
+  )
 })
 
 range.run()
