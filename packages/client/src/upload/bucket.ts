@@ -21,16 +21,16 @@ import { begun, type Put, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
 import type { UploadDependencies, UploadOptions } from './upload.ts'
 
-/** What the value must be for a change to happen; else PRECONDITION_FAILED. */
+/** Precondition of a write. If it does not hold, the write fails with PRECONDITION_FAILED. */
 export interface Unless {
-  /** The `etag` that it has; `*`: any, but there must be one. */
+  /** The required `etag`, or `*` for any existing value. */
   ifMatch?: string
-  /** `*`: there must be none yet. */
+  /** `*` requires that the key does not exist. */
   ifNoneMatch?: string
 }
 
 export interface BucketPutOptions extends Pick<UploadOptions, 'replicas' | 'ack' | 'signal'>, Unless {
-  /** Content type, such as `image/png`: said to browsers that read it by URL. */
+  /** Content type, such as `image/png`, sent to browsers that read the value by URL. */
   type?: string
 }
 
@@ -39,26 +39,25 @@ export interface KeyInfo {
   cid: CID
   /** Bytes. */
   size: number
-  /** Changes with the value. Absent of what was put as a directory. */
+  /** Changes with the value. Absent for files that were put as a directory. */
   etag?: string
   modifiedMs?: number
 }
 
 export interface Bucket {
   /**
-   * Makes the bucket, which the first put does otherwise; false: it is there already. With `encrypt` all in
-   * it is encrypted, with the first of the client's `secrets`, or where it has none with that of the node's
-   * home. S3 clients can use it by nodes whose home has the same secret.
-   * @throws WRONG_SECRET where there is none
+   * Creates the bucket, which the first put otherwise does. Returns false if it exists. With `encrypt`, all
+   * contents are encrypted with the first of the client's `secrets`, or else with the node's encryption key.
+   * S3 clients can use it through nodes that have the same key. @throws WRONG_SECRET if there is no key
    */
   create(options?: { encrypt?: boolean } & Signalled): Promise<boolean>
-  /** Any text of up to 1,024 bytes is a key, with slashes too. The first put makes the bucket. */
+  /** A key is any text of up to 1,024 bytes, including slashes. The first put creates the bucket. */
   put(key: string, source: Source, options?: BucketPutOptions): Put
-  /** The latest value; undefined where there is none. */
+  /** The latest value, or undefined if the key does not exist. */
   get(key: string, options?: GetOptions): Promise<Got | undefined>
-  /** What there is under a key, without its bytes. */
+  /** The metadata of a key, without its bytes. */
   info(key: string, options?: Signalled): Promise<KeyInfo | undefined>
-  /** Whether there is a value or not. */
+  /** Deletes the key. Succeeds if it does not exist. */
   rm(key: string, options?: Unless & Signalled): Promise<void>
   /** Keys in order; with `prefix` those that begin with it. */
   list(options?: { prefix?: string } & Signalled): List<KeyInfo>
@@ -72,7 +71,7 @@ interface BucketMeans extends UploadDependencies {
   reading: Pick<Reading, 'fetchBlock'>
 }
 
-/** What a file is encrypted with; a new bucket is as other puts. @throws CairnError BAD_REQUEST */
+/** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
 async function secretToPut(
   encryption: Encryption,
   { isThere, secret }: Kind
@@ -107,7 +106,7 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
     )
     return opened
   }
-  /** What the name points to. Of what was put as a directory the files are the values. */
+  /** The bucket's tree. If a directory was put under the name, its files are the values. */
   const contents = async (signal?: AbortSignal) => {
     const root = await rootOf(signal)
     if (root === undefined) return undefined
@@ -190,7 +189,7 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
   }
 }
 
-/** As a majority has it, or, where that can't be asked, as this client's nodes know it. */
+/** The root according to a quorum, or the last known root if there is no quorum. */
 async function latestRoot(refs: Refs, name: string, signal?: AbortSignal): Promise<CID | undefined> {
   const ask = (latest: boolean): Promise<Ref | undefined> =>
     undefinedIfNotFound(refs.get(name, { latest, signal }))

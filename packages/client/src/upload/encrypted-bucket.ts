@@ -27,21 +27,19 @@ import type { Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { wait } from '../nodes/wait.ts'
 
-/** How many changes are made together. Their nodes fit into one request. */
+/** Changes per commit. Their tree nodes fit into one request. */
 const TOGETHER_MAX = 50
-/** How many changes may wait for those before them. */
+/** Limit on queued changes. */
 const WAITING_MAX = 20_000
-/** How often others may be faster before a change is given up. */
+/** Conflicts after which a change fails. */
 const TRIES_MAX = 20
-/**
- * A random wait of up to this long for each time that others were faster, ms. Else the same two meet again.
- */
+/** Upper bound of the random backoff per conflict so far, ms. */
 const APART_MS = 20
 const ID_BYTES = 6
 
 export interface EncryptedBucketDeps {
   readonly nodes: Nodes
-  /** Gives blocks as members keep them. */
+  /** Fetches blocks as stored, without decrypting them. */
   readonly fetchBlock: FetchBlock
   readonly reading: Pick<Reading, 'fetchBlock'>
   readonly secrets: readonly Uint8Array[]
@@ -51,7 +49,7 @@ export interface EncryptedBucketDeps {
 
 type Change = ObjectChange & Condition
 
-/** A bucket stays as it was made, encrypted or not. */
+/** Existence and encryption key of a bucket. Encryption is fixed at creation. */
 export interface Kind {
   isThere: boolean
   secret: Uint8Array | undefined
@@ -60,7 +58,7 @@ export interface Kind {
 export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
   kind(): Promise<Kind>
-  /** The blocks of one file for it. */
+  /** Encrypts the blocks of one file. */
   file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
   /** Returns false if there is a bucket already. */
   create(secret: Uint8Array): Promise<boolean>
@@ -69,9 +67,8 @@ export interface EncryptedBucket {
 }
 
 /**
- * What the bucket is encrypted with; undefined for a plain one.
- *
- * @throws CairnError WRONG_SECRET for one that no secret here opens, and for a tree that was put encrypted
+ * The bucket's encryption key, or undefined for a plain bucket. @throws CairnError WRONG_SECRET if no key
+ * opens it, or if it is an encrypted directory
  */
 async function secretAt(
   { fetchBlock, secrets }: Pick<EncryptedBucketDeps, 'fetchBlock' | 'secrets'>,
@@ -124,7 +121,7 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-/** @param name as members call it */
+/** @param name the encoded ref name */
 export function createEncryptedBucket(means: EncryptedBucketDeps, name: string): EncryptedBucket {
   const waiting: Waiting[] = []
   let busy = false
@@ -169,7 +166,7 @@ async function create(means: EncryptedBucketDeps, name: string, secret: Uint8Arr
   }
 }
 
-/** For each change, why it is not made. Undefined if it is. */
+/** For each change, why it was refused. Undefined if it was committed. */
 async function make(
   means: EncryptedBucketDeps,
   name: string,
@@ -209,7 +206,7 @@ interface Replaced {
   files: readonly CID[]
 }
 
-/** Asked for by an id: when a node is lost, the next one knows whether it was done. */
+/** The commit id lets another node recognize a retry of a commit that already succeeded. */
 async function replace(
   { nodes }: EncryptedBucketDeps,
   name: string,
@@ -226,18 +223,18 @@ async function replace(
   await nodes.anyJson({ method: 'POST', path, type: 'application/json', body: JSON.stringify(body) })
 }
 
-/** Whether another change was. */
+/** True for a compare-and-swap conflict. */
 const wasFirst = (error: unknown): boolean =>
   CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
 
 function notEncrypted(name: string): CairnError {
-  return new CairnError('REF_STALE', `${fromRefName(name)} is another bucket now, and not encrypted`, {
+  return new CairnError('REF_STALE', `${fromRefName(name)} was re-created without encryption`, {
     hint: 'put it again'
   })
 }
 
 function tooMany(): CairnError {
-  return new CairnError('BUSY', `${WAITING_MAX} changes of this bucket wait already`, {
-    hint: 'await those before'
+  return new CairnError('BUSY', `${WAITING_MAX} writes to this bucket are already queued`, {
+    hint: 'await earlier writes first'
   })
 }

@@ -12,7 +12,7 @@ export interface Change extends Condition {
   key: string
   /** The new object. Without it, the key is removed if it is there. */
   object?: Omit<StoredObject, 'key'>
-  /** The bytes of the object's file, where `put` of `Files` gave them. They are stored with the change. */
+  /** Inlined payload, as returned by `Files.put`. It is stored with the commit. */
   bytes?: Uint8Array
 }
 
@@ -21,14 +21,14 @@ export interface PageOptions extends PageAsked {
 }
 
 export interface GetOptions {
-  /** Answers from what this node knows. Nobody is asked, so a change of a moment ago may be missing. */
+  /** Reads this node's last known state without a quorum, so a recent write may be missing. */
   known?: boolean
 }
 
 export interface CreateOptions {
   /**
-   * Whether what is put into the bucket is encrypted with this node's secret, so that no other member can
-   * read it. By default only in a network for strangers.
+   * Encrypts the bucket's contents with this node's key, so that other nodes cannot read them. The default is
+   * true only in a public network.
    */
   encrypt?: boolean
 }
@@ -39,8 +39,8 @@ export interface Bucket {
 }
 
 /**
- * Keys that begin with U+0000 belong to those who build on buckets, as for parts of unfinished uploads. They
- * are kept like all others, but listed only if the prefix that is asked for begins with U+0000, too.
+ * Keys that begin with U+0000 are reserved for internal state, such as the parts of multipart uploads. They
+ * are listed only if the requested prefix also begins with U+0000.
  */
 export interface Buckets {
   list(): Promise<Bucket[]>
@@ -50,8 +50,8 @@ export interface Buckets {
    */
   create(name: string, options?: CreateOptions): Promise<boolean>
   /**
-   * Keeps and reads the files of an encrypted bucket. Undefined if the bucket is plain, or does not exist.
-   * @throws WRONG_SECRET
+   * The file API for an encrypted bucket, according to a quorum. Undefined if the bucket is plain or does not
+   * exist. @throws WRONG_SECRET, TOO_FEW_REPLICAS
    */
   encrypted(name: string): Promise<Files | undefined>
   /** @throws NOT_FOUND, NOT_EMPTY */
@@ -64,24 +64,23 @@ export interface Buckets {
   /** @throws NOT_FOUND when there is no bucket */
   page(name: string, options: PageOptions): Promise<Page>
   /**
-   * Makes all of the changes, or none if the condition of one does not hold. Resolves once a majority of
-   * those who vote on the name has them on disk. Changes of many callers share a vote, through whichever node
-   * they come, and are applied one after the other.
-   * @throws PRECONDITION_FAILED, NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET
+   * Applies all changes atomically, or none if a precondition fails. Resolves once a quorum has them on disk.
+   * Concurrent callers on any node share a commit and are applied in order. @throws PRECONDITION_FAILED,
+   * NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET
    */
   change(name: string, changes: readonly Change[]): Promise<void>
 }
 
 /** A change that a client has made to an encrypted bucket. The node need not be able to read it. */
 export interface ChangedBucket {
-  /** Eight random letters. A change that is asked for again with the same id is made once. */
+  /** Eight random characters. A retry with the id of a recent commit is not applied again. */
   id: string
   /** The root from which the client made the change. Undefined for a new bucket. */
   before: CID | undefined
   root: CID
   /** The new nodes of the tree, the root among them. */
   nodes: readonly Uint8Array[]
-  /** The new files, by the CIDs under which members keep them. */
+  /** The new files, by the CIDs of their stored form. */
   files: readonly CID[]
 }
 

@@ -9,21 +9,21 @@ export interface FileOptions {
 }
 
 export interface PutFileOptions extends FileOptions {
-  /** Does not store a small file. Its bytes are returned instead, for a change of a bucket to store them. */
+  /** Returns the bytes of a small file instead of storing it, to be inlined in a bucket commit. */
   carried?: boolean
   /**
-   * Is given the file's bytes in long pieces, in order, to sum them up on other threads. `put` waits for each
-   * promise, and does not change a piece before its promise resolves.
+   * Receives the file's bytes in order, for checksumming on other threads. `put` awaits each promise, and
+   * does not modify a piece before then.
    */
   beside?: (bytes: Uint8Array) => Promise<unknown>
 }
 
-/** The largest file that is stored with the change of the bucket that takes it, bytes. */
+/** Size limit of a file that is inlined in a bucket commit, bytes. */
 export const CARRIED_BYTES_MAX = 16 * 1024
 
 /**
- * A file whose blocks are durable on as many members as the caller asked for. Its upload keeps them until
- * `release` is called. Call it once a name or a pin keeps the file, or when nobody wants it.
+ * A file whose blocks are durable on the requested number of nodes. Its upload claims them until `release` is
+ * called. Call it once a name or pin retains the file, or to discard it.
  */
 export interface StoredFile {
   readonly cid: CID
@@ -32,8 +32,7 @@ export interface StoredFile {
   /** The MD5 of the file's bytes. */
   readonly md5: Uint8Array
   /**
-   * The bytes of a small file that was put with `carried`. They are stored nowhere until a bucket's change
-   * takes them.
+   * The bytes of a small file put with `carried`. They are not stored until a bucket commit includes them.
    */
   readonly bytes?: Uint8Array
   release(): Promise<void>

@@ -12,7 +12,7 @@ type LookUp = CoreAction & { type: 'look-up' }
 
 export async function listSlots(shell: Shell, action: ListSlots): Promise<void> {
   const { token, slots, limit } = action
-  const lists = await attempt(shell, "what is on this disk can't be listed", async () => {
+  const lists = await attempt(shell, 'cannot list the blocks on this disk', async () => {
     const first = slots.filter(({ after }) => after === undefined).map(({ slot }) => slot)
     const whole = await shell.store.lists(first, limit)
     const told: ReturnType<typeof entriesOf>[] = []
@@ -22,14 +22,14 @@ export async function listSlots(shell: Shell, action: ListSlots): Promise<void> 
     }
     return told
   })
-  // After a failure no empty page: the asker would conclude that we have what it offered, and a leaving
-  // member would go.
+  // An empty page after a failure would tell the peer that we have what it offered, and a leaving node would
+  // exit.
   shell.dispatch(lists === undefined ? { type: 'list-failed', token } : { type: 'listed', token, lists })
 }
 
 function entriesOf({ crypto }: Shell, heads: readonly BlockHead[]) {
   return heads.map(({ key, size, replicas, claims }) => {
-    // Unclaimed blocks are in no place, which N = 0 says.
+    // N = 0 marks an unclaimed block, which has no placement.
     return {
       key,
       size,
@@ -42,7 +42,7 @@ function entriesOf({ crypto }: Shell, heads: readonly BlockHead[]) {
 export async function lookUp(shell: Shell, { token, keys }: LookUp): Promise<void> {
   const found = new Map<BlockKey, { claims: string; held: boolean }>()
   // What is unknown counts as absent. A block that is fetched without need costs one transfer.
-  const heads = await attempt(shell, "blocks can't be looked up", () => shell.store.knownHeads(keys))
+  const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))
   for (const head of heads ?? []) {
     if (head === undefined) continue
     const { key, claims, held } = head

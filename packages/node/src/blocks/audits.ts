@@ -21,7 +21,7 @@ import type { Shell } from '../shell/shell.ts'
 
 type Of<T extends CoreAction['type']> = Extract<CoreAction, { type: T }>
 
-/** Makes a nonce, a range of each block and the right answer, from our own verified copies. */
+/** Builds a challenge from verified local replicas: a nonce, a range per block, and the expected answer. */
 export async function makeChallenge(shell: Shell, action: Of<'make-challenge'>): Promise<void> {
   const { token, holder } = action
   const nonce = randomBytes(NONCE_BYTES)
@@ -35,7 +35,7 @@ export async function makeChallenge(shell: Shell, action: Of<'make-challenge'>):
   shell.dispatch({ type: 'challenge-made', token, nonce, items })
 }
 
-/** Where a range begins. The member that must answer can't know it before. */
+/** Position of a challenged range. The audited node cannot predict it. */
 export function randomFraction(): number {
   return randomInt(2 ** 32) / 2 ** 32
 }
@@ -82,7 +82,7 @@ export function reportFault(shell: Shell, { peer, fault }: Of<'fault'>): void {
   shell.events.emit({ type: 'fault', peer, name, kind, cid, by: accuser, atMs: Date.now() })
 }
 
-/** What audits showed of a member, for people. Undefined before the first. */
+/** The audit state of a node, for display. Undefined before its first audit. */
 export function auditOf({ core }: Shell, peer: PeerId): AuditState | undefined {
   const { audits, faults } = core.auditing
   const record = audits.records.get(peer)

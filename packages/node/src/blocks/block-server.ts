@@ -46,7 +46,7 @@ export function bulkServer(shell: () => Shell): BulkServer {
       return shell().during(receive(shell(), quotas, { from, pushed: entries, signs }))
     },
     async sizes(from, keys) {
-      // It said that it holds this block. The core judges why it asks for it.
+      // The peer claimed to hold this block. Core decides whether the request is a fault.
       const { faults } = shell().core.auditing
       for (const key of keys)
         if (isWatched(faults, from, key)) shell().dispatch({ type: 'requested', from, key })
@@ -90,7 +90,7 @@ async function receive(
     throw new CairnError('BAD_MESSAGE', 'a block twice in one frame') // one receipt would name both claims
   }
   if (shell.core.placed.state !== 'alive') {
-    const reason = 'this member is leaving' // so that the sender asks another member at once
+    const reason = 'this member is leaving' // so that the sender tries another node at once
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }
   const good: Entry[] = []

@@ -7,8 +7,8 @@ import type { Shell } from '../shell/shell.ts'
 import { replicasOf } from './uploads.ts'
 
 /**
- * What this node has to hold and lacks must be sent in any case, so nobody else is asked about it. Mostly an
- * upload is new: claims on all of its blocks would be signed, sent and checked everywhere in vain.
+ * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
+ * uploads are new, and claiming all their blocks first would be wasted work on every holder.
  */
 export async function claimExistingBlocks(
   shell: Shell,

@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** Stands for a block that can't be read: it links to nothing. */
+/** Placeholder for an unavailable block. It has no links. */
 export const NOTHING = new Uint8Array()
 
 /** A leaf holds a part of a file, and links to no other block. */
@@ -15,16 +15,14 @@ export function isLeaf(cid: CID): boolean {
 
 export interface Reached {
   cid: CID
-  /** Bytes. Undefined if no member gave the block. Then nothing below it was reached either. */
+  /** Bytes. Undefined if the block is unavailable, in which case its children were not visited. */
   size: number | undefined
 }
 
-/** Leaf sizes that are remembered until the leaf comes. Of others the leaf is read. */
+/** Limit on leaf sizes cached from links. Further leaves are read. */
 const SIZES_MAX = 100_000
 
-/**
- * Leaves are not read where a link tells their size: to ask how safe a file is moves none of its contents.
- */
+/** Skips reading leaves whose size is in their link, so a status check transfers no file contents. */
 export async function* reachable(
   shell: Shell,
   root: CID,
@@ -64,7 +62,7 @@ export async function* reachableIn(
   }
 }
 
-/** The same with the verified bytes of the blocks. Undefined if no member gave them. */
+/** The same with verified bytes, which are undefined for an unavailable block. */
 export async function* reachableBlocks(
   shell: Shell,
   root: CID,
@@ -76,7 +74,7 @@ export async function* reachableBlocks(
   }
 }
 
-/** Gives nothing in the place of a block that no member gives, and notes it. */
+/** Records an unavailable block and returns a placeholder for it. */
 function patientReader({ reads }: Shell, signal: AbortSignal | undefined) {
   const missing = new Set<string>()
   const getBlock = async (cid: CID): Promise<Uint8Array> => {

@@ -36,10 +36,7 @@ export async function takeClaims(shell: Shell, action: ActionOf<'take-claims'>):
       if (got.proofs.length === PROOFS_MAX) told[i] = await withAllProofs(shell, from, got)
     }
   } catch (error) {
-    shell.log(
-      'warn',
-      `${shell.nameOf(from)} did not say what keeps its blocks: ${asCairnError(error).message}`
-    )
+    shell.log('warn', `cannot fetch claims from ${shell.nameOf(from)}: ${asCairnError(error).message}`)
   }
   const outcomes = await keepClaims(shell, told, { from, endedForMs })
   shell.changed()
@@ -67,9 +64,7 @@ async function withAllProofs(shell: Shell, from: PeerId, first: Got): Promise<Go
   return { ...first, proofs: [...proofs.values()] }
 }
 
-/**
- * Keeps claims with a good signature, all in one write. A live one is not kept for a block that is not here.
- */
+/** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
 async function keepClaims(
   shell: Shell,
   told: readonly Got[],
@@ -93,7 +88,7 @@ async function keepClaims(
     }
     if (fresh.length > 0) await shell.store.put(fresh)
   } catch (error) {
-    shell.log('warn', `what keeps blocks can't be noted on disk: ${asCairnError(error).message}`)
+    shell.log('warn', `cannot store claims: ${asCairnError(error).message}`)
     for (const { key } of fresh) outcomes.set(key, { outcome: 'failed', replicas: 1 })
   }
   return outcomes
@@ -101,7 +96,7 @@ async function keepClaims(
 
 export async function knowClaims(shell: Shell, action: ActionOf<'know-claims'>): Promise<void> {
   const { token, keys } = action
-  const heads = await attempt(shell, "what keeps a block can't be read", () => shell.store.knownHeads(keys))
+  const heads = await attempt(shell, 'cannot read the claims of a block', () => shell.store.knownHeads(keys))
   const known = new Map<BlockKey, KnownClaims>()
   for (const one of heads ?? []) if (one !== undefined) known.set(one.key, knownOf(one))
   shell.dispatch({ type: 'claims-known', token, known })
@@ -109,7 +104,7 @@ export async function knowClaims(shell: Shell, action: ActionOf<'know-claims'>):
 
 export async function listTombstoned(shell: Shell, action: ActionOf<'list-ended'>): Promise<void> {
   const { token, ...options } = action
-  const found = await attempt(shell, "what was removed can't be listed", () =>
+  const found = await attempt(shell, 'cannot list unclaimed blocks', () =>
     shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
   )
   const copyWith = ({ key, replicas, claims, forMs }: EndedCopy): EndedCopy => {
@@ -134,6 +129,6 @@ export async function collect(shell: Shell, { copies }: ActionOf<'collect'>): Pr
 
 /** Claims that can't be dropped now are listed again later. */
 export async function forgetClaims(shell: Shell, { copies }: ActionOf<'forget-claims'>): Promise<void> {
-  const what = "notes of what was removed long ago can't be deleted"
+  const what = 'cannot delete expired tombstones'
   await attempt(shell, what, () => shell.store.forget(copies))
 }

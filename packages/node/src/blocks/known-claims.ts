@@ -12,7 +12,7 @@ import {
 import type { Shell } from '../shell/shell.ts'
 import { checkedClaims } from './reads.ts'
 
-/** Asks one holder after the other, this node included. One that can't be asked counts as knowing none. */
+/** Asks the holders in turn, including this node. An unreachable holder counts as having no claims. */
 export async function* knownClaims(
   shell: Shell,
   key: BlockKey,
@@ -25,7 +25,7 @@ export async function* knownClaims(
   }
 }
 
-/** How many copies of a block its names, pins and uploads want. Undefined if no holder knows of any. */
+/** The replication factor that a block's claims request. Undefined if no holder has a claim. */
 export async function claimedReplicas(shell: Shell, key: BlockKey): Promise<number | undefined> {
   for await (const claims of knownClaims(shell, key, shell.network.replicas)) {
     const live = sharedClaims(claims).filter((claim) => claim.live)

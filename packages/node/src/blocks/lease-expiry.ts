@@ -11,9 +11,9 @@ import { copyOf } from './surplus-replicas.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
-/** Every question gets an answer, even an empty one, because the core waits for it. */
+/** Always answers, even after a failure, because core waits for it. */
 export async function listOwned(shell: Shell, action: ActionOf<'list-owned'>): Promise<void> {
-  const found = await attempt(shell, "who keeps blocks here can't be listed", () => owned(shell, action))
+  const found = await attempt(shell, 'cannot list the owners of stored blocks', () => owned(shell, action))
   const { owners = [], copies = [] } = found ?? {}
   shell.dispatch({ type: 'owned', token: action.token, owners, copies })
 }
@@ -42,7 +42,7 @@ function liveClaimants({ claims }: BlockHead): string[] {
 }
 
 export async function dropExpired(shell: Shell, { copies }: ActionOf<'drop-lapsed'>): Promise<void> {
-  const what = "blocks whose owners are long gone can't be deleted"
+  const what = 'cannot delete blocks with expired leases'
   await attempt(shell, what, () => shell.store.letGo(copies))
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size
   shell.log('info', `let go of ${counted(copies.length, 'block')} of ${counted(owners, 'member')} long gone`)

@@ -2,7 +2,7 @@
 import { type BlockKey, ownerOfClaim, type PeerId } from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'
 
-/** Slots that are read at a time, and blocks of one slot. */
+/** Slots per read, and blocks per slot and read. */
 const SLOTS_READ = 512
 const SLOT_BLOCKS = 1_024
 
@@ -21,7 +21,7 @@ export async function* blocksIn(store: Store, first: number, end: number): Async
   }
 }
 
-/** The owner of a claim, by a block that has it. Undefined if that was let go of meanwhile. */
+/** The owner of a claim, read from a block that has it. Undefined if the block was just deleted. */
 export async function ownerOf(store: Store, claimant: string, key: BlockKey): Promise<PeerId | undefined> {
   const claim = (await store.known(key))?.claims.find((one) => one.claimant === claimant)
   return claim && ownerOfClaim(claim.proof)

@@ -6,7 +6,7 @@ import type { Outcome } from '../api/node.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** How many of the blocks with less than N copies are named. */
+/** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100
 const HOUR_MS = 3_600_000
 const PEER_ID = /\b12D3[1-9A-HJ-NP-Za-km-z]{48}\b/g

@@ -8,13 +8,13 @@ import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
 
-/** Between two counts, ms. A guess: what was let go of counts against its owner for so long. */
+/** Interval between recounts, ms. Deleted blocks count against their owner until then. A guess. */
 const COUNT_MS = 6 * 3_600_000
 /** Claimants whose owners are remembered from one count to the next, at some 200 bytes each. A guess. */
 const KNOWN_MAX = 100_000
 
 export interface Quotas {
-  /** Why blocks that somebody pushes are not taken, by key. The others are charged to their owners. */
+  /** Reasons for refusing pushed blocks, by key. The other blocks are charged to their owners. */
   refuse(entries: readonly Entry[]): Map<Entry['key'], string>
 }
 
@@ -46,7 +46,7 @@ export function createQuotas(shell: Shell): Quotas {
       if (performance.now() > countedMs + COUNT_MS) {
         countedMs = performance.now()
         const failed = (error: unknown) =>
-          shell.log('warn', `what others keep here was not counted: ${asCairnError(error).message}`)
+          shell.log('warn', `cannot count usage by owner: ${asCairnError(error).message}`)
         void shell.during(recount().catch(failed))
       }
       for (const { key, claims, bytes } of entries) {
@@ -68,8 +68,8 @@ function charge(sums: Map<PeerId, number>, owner: PeerId, bytes: number): void {
 }
 
 /**
- * Reads the index, some slots at a time, and the proof of one block there of each claimant that is not known.
- * Gives the bytes of each owner, and the owners of as many claimants as are remembered.
+ * Scans the index, and reads one proof per unknown claimant. Returns the bytes per owner and a bounded map
+ * from claimants to owners.
  */
 export async function countAll(store: Store, known: ReadonlyMap<string, PeerId>, knownMax = KNOWN_MAX) {
   const owners = new Map<string, PeerId>()
@@ -77,7 +77,7 @@ export async function countAll(store: Store, known: ReadonlyMap<string, PeerId>,
   for await (const heads of blocksIn(store, 0, SLOTS)) {
     for (const [claimant, { bytes, key }] of sumsOf(heads)) {
       const owner = owners.get(claimant) ?? known.get(claimant) ?? (await ownerOf(store, claimant, key))
-      if (owner === undefined) continue // let go of meanwhile
+      if (owner === undefined) continue // deleted meanwhile
       if (owners.size < knownMax) owners.set(claimant, owner)
       charge(charged, owner, bytes)
     }
@@ -85,7 +85,7 @@ export async function countAll(store: Store, known: ReadonlyMap<string, PeerId>,
   return { owners, charged }
 }
 
-/** What each claimant has among these blocks, and one of them. */
+/** Per claimant, the bytes among these blocks and one of their keys. */
 function sumsOf(heads: readonly BlockHead[]): Map<string, { bytes: number; key: BlockHead['key'] }> {
   const sums = new Map<string, { bytes: number; key: BlockHead['key'] }>()
   for (const { key, size, claims } of heads) {

@@ -33,17 +33,17 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-/** Bytes of one transfer that may be on their way to the disk, so that blocks share its syncs. A guess. */
+/** Bytes per transfer that may be in flight to the disk, so that blocks share syncs. A guess. */
 const KEEPING_BYTES_MAX = 8 * 1024 * 1024
-/** Blocks that are looked for on this disk, or asked of others, at a time. Callers limit their bytes. */
+/** Blocks per local lookup or peer request. Callers limit their bytes. */
 const LOOK_MAX = 256
 /** Blocks that are stored with one call. */
 const KEEP_MAX = 256
-/** Listeners hear of repaired blocks once in this time, ms. */
+/** Interval between repair progress events, ms. */
 const TELL_MS = 1_000
 /** How many holders an error names. */
 const TRIED_NAMED_MAX = 8
-/** What is told of a holder that simply has no copy. */
+/** Reason reported for a holder that has no replica. */
 const ABSENT = 'it does not have it'
 
 type Fetch = CoreAction & { type: 'fetch-blocks' }
@@ -61,7 +61,7 @@ interface State {
   look(key: BlockKey): Promise<Uint8Array | undefined>
   /** … or does so without verifying it. */
   lookOnly(key: BlockKey): Promise<Uint8Array | undefined>
-  /** Has the core ask other members for a block. */
+  /** Asks core to fetch a block from other nodes. */
   want(block: Wanted): void
 }
 
@@ -78,7 +78,7 @@ export function createReads(shell: () => Shell): Reads {
       most: LOOK_MAX,
       soon: setImmediate
     })
-  // some may have been given up since
+  // some reads may have been cancelled since
   const want = (all: Wanted[]) =>
     wantAll(
       shell(),
@@ -153,7 +153,7 @@ async function getBlock(
   }
 }
 
-/** A reader gives up. Once a block has no reader left, nobody is asked for it any more. */
+/** Cancels a reader. The fetch is cancelled with the block's last reader. */
 function giveUp(
   { shell, waiting }: State,
   key: BlockKey,
@@ -165,7 +165,7 @@ function giveUp(
   shell().dispatch({ type: 'unwant', key })
 }
 
-/** Hands the bytes to each reader. Every reader, and the caller, gives them back. */
+/** Shares the buffer with each reader. Every reader, and the caller, must release it. */
 function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array): void {
   const readers = waiting.get(key) ?? new Set()
   waiting.delete(key)
@@ -182,7 +182,7 @@ function startTransfer(state: State, action: Fetch): void {
     transfers.delete(transfer)
     shell().dispatch({ type: 'fetch-ended', transfer, reason })
   }
-  // There is no room for the bytes.
+  // The store has no free space.
   if (purpose === 'repair' && isOutOfSpace(shell().store.usage())) {
     ended('no room on this disk')
     return
@@ -219,7 +219,7 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
   }
 }
 
-/** Verifies what came, hands it to its readers, stores it if it is a repair, and tells core how it went. */
+/** Verifies a block, delivers it to its readers, stores it if it is a repair, and reports to core. */
 async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
   const shell = state.shell()
   const { transfer, from, purpose } = action
@@ -282,7 +282,7 @@ async function lastLook(
   }
 }
 
-/** Counts what repair brought, and tells listeners once a second. */
+/** Counts repaired blocks, and emits an event at most once a second. */
 function repairs(shell: () => Shell) {
   const all = { blocks: 0, bytes: 0 }
   let told = { ...all }
@@ -327,8 +327,8 @@ function whyAbsent({ proofs: [why] }: Got): string {
 }
 
 /**
- * Whether all copies that members have are damaged. A damaged one is put aside, so whoever reads next is told
- * that it was. Who did not answer may have a good one.
+ * True if every existing replica is corrupt. A corrupt replica is quarantined, and later readers get that as
+ * the reason. A holder that did not answer may have a good one.
  */
 function isAllDamaged(tried: readonly Tried[]): boolean {
   const isDamaged = ({ outcome, reason }: Tried) => outcome === 'corrupt' || reason === DAMAGED
@@ -341,7 +341,7 @@ function whyNobody(shell: Shell, tried: readonly Tried[]): string {
 }
 
 function nobodyHas(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
-  // Who just has no copy needs no reason: those of the others would be lost among them.
+  // Omits holders without a replica, which would bury the other reasons.
   const hindered = tried.filter(({ reason }) => reason !== ABSENT)
   const told = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
     return `${shell.nameOf(peer)}: ${reason ?? outcome}`

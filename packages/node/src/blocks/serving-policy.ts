@@ -4,12 +4,12 @@ import { actingHolders, type BlockKey, CairnError, type PeerId, slotOf } from '@
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 
-/** What the reader of a block is told if this copy was damaged. */
+/** Reason given to a reader when the local replica was corrupt. */
 export const DAMAGED = 'its copy was damaged and is put aside'
 
 /**
- * Why another member does not get it. A member that must keep it, too, gets what is refused to readers: else
- * the network would lose a copy of it with each disk.
+ * The reason for not serving a block to a peer, if any. Repair by another holder is always served, or the
+ * network would lose a replica with each failed disk.
  */
 export function refusalToServe(
   { home, core, lending, network }: Shell,
@@ -20,7 +20,7 @@ export function refusalToServe(
   return lending.refusal(Date.now())
 }
 
-/** @throws CairnError FORBIDDEN for what the owner of this node serves to nobody */
+/** @throws CairnError FORBIDDEN for a block that the operator refuses to serve */
 export function checkServed({ home }: Pick<Shell, 'home'>, cid: CID): void {
   const key = keyOf(cid)
   if (!home.refused.has(key)) return

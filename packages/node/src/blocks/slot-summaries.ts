@@ -4,27 +4,27 @@ import { type CoreEvent, isError, type PeerId } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
-/** A put changes slots all over. They are summed up once nothing has changed for so long, ms. A guess. */
+/** Quiet time before changed slots are summarized, ms. A put changes many slots. A guess. */
 const GATHER_MS = 400
 /**
- * Where the last time brought more than one piece, a long put is going on, which pauses for a second where
- * the machine is loaded. Summed up in each pause, members that are sent the same blocks find differences that
- * pass, which makes pauses longer; and where there are many blocks, much of the index is read again.
+ * Quiet time after a summary of several pieces, which indicates a long put. Under load such a put pauses for
+ * a second. Summarizing in each pause would make anti-entropy find transient differences, which lengthens the
+ * pauses, and would re-read much of a large index.
  */
 const GATHER_MS_MANY = 2_000
-/** Where writes never pause, they are summed up after this. */
+/** Maximum delay of a summary under continuous writes. */
 const GATHER_MS_MAX = 8_000
 /**
- * A member that has summed up its changes compares them with ours. What has waited here for longer than this,
- * ms, is summed up before the answer: it would look like thousands of differences, also to who asks how safe
- * the data is. So members that take the same writes come to sum them up at the same time.
+ * Changes older than this, in ms, are summarized before answering a peer's anti-entropy request. They would
+ * otherwise appear as thousands of differences, also in status. Nodes that take the same writes thus
+ * summarize at the same time.
  */
 const ALONG_MS = 2_000
-/** Members whose last hash is remembered. Beyond that, all are forgotten. */
+/** Limit on peers whose last root hash is cached. Beyond it the cache is cleared. */
 const ROOTS_MAX = 4_096
 /** Slots in one event. */
 const PIECE = 1_024
-/** How often to look again, ms: blocks may have been deleted, or a read may have failed. */
+/** Polling interval, ms: blocks may have been deleted, or a read may have failed. */
 const LOOK_AGAIN_MS = 5_000
 
 /** For this long after the store was last full, garbage is collected without a grace period, ms. */
@@ -32,9 +32,9 @@ const URGENT_GC_MS = 120_000
 
 export interface Summaries {
   changed(): void
-  /** Somebody asks how safe the data is. A long put that has just ended is told as soon as a short one. */
+  /** Shortens the quiet time after a long put, because a status request is waiting. */
   hasten(): void
-  /** A member compares with us, and its hash is `root`. Its message waits for what this returns. */
+  /** Notes a peer's anti-entropy root hash. Its message is handled once the result resolves. */
   compared(by: PeerId, root: string): Promise<void> | undefined
   /** Resolves once the core knows all changes from before the call. */
   flush(): Promise<void>
@@ -42,10 +42,10 @@ export interface Summaries {
   stop(): Promise<void>
 }
 
-/** Spare copies are kept while less than this part of the capacity is used. A guess. */
+/** Surplus replicas are retained while less than this fraction of the capacity is used. A guess. */
 const SPARES_SHARE = 0.5
 
-/** Whether spare copies take room that is needed. */
+/** True if the space of surplus replicas is needed. */
 function shortOfRoom(usage: Usage): boolean {
   return isOutOfSpace(usage) || usage.diskBytes > SPARES_SHARE * usage.capacity
 }
@@ -63,7 +63,7 @@ function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {
   return full || diskBytes >= capacity ? 'full' : 'room'
 }
 
-/** Whether others should know this member as one that takes nothing more. */
+/** True if the node should advertise that it accepts no new blocks. */
 export function isOutOfSpace(usage: Usage): boolean {
   return stateOf(usage) !== 'room'
 }
@@ -75,7 +75,7 @@ export function startSummaries(
   nowMs: () => number = () => performance.now()
 ): Summaries {
   let timer: NodeJS.Timeout | undefined
-  /** When the first change came that was not told yet. */
+  /** Time of the oldest unreported change. */
   let sinceMs: number | undefined
   let reading: Promise<void> | undefined
   let dirty = false
@@ -121,7 +121,7 @@ export function startSummaries(
     reading ??= read()
       .catch((error: unknown) => {
         failed = true
-        log('error', `changes on disk can't be read: ${isError(error) ? error.message : String(error)}`)
+        log('error', `cannot read changed slots: ${isError(error) ? error.message : String(error)}`)
       })
       .then(() => {
         reading = undefined

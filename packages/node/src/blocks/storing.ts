@@ -9,7 +9,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withReserve } from './delete-reserve.ts'
 
-/** Stores entries, one for each key, and says in their order what became of each, once it is durable. */
+/** Stores entries with distinct keys. Returns their outcomes in order, once they are durable. */
 export async function storeEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
   const absent = new Set<BlockKey>()
   try {
@@ -31,7 +31,7 @@ export async function storeEntries(shell: Shell, entries: readonly Entry[]): Pro
 
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
 export async function keepEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
-  // A copy that is being deleted gets no receipt, so that the sender asks the next member.
+  // A replica that is being deleted gets no receipt, so that the sender tries the next node.
   const staying = entries.filter(({ key }) => !isDeleting(shell.core, key))
   const answer = await storeEntries(shell, staying)
   const held = answer.items.filter(({ outcome }) => outcome === 'held')

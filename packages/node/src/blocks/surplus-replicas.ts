@@ -17,7 +17,7 @@ import type { Shell } from '../shell/shell.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
-/** Bytes that number a run of a store. No two runs ever share them. */
+/** Bytes of an incarnation id, which is unique per run of a store. */
 const LIFE_BYTES = 8
 
 /** Numbers this run, by the store's id and how often it was opened, both of which are durable. */
@@ -25,14 +25,14 @@ export function incarnationOf({ id, openings }: Identity): string {
   return hash('sha256', `${id} ${openings}`).slice(0, 2 * LIFE_BYTES)
 }
 
-/** Copies of one slot that are listed in one go. A slot of spare copies has a few. */
+/** Replicas listed per slot and call. A slot has few surplus replicas. */
 const LIST_LIMIT = 256
 
-/** Every question gets an answer, even an empty one, because the core waits for it. */
+/** Always answers, even after a failure, because core waits for it. */
 export async function listCopies(shell: Shell, action: ActionOf<'list-copies'>): Promise<void> {
   const { token, places, limit } = action
   const slots = [...new Set(places.map(({ slot }) => slot))]
-  const lists = await attempt(shell, "spare copies can't be listed", () =>
+  const lists = await attempt(shell, 'cannot list surplus replicas', () =>
     shell.store.lists(slots, LIST_LIMIT)
   )
   const copies = places.flatMap(({ slot, replicas }) => {
@@ -42,11 +42,11 @@ export async function listCopies(shell: Shell, action: ActionOf<'list-copies'>):
   shell.dispatch({ type: 'copies', token, copies: copies.slice(0, limit).map(copyOf) })
 }
 
-/** Reads our copies of blocks that another member lets go of. One that can't be read is not promised. */
+/** Verifies local replicas of blocks that a peer wants to delete. An unreadable one is not promised. */
 export async function verifyCopies(shell: Shell, action: ActionOf<'verify-copies'>): Promise<void> {
   const { token, keys } = action
   const known = new Map<BlockKey, KnownClaims>()
-  await attempt(shell, "copies that another member relies on can't be read", async () => {
+  await attempt(shell, 'cannot verify replicas that another node relies on', async () => {
     for (const key of keys) {
       const good = await shell.store.verified(key)
       const one = good === undefined ? await shell.store.known(key) : { ...good, held: true }
@@ -58,7 +58,7 @@ export async function verifyCopies(shell: Shell, action: ActionOf<'verify-copies
 }
 
 export async function trimReplicas(shell: Shell, { copies }: ActionOf<'let-go'>): Promise<void> {
-  await attempt(shell, "spare copies can't be deleted", () => shell.store.letGo(copies))
+  await attempt(shell, 'cannot delete surplus replicas', () => shell.store.letGo(copies))
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()
 }

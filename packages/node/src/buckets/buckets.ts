@@ -44,7 +44,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
       const dedup = writeDedup(readDedup(undefined, found ?? { epoch: 0, sequence: 0 }))
       const metadata = { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id, [DEDUP_KEY]: dedup }
       try {
-        // What is removed is to free its room, also when nothing else changes after it.
+        // Buckets retain no earlier versions, so that deleting frees space.
         await votes.point(name, to, { ifSequence: found?.sequence ?? 0, metadata, keep: 0 })
         return true
       } catch (error) {
@@ -84,7 +84,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
   }
 }
 
-/** What an empty bucket begins with. @throws CairnError WRONG_SECRET */
+/** The root and blocks of an empty bucket. @throws CairnError WRONG_SECRET */
 async function newBucket(
   { secrets }: Shell,
   encrypt: boolean
@@ -100,7 +100,7 @@ async function newBucket(
   })
 }
 
-/** Pins have the same owner, and are no buckets. */
+/** Pins have the same owner, but are not buckets. */
 function bucketOf(ref: RefRecordView): Bucket | undefined {
   if (ref.root === undefined || pinOf(ref) !== undefined) return undefined
   return { name: fromRefName(ref.name), createdMs: timesOf(ref.metadata).createdMs }

@@ -25,18 +25,14 @@ import type { Pending } from '../shell/subsystems.ts'
 import { type Batch, inDoubt, isRemoval, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
-/**
- * How often to look for the latest state. A majority has a second to tell it. Members that are busy, or were
- * just lost, take longer.
- */
+/** Attempts of a quorum read. Each takes up to a second, and busy or just-failed voters need longer. */
 const LOOKS_MAX = 5
 /**
- * How long between two looks that several callers wait for, ms. Each look costs this node and a voter a
- * message. After a vote all whose changes it made ask at once, and wait with nothing else to do. A node that
- * has much to do begins the next look later by itself.
+ * Minimum interval between quorum reads that several callers share, ms. Each costs this node and a voter a
+ * message, and the callers of a commit tend to read at the same moment.
  */
 const LOOK_APART_MS = 5
-/** For how many names it is remembered what the last vote left, at some 2 KiB each. */
+/** Buckets whose last committed version is cached, at about 2 KiB each. */
 const LAST_MAX = 1_000
 /** Time after which a commit stops retrying conflicts, or waiting for reserved space, ms. */
 const RETRY_MS_MAX = 30_000
@@ -61,33 +57,33 @@ export interface NewRoot {
   readonly root: CID
   readonly before: CID
   readonly nodes: readonly Block[]
-  /** Blocks of files, with their bytes where they are stored nowhere yet. */
+  /** Blocks of files. Inlined ones include their bytes. */
   readonly files?: readonly Pending[]
   /** The update frees space, so full nodes accept its blocks. */
   readonly reserve?: boolean
 }
 
 export interface Committer {
-  /** What is acknowledged of the name now. Without a root, it was removed. @throws TOO_FEW_REPLICAS */
+  /** Quorum read of the ref. A deleted bucket has no root. @throws TOO_FEW_REPLICAS */
   look(name: string): Promise<RefRecordView | undefined>
-  /** What is acknowledged of a name that must be there. @throws NOT_FOUND, TOO_FEW_REPLICAS */
+  /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   latest(name: string): Promise<BucketRef>
-  /** What this node knows of the name, or else what a member says that carries it. @throws NOT_FOUND */
+  /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
   known(name: string): Promise<BucketRef>
-  /** Points the name to a new root. What that has beyond the one before is stored and claimed with it. */
+  /** Stores and claims the new blocks, then updates the ref to the new root. */
   point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
   /** Commits the batches, and returns a reply for each. */
   commit(name: string, batches: readonly Batch[]): Promise<Reply[]>
 }
 
-/** @param overBase is told of names whose bucket lies over a directory, after each change */
+/** @param overBase called after each commit to a bucket that overlays a directory */
 export function createCommitter(
   shell: Shell,
   contents: BucketTrees,
   overBase: (name: string) => void = () => {}
 ): Committer {
   const { refs, claimer } = shell
-  /** What this node's last vote on each name left, so that the next one need not ask for it. */
+  /** The result of this node's last commit per bucket, which saves the next commit a quorum read. */
   const last = new Map<string, BucketRef>()
 
   const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
@@ -222,7 +218,7 @@ function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef 
   })
 }
 
-/** All blocks of these files. The bytes that come with one were checked. */
+/** All blocks of these files. Inlined bytes must already be verified. */
 export async function blocksOf(
   shell: Shell,
   stored: readonly { cid: CID; bytes?: Uint8Array | undefined }[]
@@ -231,7 +227,7 @@ export async function blocksOf(
   const files: Pending[] = []
   for (const { cid: root, bytes } of stored) {
     if (bytes !== undefined) {
-      // What comes with its bytes is one block.
+      // An inlined file is a single block.
       if (!found.has(root)) files.push({ cid: root, bytes, verified: true })
       found.add(root)
       continue
@@ -244,7 +240,7 @@ export async function blocksOf(
   return files
 }
 
-/** Another update was faster, or several that began together were in each other's way. */
+/** True for a compare-and-swap conflict or a split vote. */
 function wasLost(error: unknown): boolean {
   return CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
 }

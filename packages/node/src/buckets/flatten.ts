@@ -10,21 +10,21 @@ import type { Shell } from '../shell/shell.ts'
 import type { Committer } from './committer.ts'
 import type { BucketTrees } from './trees.ts'
 
-/** After the first change, ms: many changes come together, and the node is at work for them. A guess. */
+/** Delay after the first write, ms, because writes come in bursts. A guess. */
 const AFTER_MS = 60_000
-/** Votes lost to changes of others before it is left to a later change. */
+/** Conflicts after which flattening is postponed. */
 const TRIES_MAX = 10
-/** The most directories that are remembered as such that can't be folded in. */
+/** Limit on remembered buckets that cannot be flattened. */
 const IMPOSSIBLE_MAX = 1_000
 
 export interface Flattener {
-  /** The name points to a bucket over a base. */
+  /** Schedules flattening of a bucket that overlays a directory. */
   due(name: string): void
 }
 
 export function createFlattener(shell: Shell, contents: BucketTrees, votes: Committer): Flattener {
   const waiting = new Map<string, NodeJS.Timeout>()
-  /** Names whose directories can't be folded in, as far as this run of the node knows. */
+  /** Buckets whose flattening failed permanently in this run. */
   const impossible = new Set<string>()
   let last = Promise.resolve()
   const due = (name: string): void => {
@@ -59,7 +59,7 @@ function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
   }
 }
 
-/** False: others changed it all the time. */
+/** Returns false if concurrent writes won every attempt. */
 export async function flattenBucket(
   shell: Pick<Shell, 'usable'>,
   { contents, votes }: { contents: BucketTrees; votes: Committer },
@@ -84,7 +84,7 @@ export async function flattenBucket(
   return true
 }
 
-/** Rests as long as it has worked, so that at most half of a core is taken. @throws once it has stopped */
+/** Sleeps as long as it has worked, to use at most half a CPU. @throws once the node has stopped */
 function pausing(shell: Pick<Shell, 'usable'>): () => Promise<void> {
   let sinceMs = performance.now()
   return async () => {

@@ -6,30 +6,26 @@ import { CairnError } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome, type Reply } from './batch.ts'
 
-/** How many changes may wait here for one bucket. S3 removes up to 1,000 objects in one request. */
+/** Queued changes per bucket. One S3 request deletes up to 1,000 objects. */
 const CHANGES_WAITING_MAX = 20_000
-/** How many changes of several callers one batch has. With keys of the usual length, that is some 200 KB. */
+/** Changes per batch: about 200 KB with typical keys. */
 const CHANGES_TOGETHER_MAX = 1_000
-/** How many bytes of files one batch carries. With its keys it fits into one question to another member. */
+/** Inlined bytes per batch. Together with its keys it fits into one RPC. */
 const CARRIED_TOGETHER_MAX = 512 * 1024
-/** How many bytes of files may wait here for one bucket. */
+/** Queued inlined bytes per bucket. */
 const CARRIED_WAITING_MAX = 64 * 1024 * 1024
-/**
- * How many batches may wait for one vote: more than there ever are members that write into one bucket. A
- * guess.
- */
+/** Queued batches per bucket: more than the nodes that ever write to one. A guess. */
 const BATCHES_WAITING_MAX = 1_000
 
 /**
- * Who was just answered often comes back with the next change, such as a client that puts many objects. The
- * others wait for it so many times as long as the last vote took, and at most so many ms: a vote costs all
- * members as much as a dozen requests do, and on a small machine the requests wait for that work, too.
+ * A caller that was just answered often returns with its next write. The queue waits for it up to this
+ * multiple of the last commit's duration, capped in ms: a commit costs as much CPU as a dozen requests.
  */
 const COME_BACK_VOTES = 5
 const COME_BACK_MS_MAX = 150
 /**
- * Where those come later, a vote is better made meanwhile: half of them share it, and the other half the
- * next. So after two waits in vain in a row so many votes wait for nobody. A guess.
+ * After two such waits in a row were in vain, this many commits start at once. Slow callers then split into
+ * two groups that commit alternately. A guess.
  */
 const IMPATIENT_VOTES = 16
 
@@ -39,7 +35,7 @@ interface Waiting<T, R> {
   reject(error: unknown): void
 }
 
-/** Takes from the front what may go together; does it, and then what has come meanwhile. */
+/** Runs one batch at a time. `take` returns how many queued items fit into the next. */
 function gathering<T, R>(
   take: (waiting: readonly T[]) => number,
   act: (all: readonly T[]) => Promise<readonly R[]>
@@ -47,11 +43,11 @@ function gathering<T, R>(
   const waiting: Waiting<T, R>[] = []
   let busy = false
   let added = (): void => {}
-  /** Who may be there for the next, as the last one ended: those whom it answered, and who waited already. */
+  /** Callers expected in the next batch: those just answered, and those already queued. */
   let expected = { count: 0, untilMs: 0 }
   let impatient = 0
   let wasInVain = false
-  /** Until all who are expected wait, or no more may go together, or the time is over. */
+  /** Waits until all expected callers are queued, the batch is full, or the time is up. */
   const gathered = async (): Promise<void> => {
     const { count, untilMs } = expected
     const isFull = () => waiting.length >= count || take(waiting.map(({ one }) => one)) < waiting.length
@@ -94,7 +90,7 @@ function gathering<T, R>(
         waiting.push({ one, resolve, reject })
         if (busy) return added()
         busy = true
-        // What comes in this turn of the event loop goes with the first.
+        // Items added in the same turn of the event loop share the batch.
         setImmediate(() => void run())
       }),
     waiting: () => waiting.length,
@@ -103,12 +99,12 @@ function gathering<T, R>(
 }
 
 export interface ChangeQueue {
-  /** Resolves once the changes are made. @throws BUSY, why they were not */
+  /** Resolves once the changes are committed. @throws BUSY, or the reason for their refusal */
   add(changes: readonly Change[]): Promise<void>
   isIdle(): boolean
 }
 
-/** @param make makes the changes of several callers */
+/** @param make commits the changes of several callers */
 export function changeQueue(make: (callers: Batch['callers']) => Promise<Outcome>): ChangeQueue {
   let changesWaiting = 0
   let carriedWaiting = 0
@@ -132,7 +128,7 @@ export function changeQueue(make: (callers: Batch['callers']) => Promise<Outcome
   }
 }
 
-/** How many of the first callers may be of one batch. */
+/** The number of leading callers that fit into one batch. */
 function together(callers: Batch['callers']): number {
   let changes = 0
   let conditional = 0
@@ -167,7 +163,7 @@ export function batchQueue(make: (batches: readonly Batch[]) => Promise<readonly
 }
 
 function tooMany(waiting: number): CairnError {
-  return new CairnError('BUSY', `${waiting} changes of this bucket wait already`, {
+  return new CairnError('BUSY', `${waiting} writes to this bucket are already queued`, {
     hint: 'try again in a moment'
   })
 }
