@@ -29,11 +29,11 @@ export interface ObjectChange {
 
 export interface Changed {
   readonly root: CID
-  /** The new nodes, each after those below it. */
+  /** The new nodes, children before parents. */
   readonly blocks: readonly Block[]
-  /** What is in each of the blocks. */
+  /** The decoded contents of `blocks`. */
   readonly nodes: readonly TreeNode[]
-  /** The nodes of the old tree that the new one does not have any more. */
+  /** Nodes of the old tree that are not in the new one. */
   readonly gone: readonly CID[]
 }
 
@@ -69,13 +69,13 @@ export async function applyChanges(
   return { root: newRoot, blocks, nodes: made.map(({ node }) => node), gone: [...tree.gone.values()] }
 }
 
-/** Another entry for its key, or none. */
+/** Replaces or deletes the entry of a key. */
 interface Edit {
   readonly key: string
   readonly entry: NodeEntry | undefined
 }
 
-/** @param isOver whether there is a base: what it has of a removed object must not show again */
+/** @param isOver the bucket has a base, so a deleted object needs a tombstone */
 function editsOf(changes: readonly ObjectChange[], isOver: boolean): Edit[] {
   const edits = new Map<string, Edit>()
   for (const { key, object } of changes) {
@@ -91,7 +91,7 @@ function inOrder(edits: Iterable<Edit>): Edit[] {
   return [...edits].sort((a, b) => compareKeys(a.key, b.key))
 }
 
-/** A tree while it is changed. */
+/** Working state of an update. */
 interface Tree {
   readonly root: NodePosition
   readonly getBlock: GetBlock
@@ -138,7 +138,7 @@ async function editLevel(tree: Tree, level: number, edits: readonly Edit[]): Pro
   for (let done = 0; done < edits.length; ) {
     const { key } = edits[done] as Edit
     let at = await locate(tree, level, (first) => compareKeys(first, key) <= 0)
-    // Without its first entry a node need not begin there: the one before may go on.
+    // If its first entry is deleted, a node may merge into its predecessor.
     if (removes(edits[done], at.node.entries[0]?.key)) {
       at = await locate(tree, level, (first) => compareKeys(first, key) < 0)
     }
@@ -168,7 +168,7 @@ async function cutAnew(
     above.set(entry.key, { key: entry.key, entry })
     const cid = `${CID.decode(entry.link.cid)}`
     if (!tree.gone.delete(cid)) return
-    tree.made.delete(cid) // it is as it was
+    tree.made.delete(cid) // unchanged
     above.delete(entry.key)
   }
   let done = from
@@ -194,7 +194,7 @@ function countEdits(edits: readonly Edit[], to: string, start: number): number {
   return at
 }
 
-/** The entries with the edits made, both by key. */
+/** Merges entries and edits, both sorted by key. */
 function merged(entries: readonly NodeEntry[], edits: readonly Edit[]): NodeEntry[] {
   if (edits.length === 0) return [...entries]
   const out: NodeEntry[] = []
@@ -217,7 +217,7 @@ function entryOf(tree: Tree, node: TreeNode): NodeEntry {
   return entryFor(node.entries[0]?.key ?? '', block.cid, size)
 }
 
-/** Puts levels above the nodes until there is one. */
+/** Adds levels until a single root remains. */
 function grown(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number): CID {
   let heads = nodes
   for (let level = firstLevel; heads.length > 1; level++) {
@@ -228,7 +228,7 @@ function grown(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number): CID
   return CID.decode((heads[0] ?? entryOf(tree, { level: 0, entries: [] })).link.cid)
 }
 
-/** A root with one node below it is none: that node is. */
+/** Collapses a root that has a single child. */
 async function lowestRoot(tree: Tree, top: CID): Promise<CID> {
   for (let root = top; ; ) {
     const { level, entries } =

@@ -23,9 +23,9 @@ export interface DirectoryIndex {
   at(i: number): IndexedEntry
 }
 
-/** Directories that were read last, in order. */
+/** LRU cache of directory indexes. */
 const directories = new Map<string, Packed>()
-/** How many bytes these take: those of some 400,000 entries. */
+/** Size limit of the cache: about 400,000 entries. */
 const REMEMBERED_BYTES_MAX = 32 * 1024 * 1024
 
 export async function indexDirectory(
@@ -36,7 +36,7 @@ export async function indexDirectory(
   const id = `${cid}`
   const before = directories.get(id)
   if (before !== undefined) {
-    directories.delete(id) // and in again as the latest
+    directories.delete(id) // re-inserted as the most recent
     directories.set(id, before)
     return before
   }
@@ -48,7 +48,8 @@ export async function indexDirectory(
   const packer = createPacker()
   for await (const entry of directoryEntries(cid, getBlock, { leaveOut: left })) packer.add(entry)
   const places = packer.done()
-  if (isWhole) remember(id, places) // else the next reader is told, too
+  // an incomplete index is not cached, so the next reader also sees the skipped entries
+  if (isWhole) remember(id, places)
   return places
 }
 
@@ -64,7 +65,7 @@ function remember(id: string, places: Packed): void {
 }
 
 interface Packed extends DirectoryIndex {
-  /** What it takes in memory. */
+  /** Memory used, bytes. */
   readonly bytes: number
 }
 

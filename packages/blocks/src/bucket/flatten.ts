@@ -10,9 +10,9 @@ import { applyChanges, emptyBucket, type ObjectChange } from './change.ts'
 import { type Base, baseOf } from './overlay.ts'
 import { objectsOfBase, ownChanges } from './read.ts'
 
-/** Objects that are added at a time: whoever else waits is kept for some 20 ms. */
+/** Objects added per step, which blocks the event loop for about 20 ms. */
 const LOT = 256
-/** The most objects that are folded in. Their nodes take some 40 MB, and wait in memory for the vote. */
+/** Limit on flattened objects. Their nodes take about 40 MB of memory until the commit. */
 const OBJECTS_MAX = 500_000
 
 export interface BaseTree {
@@ -47,7 +47,7 @@ export async function treeOfBase(
   return { base, ...(await changed(start, objects(), { getBlock, pause })) }
 }
 
-/** It would be lost. */
+/** Fails on an entry that flattening would lose. */
 function isNone(name: string, why: string): void {
   throw new CairnError('UNSAFE_PATH', `${JSON.stringify(name)} can be no object: ${why}`)
 }

@@ -10,7 +10,7 @@ import { getObject, listedEntries, pageOf } from './read.ts'
 export interface Folder {
   /** The bucket's root. */
   readonly bucket: CID
-  /** What its keys begin with: nothing, or a text up to a slash. */
+  /** The common prefix of its keys: empty, or ending in a slash. */
   readonly prefix: string
 }
 
@@ -47,12 +47,12 @@ export async function findIn(
 export interface FolderEntry {
   readonly name: string
   readonly cid: CID
-  /** Bytes of a file; 0 for a folder, which nobody has added up. */
+  /** Size of a file, bytes. 0 for a folder. */
   readonly size: number
   readonly type: 'file' | undefined
 }
 
-/** What lies in a folder, by name: a file beside a folder of its name is told, too. */
+/** A folder's entries by name. A file and a folder with the same name are both listed. */
 export async function* entriesIn(
   { bucket, prefix }: Folder,
   getBlock: GetBlock

@@ -14,7 +14,7 @@ import { compareKeys, keyOfName, nameOfKey } from './keys.ts'
 const ENTRIES_MIN = 16
 /** The most entries of a node. */
 export const ENTRIES_MAX = 128
-/** Between these two numbers, a node ends before one key of so many. */
+/** Between these limits, one key in this many is a chunk boundary. */
 const ENDS_BEFORE_ONE_IN = 32
 /**
  * A node whose keys and facts have so many bytes takes no more. With these numbers a node has 7 KB as a
@@ -70,14 +70,14 @@ export function nodeBlock({ level, entries }: TreeNode): Block {
  */
 const latest = new Map<Uint8Array, TreeNode>()
 const LATEST_MAX = 128
-/** Larger nodes are not remembered. They are seldom, and would take room. */
+/** Larger nodes are rare and are not cached. */
 const LATEST_BYTES_MAX = 32 * 1024
 
 /** @throws CairnError BAD_DAG */
 export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
   const known = latest.get(bytes)
   if (known !== undefined) {
-    latest.delete(bytes) // and in again as the latest
+    latest.delete(bytes) // re-inserted as the most recent
     latest.set(bytes, known)
     return known
   }
@@ -113,7 +113,7 @@ export function noKey(): CairnError {
   })
 }
 
-/** Where a node lies, as those above it say. */
+/** Position of a node, according to its ancestors. */
 export interface NodePosition {
   readonly cid: CID
   /** Absent for the root, whose level is not known. */
@@ -124,7 +124,9 @@ export interface NodePosition {
   readonly to?: string | undefined
 }
 
-/** The node that lies there: elsewhere its objects were listed and not found. @throws CairnError BAD_DAG */
+/**
+ * Decodes a node and checks its position: a misplaced object would be listed but not found. @throws BAD_DAG
+ */
 export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array): TreeNode {
   const node = decodeTreeNode(cid, bytes)
   if (level === undefined) return node
@@ -134,7 +136,7 @@ export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array
   return isRight ? node : badDag(`${cid} is in the wrong place of its bucket`)
 }
 
-/** Where the node of the `i`th entry lies, given where the node itself does. */
+/** Position of the `i`th child. */
 export function childPosition({ to }: NodePosition, { level, entries }: TreeNode, i: number): NodePosition {
   const { key, link } = entries[i] as NodeEntry
   return { cid: cidOfLink(link), level: level - 1, from: key, to: entries[i + 1]?.key ?? to }
@@ -156,7 +158,7 @@ export function countBefore(
   return low
 }
 
-/** Cuts a level's entries, given in order from the first of a node on, into nodes. */
+/** Content-defined chunking of a level's entries into nodes. Input must start at a node boundary. */
 export class NodeChunker {
   readonly #level: number
   #entries: NodeEntry[] = []
@@ -166,14 +168,14 @@ export class NodeChunker {
     this.#level = level
   }
 
-  /** Whether the key, coming next, begins a node. */
+  /** True if the next key starts a new node. */
   beginsWith(key: string): boolean {
     const { length } = this.#entries
     if (length < ENTRIES_MIN && this.#bytes < FULL_BYTES) return length === 0
     return length >= ENTRIES_MAX || this.#bytes >= FULL_BYTES || isBorder(this.#level, key)
   }
 
-  /** Takes the next entry; gives the node that ended before it, if one did. */
+  /** Adds an entry. Returns the node that it closed, if any. */
   add(entry: NodeEntry): TreeNode | undefined {
     const done = this.beginsWith(entry.key) ? this.end() : undefined
     this.#entries.push(entry)

@@ -5,7 +5,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { CODECS } from '../dag/cid.ts'
 import { badDag, eachField, Fields } from '../dag/dag-pb.ts'
 
-/** What is kept of an object beside its bytes. */
+/** Metadata of an object. */
 export interface ObjectFacts {
   /** MD5 of the bytes in hexadecimal, or that of the parts' MD5s with `-N`; without quotes. */
   etag: string
@@ -37,7 +37,7 @@ export interface StoredObject extends ObjectFacts {
 export const SYMLINK_TYPE = 'inode/symlink'
 /** A file without bytes, which takes no block. */
 export const EMPTY_FILE = CID.createV1(CODECS.raw, Digest.create(0, new Uint8Array(0)))
-/** The most bytes of one object's facts. S3 allows 2 KB of metadata and 8 KB of headers in all. */
+/** Size limit of an object's metadata. S3 allows 2 KB of user metadata and 8 KB of headers in total. */
 export const FACTS_BYTES_MAX = 16 * 1024
 
 const ETAG = /^([0-9a-f]{32})(?:-([1-9][0-9]{0,4}))?$/
@@ -60,7 +60,7 @@ export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: Objec
   })
 }
 
-/** Each name in one field, its value in the next. Sorted: the same facts are the same bytes. */
+/** Writes names and values as alternating fields, sorted so that the encoding is deterministic. */
 function addPairs(facts: Fields, field: number, pairs: Readonly<Record<string, string>> = {}): void {
   for (const name of Object.keys(pairs).sort()) {
     facts.bytes(field, toUtf8(name)).bytes(field + 1, toUtf8(pairs[name] as string))

@@ -33,9 +33,9 @@ import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
  */
 const BASE_KEY = HIDDEN
 const NO_ETAG = '0'.repeat(32)
-/** The last time that a date can be, ms: some disks keep later ones, and no list could tell them. */
+/** The latest valid date, ms. Some file systems store later ones, which a listing could not format. */
 const DATE_MS_MAX = 8.64e15
-/** How many entries are asked for ahead, to learn what they are. */
+/** Entries whose blocks are prefetched to learn their type. */
 const ENTRIES_AHEAD = 8
 
 export interface Base {
@@ -66,7 +66,7 @@ export function hasBase({ entries: [first] }: TreeNode): boolean {
   return first !== undefined && isBaseEntry(first)
 }
 
-/** Whether the bucket with this root lies over a base. */
+/** True if the bucket with this root overlays a base. */
 export function isOverBase({ cid, bytes }: Block): boolean {
   return hasBase(decodeTreeNode(cid, bytes))
 }
@@ -75,7 +75,7 @@ export function isBaseEntry({ key }: NodeEntry): boolean {
   return key === BASE_KEY
 }
 
-/** Whether the entry says that the base's object of this key is removed. */
+/** True if the entry is a tombstone for an object of the base. */
 export function isRemoved({ facts }: NodeEntry): boolean {
   return facts.length === 0
 }
@@ -101,7 +101,7 @@ export type InBase =
   | { readonly key: string; object(): Promise<StoredObject> }
   | { readonly key: string; readonly bucket: CID }
 
-/** What an entry is, as its own block says. */
+/** The type of an entry, read from its block. */
 type What =
   | { readonly type: 'file'; readonly size: number; readonly facts?: Partial<StoredObject> }
   | { readonly type: 'directory' | 'bucket' | 'other' }
@@ -215,7 +215,7 @@ function rootOf({ cid, name }: Base): Entry {
   return { name, cid, dagSize: 0, type: undefined }
 }
 
-/** What the entries were that were asked for last, by CID: some 300 bytes each. */
+/** Cache of entry types by CID, at about 300 bytes each. */
 const known = new Map<string, Promise<What>>()
 const KNOWN_MAX = 10_000
 
@@ -223,7 +223,7 @@ function whatIs(entry: Entry, getBlock: GetBlock): Promise<What> {
   if (isPlainFile(entry)) return readWhat(entry, getBlock)
   const id = `${entry.cid}`
   const before = known.get(id)
-  // One caller may have given up reading it: that is nothing to the next.
+  // A read that one caller cancelled must not fail the next.
   if (before !== undefined) return before.catch(() => readWhat(entry, getBlock))
   const what = readWhat(entry, getBlock)
   known.set(id, what)
@@ -232,7 +232,7 @@ function whatIs(entry: Entry, getBlock: GetBlock): Promise<What> {
   return what
 }
 
-/** Whether the entry says all of itself. */
+/** True if the entry can be classified without reading its block. */
 function isPlainFile({ cid, type }: Entry): boolean {
   return type === 'file' && !isInlined(cid)
 }
@@ -255,7 +255,7 @@ async function readWhat(entry: Entry, getBlock: GetBlock): Promise<What> {
   }
 }
 
-/** The first place from which on something can be in the range. */
+/** The first index that can be in the range. */
 function startOf(places: DirectoryIndex, path: string, { prefix, after = '' }: Range): number {
   const first = compareKeys(prefix, after) < 0 ? after : prefix
   let low = 0

@@ -31,7 +31,7 @@ export async function* pathsOf(
   }
   yield* passed(undefined)
 
-  /** Of the waiting those that no folder can follow any more, since `next` comes after it. */
+  /** Releases the pending objects that can no longer collide with a folder, because `next` sorts after it. */
   function* passed(next: string | undefined): Generator<PathEntry, void> {
     for (let last = waiting.at(-1); last !== undefined; last = waiting.at(-1)) {
       const folder = `${last.key}/`
@@ -67,7 +67,7 @@ function isName(name: string): boolean {
   return badName(name) === undefined && utf8.encode(name).length <= NAME_BYTES_MAX
 }
 
-/** What was left out, to be told when all others are there. */
+/** Collects skipped keys, to report them after all others were delivered. */
 export function leftOut(): { add: LeaveOut; check(): void } {
   const named: string[] = []
   let count = 0
@@ -75,7 +75,7 @@ export function leftOut(): { add: LeaveOut; check(): void } {
     add(key, why) {
       if (count++ < NAMED_MAX) named.push(`${JSON.stringify(key)} (${why})`)
     },
-    /** @throws CairnError UNSAFE_PATH when anything was */
+    /** @throws CairnError UNSAFE_PATH if any key was skipped */
     check() {
       if (count === 0) return
       const more = count > named.length ? `, and ${count - named.length} more` : ''

@@ -6,7 +6,7 @@ import { CairnError } from '@cairn/core'
 import type { ObjectChange } from './change.ts'
 import type { StoredObject } from './object.ts'
 
-/** What the object must be for a change to happen. */
+/** Precondition of a change. */
 export interface Condition {
   /** The etag that it must have, without quotes. `*`: any, but there must be an object. */
   ifMatch?: string
@@ -23,13 +23,13 @@ export interface MadeChange extends ObjectChange {
 type Change = MadeChange & Condition
 
 export interface Settled {
-  /** The changes that are made together. */
+  /** The changes to commit. */
   readonly changes: readonly MadeChange[]
-  /** For each caller, in order, why its changes are not made. Undefined if they are. */
+  /** For each caller, in order, why its changes were refused. Undefined if they were accepted. */
   readonly refused: readonly (CairnError | undefined)[]
 }
 
-/** @param get what is there before any of the changes */
+/** @param get reads the state before the batch */
 export async function settle(
   callers: readonly (readonly Change[])[],
   get: (key: string) => Promise<StoredObject | undefined>

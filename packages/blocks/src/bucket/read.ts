@@ -21,12 +21,12 @@ import { decodeFacts, type StoredObject } from './object.ts'
 import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
 import { isBefore, isPast, type Range } from './range.ts'
 
-/** How many nodes are asked for ahead while all objects are told. */
+/** Nodes prefetched during a full listing. */
 const READ_AHEAD = 8
 
 export interface PageOptions {
   prefix?: string
-  /** Keys that have this after the prefix are told as one, up to it. */
+  /** Keys that contain it after the prefix are grouped into a common prefix. */
   delimiter?: string
   /** Only what comes after it, in byte order of UTF-8; after a common prefix, after all of that. */
   after?: string
@@ -81,7 +81,7 @@ export async function pageOf(root: CID, getBlock: GetBlock, options: PageOptions
   return { entries, more: false }
 }
 
-/** As a page tells them, to the end. */
+/** Like `pageOf`, without a limit. */
 export async function* listedEntries(
   root: CID,
   getBlock: GetBlock,
@@ -116,7 +116,7 @@ interface Found {
   object(): StoredObject | Promise<StoredObject>
 }
 
-/** The objects of the range, as it is when their turn comes. */
+/** The objects in the range, which may shrink during the iteration. */
 async function* entriesOf(
   root: CID,
   getBlock: GetBlock,
@@ -133,7 +133,7 @@ async function* entriesOf(
 
 const foundOf = (entry: NodeEntry): Found => ({ key: entry.key, object: () => objectOf(entry) })
 
-/** Both in order. What the bucket's own tree has under a key stands for what the base has there. */
+/** Merges both in key order. The bucket's own entries shadow those of the base. */
 async function* laidOver(
   own: AsyncGenerator<NodeEntry, void>,
   below: AsyncGenerator<Found, void>,
@@ -155,7 +155,7 @@ async function* laidOver(
   }
 }
 
-/** All that the base has, whatever lies over it. @param leaveOut is told of what is no object */
+/** All objects of the base, ignoring the overlay. @param leaveOut called for entries that are not objects */
 export async function* objectsOfBase(
   base: Base,
   getBlock: GetBlock,
@@ -164,7 +164,7 @@ export async function* objectsOfBase(
   for await (const entry of inBase(base, getBlock, { prefix: '' }, leaveOut)) yield await entry.object()
 }
 
-/** All that lies over the base, as changes of it. */
+/** The overlay, as changes to the base. */
 export async function* ownChanges(root: CID, getBlock: GetBlock): AsyncGenerator<ObjectChange, void> {
   for (const prefix of [HIDDEN, '']) {
     for await (const entry of ownEntries(root, getBlock, { prefix }, READ_AHEAD)) {

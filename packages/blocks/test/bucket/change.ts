@@ -103,7 +103,7 @@ const change = fc.record({ key: anyKey, n: fc.option(fc.nat(500), { nil: undefin
 const changesOf = (drawn: readonly { key: string; n: number | undefined }[]): ObjectChange[] =>
   drawn.map(({ key, n }) => ({ key, object: n === undefined ? undefined : objectOf(n) }))
 
-bucket('holds what a map holds, and the same objects make the same tree', async () => {
+bucket('behaves like a map, and the same objects give the same tree', async () => {
   const steps = fc.array(fc.array(change, { size: 'max', maxLength: 600 }), { maxLength: 5 })
   await fc.assert(
     fc.asyncProperty(steps, async (steps) => {
@@ -142,7 +142,7 @@ function pageByHand(
   return { names: rest.slice(0, limit), more: rest.length > limit }
 }
 
-bucket('a page has what it has by hand, for any prefix, delimiter, start and limit', async () => {
+bucket('pages match a reference listing for any prefix, delimiter, start and limit', async () => {
   const options = fc.record(
     {
       prefix: fc.constantFrom('', 'a', 'a/', 'photos/', 'photos/1', '//', '\0', 'z', '😀'),
@@ -171,7 +171,7 @@ bucket('a page has what it has by hand, for any prefix, delimiter, start and lim
 const MANY = 100_000
 const keyOfMany = (i: number) => `backup/${(i % 256).toString(16).padStart(2, '0')}/${i}`
 
-bucket('of 100,000 objects, a put, a get and a page cost what they touch', async () => {
+bucket('with 100,000 objects, a put, a get and a page read only the nodes that they touch', async () => {
   const both = new Both()
   const all = Array.from({ length: MANY }, (_, i) => ({ key: keyOfMany(i), object: objectOf(i) }))
   await both.change(all)
@@ -195,7 +195,7 @@ bucket('of 100,000 objects, a put, a get and a page cost what they touch', async
   assert.ok(blocks.reduce((sum, { bytes }) => sum + bytes.length, 0) < 128 * 1024)
 })
 
-bucket('its nodes are directories to other software, encoded as dag-pb wants it', async () => {
+bucket('nodes are valid dag-pb directories for other software', async () => {
   const both = new Both()
   const keys = [...PARTS.filter((one) => one !== HIDDEN), 'a/b', 'a.b', 'a']
   await both.change(keys.map((key, n) => ({ key, object: objectOf(n) })))
@@ -206,7 +206,7 @@ bucket('its nodes are directories to other software, encoded as dag-pb wants it'
   assert.ok(node.Links.some(({ Name }) => Name === 'a%2Fb'))
 })
 
-bucket('refuses keys that are none, and facts without end', async () => {
+bucket('rejects invalid keys and oversized metadata', async () => {
   const both = new Both()
   const put = (key: string, more = {}) => both.change([{ key, object: { ...objectOf(1), ...more } }])
   await put('k'.repeat(1024))

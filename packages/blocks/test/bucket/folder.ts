@@ -65,7 +65,7 @@ folders('directories are listed, paths lead to files, and each file is met once'
   ])
 })
 
-folders('keys that are no paths cost themselves, are told of at the end, and can be named', async () => {
+folders('keys that are not paths are skipped, reported at the end, and readable by key', async () => {
   const { root, blocks } = await bucketOf([...KEYS, ...ODD])
   const left: string[] = []
   await listed(walk(root, blocks.get, { onLeftOut: (key) => left.push(key) }))

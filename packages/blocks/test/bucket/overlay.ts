@@ -121,7 +121,7 @@ function manyFiles(random: Random): TreeEntry[] {
   return [...found.values()]
 }
 
-bases('what is later than any date is told as of the last one', async () => {
+bases('a time beyond the latest valid date is clamped', async () => {
   const mtime = { seconds: Number.MAX_SAFE_INTEGER, nanoseconds: 0 }
   const { top, blocks } = await over([file('a', noise(5), { attributes: { mtime } })])
   const [object] = await listed(walkObjects(top, blocks.get))
@@ -130,7 +130,7 @@ bases('what is later than any date is told as of the last one', async () => {
 
 const TIMED = { attributes: { mtime: { seconds: 9, nanoseconds: 0 } } }
 
-bases('changed in any way, it reads like a bucket with the same objects', async () => {
+bases('after any changes it reads like a bucket with the same objects', async () => {
   const random = seeded(11)
   const { top, blocks } = await over(manyFiles(random))
   const objects = new Map((await listed(walkObjects(top, blocks.get))).map((one) => [one.key, one]))

@@ -21,7 +21,7 @@ async function outcome(...callers: Change[][]) {
   return { left, refused: refused.map((error) => error?.code) }
 }
 
-settling('a condition holds for what is there, or what a caller before has left', async () => {
+settling('a precondition sees the stored object, or the write of an earlier caller', async () => {
   const failed = 'PRECONDITION_FAILED'
   const cases: [Change[][], Record<string, string | undefined>, (string | undefined)[]][] = [
     [[[put('old', B)]], { old: B }, [undefined]],
@@ -40,7 +40,7 @@ settling('a condition holds for what is there, or what a caller before has left'
   for (const [callers, left, refused] of cases) assert.equal(await outcome(...callers), { left, refused })
 })
 
-settling('of a caller whose one condition does not hold nothing is done', async () => {
+settling('one failed precondition rejects all changes of its caller', async () => {
   const two = [put('new', B), put('old', B, { ifMatch: C })]
   assert.equal(await outcome(two, [put('new', C, { ifNoneMatch: '*' })]), {
     left: { new: C },

@@ -34,7 +34,7 @@ import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { keepEntries } from './storing.ts'
 
-/** A block on its way, in the form that both the store and a frame take. All its holders share one object. */
+/** A block in flight, in the form that both the store and a frame accept. All holders share the object. */
 interface Sent extends Entry, OutEntry {
   /** Absent if the caller knows the block by its key alone. */
   cid?: CID
@@ -46,7 +46,7 @@ interface Put {
   entries: Map<BlockKey, Sent>
   /** Bytes of its blocks. */
   bytes: number
-  /** Its claims end. Nobody relies on that, so what members say of it needs no proof. */
+  /** The put writes tombstones. Nothing relies on their durability, so answers need no receipt. */
   ends: boolean
   /** Holders store its blocks in the space reserved for deletes. */
   reserve: boolean
@@ -123,7 +123,7 @@ export function createUploads(shell: () => Shell, home: string): Uploads {
   }
 }
 
-/** Ends what uploads that are over had claimed. */
+/** Ends the claims of finished uploads. */
 function sweep(state: State): Promise<void> {
   return state.journal.sweep(async (upload, keys, { begun, replicas }) => {
     const id = idOf(state.shell(), upload, begun)
@@ -183,7 +183,7 @@ async function putBlocks(state: State, asked: Asked, options: Options): Promise<
   }
 }
 
-/** The upload's own claim, noted on disk before it is made: a restart can end it. */
+/** The upload's own claim. It is logged first, so that it can be ended after a restart. */
 async function ownClaim(
   { shell, journal }: State,
   upload: string,
@@ -214,7 +214,7 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
   return { id, put, settled }
 }
 
-/** Gives a holder the blocks that core wants it to have, and tells core how it went. */
+/** Sends blocks to a holder, and reports the result to core. */
 function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
   const { transfer, to, keys } = action
   put.users++
@@ -237,7 +237,7 @@ function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: P
   )
 }
 
-/** Gives up the oldest of the puts that were answered, until the others' bytes are within the limit. */
+/** Aborts the oldest acknowledged puts until the remaining bytes are within the limit. */
 function boundLingering(puts: State['puts']): void {
   const answered = [...puts.values()].filter(({ settled }) => settled)
   let lingering = sumOf(answered)
@@ -326,7 +326,7 @@ async function sendTo(
   await shell.transport.sendBlocks(to, entries, { signal: put.abort.signal, unsigned: put.ends, onAnswer })
 }
 
-/** What a holder answered. "Held" counts only with a good receipt, and is a failure without. */
+/** Checks a holder's answer. "Held" without a valid receipt counts as a failure. */
 function checkAnswer(shell: Shell, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
   if (put.ends) return answer.items
   const items = heldItems(shell, answer, put)

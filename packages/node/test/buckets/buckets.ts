@@ -45,7 +45,7 @@ async function keysOf(node: CairnNode, name: string, options = {}): Promise<stri
 }
 
 buckets(
-  'what one node puts the others list and change, and a condition has one winner',
+  'writes are visible on all nodes, and one of several conditional writes wins',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const [one, two, three] = net.nodes as [CairnNode, CairnNode, CairnNode]
@@ -85,7 +85,7 @@ buckets(
 )
 
 buckets(
-  'a bucket is called what people call the name',
+  'bucket names are Unicode-normalized',
   scoped(async (use) => {
     const net = use(await openNodes(1))
     const one = net.at(0)
@@ -102,7 +102,7 @@ buckets(
 )
 
 buckets(
-  'a directory that a name keeps is a bucket, and stays readable as one when it is changed',
+  'a named directory is a bucket, and stays readable as a directory after writes',
   scoped(async (use) => {
     const net = use(await openNodes(2))
     let shell: Shell | undefined
@@ -152,7 +152,7 @@ buckets(
 )
 
 buckets(
-  'a small file that comes with its change is on all disks once that is made',
+  'an inlined file is on all disks once its commit returns',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     await net.at(0).buckets.create('notes')

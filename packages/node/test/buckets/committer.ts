@@ -7,7 +7,7 @@ import type { Shell } from '../../src/shell/shell.ts'
 
 const votes = suite('votes on buckets')
 
-votes('the next change of a name need not ask for the last one, of a thousand names', async () => {
+votes('the last committed version of 1,000 buckets is cached', async () => {
   const asked: string[] = []
   let made = 0
   const rootOf = (i: number) => cidOf(Uint8Array.of(i, i >> 8))

@@ -8,7 +8,7 @@ const ROUNDS = 6
 
 const queue = suite('changes that wait')
 
-queue('writers that come back with their next change all share a vote', async () => {
+queue('writers that return with their next write share a commit', async () => {
   const votes: number[] = []
   const { add } = changeQueue(async (callers) => {
     votes.push(callers.length)
@@ -33,7 +33,7 @@ queue('writers that come back with their next change all share a vote', async ()
   assert.ok(votes.length <= ROUNDS + 3, `votes of ${votes.join(', ')}`)
 })
 
-queue('writers whose requests take longer than a vote share one, too', async () => {
+queue('writers that take longer than a commit still share one', async () => {
   let votes = 0
   const { add } = changeQueue(async (callers) => {
     votes++
@@ -50,7 +50,7 @@ queue('writers whose requests take longer than a vote share one, too', async () 
   assert.ok(votes <= ROUNDS + 1, `${votes} votes`)
 })
 
-queue('writers that come back late are not waited for each time', async () => {
+queue('the queue stops waiting for writers that return late', async () => {
   let [votes, waits, sinceMs] = [0, 0, 0]
   const { add } = changeQueue(async (callers) => {
     votes++

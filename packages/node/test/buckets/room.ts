@@ -27,7 +27,7 @@ async function put(node: CairnNode, texts: Readonly<Record<string, string>>): Pr
 }
 
 room(
-  'what no object needs any more leaves every disk, and what another has in common with it stays',
+  'unreferenced blocks are collected from every disk, and shared blocks stay',
   scoped(async (use) => {
     const net = use(await openNodes(3, { config }))
     const [one, two, three] = net.nodes as [CairnNode, CairnNode, CairnNode]

@@ -37,7 +37,7 @@ async function countUp(node: CairnNode, isOver: () => boolean): Promise<{ made: 
 }
 
 takeover(
-  'each number is counted by one caller alone, whoever orders the changes and dies of it',
+  'a compare-and-swap counter has one winner per value across leader failures',
   scoped(async (use) => {
     const net = use(await openNodes(4))
     await uploadOn(net.at(0)).put([{ cid, bytes }])

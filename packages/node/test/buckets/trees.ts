@@ -38,7 +38,7 @@ function refTo(root: CID, metadata: Record<string, string> = {}): RefRecordView 
   return { name: 'photos', root, metadata } as unknown as RefRecordView & { root: CID }
 }
 
-contents('a file of a directory has the ETag that its kept digest is, else one of its own', async () => {
+contents('a file in a directory gets its ETag from the digest record, or else from its CID', async () => {
   const { add, reads } = memory()
   const [first, second] = ['one', 'two'].map((text) => new TextEncoder().encode(text)) as [
     Uint8Array,
@@ -68,7 +68,7 @@ contents('a file of a directory has the ETag that its kept digest is, else one o
   assert.match(objects[1]?.etag ?? '', /-1$/)
 })
 
-contents('a node of a bucket is asked for once, and one that was just written not at all', async () => {
+contents('a tree node is fetched once, and not at all after it was written', async () => {
   const { add, asked, reads } = memory()
   const first = add(emptyBucket())
   const reader = createBucketTrees({ reads, secrets: async () => [] })
@@ -82,7 +82,7 @@ contents('a node of a bucket is asked for once, and one that was just written no
   assert.is(asked.length, 1)
 })
 
-contents('of a bucket that others changed, many who ask at once read each node once', async () => {
+contents('concurrent readers share the fetch of each new tree node', async () => {
   const { add, asked, reads } = memory()
   const first = add(emptyBucket())
   const writer = createBucketTrees({ reads, secrets: async () => [] })
@@ -106,7 +106,7 @@ contents('of a bucket that others changed, many who ask at once read each node o
   assert.equal(asked.sort(), blocks.map(({ cid }) => `${cid}`).sort())
 })
 
-contents('when it was made and put is told by the metadata, whatever else people write there', () => {
+contents('creation and put times come from the metadata, and invalid values are ignored', () => {
   const put = 'bafy 6 2000'
   const cases: [Record<string, string>, [number, number]][] = [
     [{ created: '1000', put }, [1_000, 2_000]],

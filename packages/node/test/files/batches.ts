@@ -50,7 +50,7 @@ async function mostOnTheWay(files: number, blocks: number): Promise<number> {
   return most
 }
 
-batches('one file has as much on its way as disks need, and many have little more together', async () => {
+batches('one file keeps the disks busy, and many files share a bounded total', async () => {
   assert.is(await mostOnTheWay(1, 60), 24)
   const most = await mostOnTheWay(64, 8)
   assert.ok(most <= 64 + 64, `${most} MiB`) // one block of each may always go
@@ -71,7 +71,7 @@ batches('a batch that fails ends the file at once, though its source has stopped
   }
 })
 
-batches('what was put is not kept in memory until the file is over', async () => {
+batches('stored batches are released before the file ends', async () => {
   let most = 0
   const make = () => {
     most = Math.max(most, process.memoryUsage().arrayBuffers)

@@ -38,7 +38,7 @@ async function withThree(
   }
 }
 
-files('what one node puts another gives back, whole, in part, and joined', () =>
+files('a file put on one node is read on another: whole, by range and joined', () =>
   withThree(async (nodes) => {
     const large = bytesOf(1, 9 * 1024 * 1024 + 5)
     const beside = createHash('sha256')
@@ -64,7 +64,7 @@ files('what one node puts another gives back, whole, in part, and joined', () =>
   })
 )
 
-files('many small files share uploads, and are let go of only when all are', () =>
+files('small files share an upload, which ends when all are released', () =>
   withThree(async (nodes) => {
     const texts = Array.from({ length: 200 }, (_, i) => `file ${i}`)
     const before = nodes.at(0).stored().blocks
@@ -77,7 +77,7 @@ files('many small files share uploads, and are let go of only when all are', () 
   })
 )
 
-files('what a source throws reaches its caller, and nothing stays claimed', () =>
+files('a source error reaches the caller and leaves no claims', () =>
   withThree(async (nodes) => {
     async function* broken(): AsyncGenerator<Uint8Array> {
       for (let i = 0; i < 12; i++) yield bytesOf(i, 1024 * 1024)

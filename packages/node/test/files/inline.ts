@@ -28,7 +28,7 @@ function sourceOf(bytes: Uint8Array, pieceBytes: number) {
   return source
 }
 
-short('come whole, with their sums', async () => {
+short('small files are returned whole, with their checksums', async () => {
   for (const length of [0, 1, 4_096, CARRIED_BYTES_MAX]) {
     const bytes = bytesOf(length)
     const read = await readIfInlinable(sourceOf(bytes, 1_000).pieces)
@@ -43,7 +43,7 @@ short('come whole, with their sums', async () => {
   }
 })
 
-short('longer ones are read from their beginning, and closed by who stops', async () => {
+short('larger files are replayed from the start, and their source is closed on abort', async () => {
   const bytes = bytesOf(CARRIED_BYTES_MAX + 1)
   const read = await readIfInlinable(sourceOf(bytes, 5_000).pieces)
   assert.ok('longer' in read)
