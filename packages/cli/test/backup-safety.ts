@@ -161,12 +161,14 @@ test("another node's state is retained when replaced; a backup without a quorum 
     const pending = await cairn('backup', tree, '--name', 'd')
     assert.is(pending.exit, 6, pending.stderr)
     assert.match(pending.stderr, /backup saved, but the name d has no quorum/)
-    assert.is((await cairn('cat', 'd@2999-01-01/a.txt')).stdout, 'host 2')
+    const byDate = await cairn('cat', 'd@2999-01-01/a.txt')
+    assert.is(byDate.stdout, 'host 2', `by date: ${byDate.stderr}`)
     const back = await createNode({ home, local: true })
     try {
       const publish = async () => (await cairn('backup', 'publish', 'd')).exit === 0 || undefined
       assert.ok(await until(publish, { limitMs: 60_000, everyMs: 1_000 }))
-      assert.is((await cairn('cat', 'd/a.txt')).stdout, 'host 2')
+      const byName = await cairn('cat', 'd/a.txt')
+      assert.is(byName.stdout, 'host 2', `by name: ${byName.stderr}`)
     } finally {
       await back.stop()
     }

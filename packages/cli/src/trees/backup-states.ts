@@ -40,16 +40,24 @@ export async function statesOf(client: Client, name: string, signal: AbortSignal
 }
 
 /**
- * Replaces the date in `NAME@2026-12-25/path` with the last state made on or before that day (UTC). Any other
- * text is returned unchanged.
- * @throws CairnError NOT_FOUND if every state is later
+ * Finds the state that `NAME@2026-12-25T120000/path` names, or for `NAME@2026-12-25/path` the last one made
+ * on or before that day (UTC). It reads only pins, so it works while names have no quorum. Undefined for any
+ * other text.
+ * @throws CairnError NOT_FOUND if every state is later than the day
  */
-export async function resolveDate(text: string, client: Client, signal: AbortSignal): Promise<string> {
-  const [, name, day, path = ''] = /^(.+?)@(\d{4}-\d\d-\d\d)(\/.*)?$/s.exec(text) ?? []
+export async function findState(
+  text: string,
+  client: Client,
+  signal: AbortSignal
+): Promise<{ state: BackupState; path: string } | undefined> {
+  const [, name, day, time, path = ''] = /^(.+?)@(\d{4}-\d\d-\d\d)(T\d{6})?(\/.*)?$/s.exec(text) ?? []
   const states = name === undefined ? [] : await statesOf(client, name, signal)
-  if (name === undefined || states.length === 0) return text
-  const state = states.find((one) => one.name <= `${name}@${day}T235959`)
-  if (state !== undefined) return state.name + path
+  if (name === undefined || states.length === 0) return undefined
+  const state = states.find((one) =>
+    time === undefined ? one.name <= `${name}@${day}T235959` : one.name === `${name}@${day}${time}`
+  )
+  if (state !== undefined) return { state, path }
+  if (time !== undefined) return undefined
   throw new CairnError('NOT_FOUND', `${name} has no state from ${day} or earlier`, {
     hint: `list its states: cairn backup ls ${operand(name)}`
   })

@@ -4,7 +4,7 @@ import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
-import { resolveDate } from './backup-states.ts'
+import { findState } from './backup-states.ts'
 
 type Cid = ReturnType<typeof parseCid>
 
@@ -19,9 +19,11 @@ export interface Found {
 
 /** Resolves `CID/path`, `NAME/path` or `NAME@DATE/path`. @throws CairnError BAD_CID, NOT_FOUND */
 export async function find(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
-  const text = await resolveDate(typed, client, signal)
+  const backup = await findState(typed, client, signal)
+  const text = backup === undefined ? typed : backup.state.name + backup.path
+  const where = backup === undefined ? typed : `${backup.state.root}${backup.path}`
   const getBlock = blocksOf(client, signal)
-  const place = `${await client.place(text, { signal })}`
+  const place = `${await client.place(where, { signal })}`
   const { cid: word, path } = parseDagPath(place)
   const root = parseCid(word)
   const name = path.findLast((one) => one !== '.') ?? (place === text ? `${root}` : nameOfRef(text))
