@@ -21,7 +21,7 @@ function refsOf(names: Partial<Record<string, 'there' | 'removed'>>) {
 
 const now = suite('nameNow')
 
-now('whoever sets a name learns what it is, and searches no names of others', async () => {
+now('a read before an update does not search the names of other nodes', async () => {
   const cases = [
     [{}, undefined],
     [{ own: 'there', shared: 'there' }, 'own'],

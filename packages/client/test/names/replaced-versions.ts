@@ -9,7 +9,7 @@ const spare = suite('spared contents')
 
 const pin = (name: string, lifetimeMs: number) => ({ name, lifetimeMs }) as Pin
 
-spare('all pins are looked through once a minute, however many names are updated', async () => {
+spare('pins are listed once a minute, however many names are updated', async () => {
   let looks = 0
   let nowMs = 0
   const pins = [pin(sparedLabel('a', 1), SPARED_MS), pin(sparedLabel('a', 2), SPARED_MS), pin('a@3', 0)]
@@ -28,7 +28,7 @@ spare('all pins are looked through once a minute, however many names are updated
   assert.is(looks, 2)
 })
 
-spare('a look that failed is tried again', async () => {
+spare('a failed listing is retried', async () => {
   let looks = 0
   const list = () =>
     listOf(async function* (): AsyncGenerator<Pin> {

@@ -19,7 +19,7 @@ function found(titles: readonly string[], typed: string) {
   return meantBy({ refs, pins }, typed, undefined)
 }
 
-meant('what a list calls exactly so is meant, also where a shorter title goes on to it', async () => {
+meant('an exact label wins over a shorter label that is its prefix', async () => {
   for (const titles of [
     ['link to photos', 'link to photos/2024'],
     ['link to photos/2024', 'link to photos']
@@ -30,7 +30,7 @@ meant('what a list calls exactly so is meant, also where a shorter title goes on
   }
 })
 
-meant('else the shortest title is, and the rest is a path in it', async () => {
+meant('otherwise the shortest label wins, and the rest is a path in it', async () => {
   const { pin, path } = await found(['a/b', 'a'], 'a/b/c')
   assert.is(pin?.name, 'a')
   assert.equal(path, ['b', 'c'])

@@ -26,14 +26,14 @@ where('a name is found as it is written, whatever slashes and numbers it has', a
     assert.equal(await among(name, 'other')(name), [name])
 })
 
-where('a shell may have completed it', async () => {
+where('a name completed by a shell is resolved', async () => {
   const meant = among('photos')
   for (const text of ['./photos', 'photos/', './photos/', 'photos@2', 'photos@3/'])
     assert.equal(await meant(text), ['photos'], text)
   assert.equal(await meant('./photos/2024/a.jpg'), ['photos', '2024', 'a.jpg'])
 })
 
-where('what is called nothing is named as it was typed', async () => {
+where('the error for an unknown name quotes it as typed', async () => {
   for (const text of ['./phots', '../phots', '/srv/photos.zip', 'photos@9']) {
     const error = await among('photos')(text).then(
       () => assert.unreachable(),

@@ -75,26 +75,23 @@ function made(...names: string[]): RefRecord[] {
   })
 }
 
-spreading(
-  'while nothing changes members compare less and less often, and a change is told within a second',
-  () => {
-    const { table, spread } = member(0, ...made('a', 'b'))
-    const comparedWithin = (fromMs: number, untilMs: number): number => {
-      let compared = 0
-      for (let nowMs = fromMs; nowMs <= untilMs; nowMs = Math.max(nowMs + 1, antiEntropyDeadline(spread)))
-        compared += sends(antiEntropyTick(spread, table, sceneAt(nowMs))).length
-      return compared
-    }
-    assert.ok(comparedWithin(0, 10_000) >= 9)
-    assert.ok(comparedWithin(30_000, 90_000) <= 13)
-    const [one] = made('c') as [RefRecord]
-    learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
-    antiEntropyTick(spread, table, sceneAt(90_001))
-    assert.ok(antiEntropyDeadline(spread) <= 90_001 + REF_COMPARE_MS)
+spreading('idle nodes compare less often, and a change spreads within a second', () => {
+  const { table, spread } = member(0, ...made('a', 'b'))
+  const comparedWithin = (fromMs: number, untilMs: number): number => {
+    let compared = 0
+    for (let nowMs = fromMs; nowMs <= untilMs; nowMs = Math.max(nowMs + 1, antiEntropyDeadline(spread)))
+      compared += sends(antiEntropyTick(spread, table, sceneAt(nowMs))).length
+    return compared
   }
-)
+  assert.ok(comparedWithin(0, 10_000) >= 9)
+  assert.ok(comparedWithin(30_000, 90_000) <= 13)
+  const [one] = made('c') as [RefRecord]
+  learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
+  antiEntropyTick(spread, table, sceneAt(90_001))
+  assert.ok(antiEntropyDeadline(spread) <= 90_001 + REF_COMPARE_MS)
+})
 
-spreading('what has not changed is not hashed again', () => {
+spreading('unchanged refs are not hashed again', () => {
   let hashed = 0
   const crypto = cryptoOf(peer(0))
   const sha256: typeof crypto.sha256 = (bytes) => {
@@ -123,7 +120,7 @@ spreading('what has not changed is not hashed again', () => {
   assert.is(turn(4), 2, 'the one that changed, and the list')
 })
 
-spreading('two that have the same say it in one message', () => {
+spreading('nodes in sync exchange one message', () => {
   const records = made('p', 'q', 'r')
   const [one, other] = [member(0, ...records), member(1, ...records)]
   const turn = antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS))
@@ -131,7 +128,7 @@ spreading('two that have the same say it in one message', () => {
   assert.is(antiEntropyDeadline(one.spread), 2 * REF_COMPARE_MS)
 })
 
-spreading('what differs goes both ways', () => {
+spreading('differences are repaired in both directions', () => {
   const [both, here, there] = made('both', 'here', 'there') as [RefRecord, RefRecord, RefRecord]
   const [one, other] = [member(0, both, here), member(1, both, there)]
   talk(one, other, antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
@@ -150,7 +147,7 @@ spreading('a long list goes page by page', () => {
   assert.ok(other.table.carried.has(last.id))
 })
 
-spreading('what belongs elsewhere is dropped once all that should carry it have said so', () => {
+spreading('a misplaced ref is dropped once all its carriers have confirmed it', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
   const carriers = livingCarriers(member(99).table, far, one.id)
@@ -178,7 +175,7 @@ spreading('a vote is not forgotten, wherever the ref belongs', () => {
   assert.is(sends(turn).filter(({ message }) => message.type === 'ref-take').length, 0)
 })
 
-spreading('a listing gathers what all members carry, the highest of each', () => {
+spreading('a listing merges the highest record of each ref from all nodes', () => {
   const [first, other] = made('one', 'two') as [RefRecord, RefRecord]
   const second = record([first], { name: 'one' })
   known.set(second.bytes.join(), second)
@@ -205,7 +202,7 @@ spreading('a listing gathers what all members carry, the highest of each', () =>
   assert.equal(records.sort(), [1, 2])
 })
 
-spreading('of what others list, each record is verified once, and what is carried here never', () => {
+spreading('a listing verifies each remote record once, and no local one', () => {
   const [mine, theirs] = [named('mine'), named('theirs')]
   const carrier = member(1, mine, theirs)
   const crypto = cryptoOf(peer(0))
@@ -230,7 +227,7 @@ spreading('of what others list, each record is verified once, and what is carrie
   assert.is(verified, 3)
 })
 
-spreading('what is over by the count of each that carries it is not listed', () => {
+spreading('a ref that has expired on every carrier is not listed', () => {
   const [over, other] = [named('over'), named('other')]
   const list = (countedBy: readonly number[]) => {
     const scene = (n: number) => sceneAt(0, holdersOf(2), countedBy.includes(n) ? [over] : [])
@@ -253,7 +250,7 @@ spreading('what is over by the count of each that carries it is not listed', () 
   assert.equal(list([0, 1]), [other.bytes.join()])
 })
 
-spreading('a listing ends without the silent, and names them', () => {
+spreading('a listing times out on silent nodes, and names them', () => {
   const asker = member(0)
   startListing(asker.spread, asker.table, sceneAt(0), { request: 1, owner: undefined })
   const turn = antiEntropyTick(asker.spread, asker.table, sceneAt(5_000))

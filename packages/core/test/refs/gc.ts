@@ -47,7 +47,7 @@ function tick({ holders }: World, { state, table }: Member, nowMs: number): Upke
 const told = (actions: UpkeepAction[]) =>
   actions.map((one) => (one.type === 'tidy-ref' ? `tidy${one.expired ? ' all' : ''}` : one.message.type))
 
-suiteOfUpkeep('the first living holder sees to a record once, and again only if it failed', () => {
+suiteOfUpkeep('the first online holder collects a record once, and retries only after a failure', () => {
   const one = record([], { history: past, keep: 0 })
   const world = carriers(one)
   const [first, second] = world.all
@@ -64,7 +64,7 @@ suiteOfUpkeep('the first living holder sees to a record once, and again only if 
   assert.equal(told(tick(world, second, 200_000)), ['tidy'], 'the next looks again')
 })
 
-suiteOfUpkeep('with keys of their own, each owner sees to its own', () => {
+suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
   const one = record([], { history: past, keep: 0 })
   const world = carriers(one, false)
   for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
@@ -73,7 +73,7 @@ suiteOfUpkeep('with keys of their own, each owner sees to its own', () => {
   assert.equal(told(tick(world, world.all[1], 4_000)), ['tidy'])
 })
 
-suiteOfUpkeep('a record that keeps all of its past needs nothing', () => {
+suiteOfUpkeep('a record that retains its whole history needs no collection', () => {
   const world = carriers(record([], { history: past, keep: 1 }))
   for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
 })
@@ -89,7 +89,7 @@ function lapsing(): World & { one: RefRecord } {
 
 const ask = { token: 1, type: 'ref-over' as const }
 
-suiteOfUpkeep('a lifetime is over once a majority of the holders counts so', () => {
+suiteOfUpkeep('a record expires once a majority of the holders agrees', () => {
   const world = lapsing()
   const { one, holders, all } = world
   const [first, second, third] = all
@@ -108,7 +108,7 @@ suiteOfUpkeep('a lifetime is over once a majority of the holders counts so', () 
   assert.equal(agree(second.id), [])
 })
 
-suiteOfUpkeep('set again to the same, a name has its whole lifetime before it', () => {
+suiteOfUpkeep('an update to the same root restarts the lifetime', () => {
   const world = lapsing()
   const { one, all } = world
   const [first] = all
@@ -121,7 +121,7 @@ suiteOfUpkeep('set again to the same, a name has its whole lifetime before it', 
   assert.equal(told(tick(world, first, 2_000 + 2 * HOUR)), ['ref-over', 'ref-over'])
 })
 
-suiteOfUpkeep('who knows of a later record does not agree, and a clock that jumped is one voice', () => {
+suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clock jump is one vote', () => {
   const world = lapsing()
   const { one, all, holders } = world
   const [first, second] = all

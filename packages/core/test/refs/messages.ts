@@ -9,7 +9,7 @@ const id = 'a'.repeat(64)
 const bytes = new Uint8Array(200)
 const entry = { records: [{ record: bytes, receipts: [bytes] }] }
 
-messages('every one reads back from its bytes', () => {
+messages('every message round-trips through its encoding', () => {
   const all: Message[] = [
     { type: 'ref-propose', token: 1, record: bytes, receipts: [bytes], chain: entry.records },
     { type: 'ref-vote', token: 1, receipt: bytes },

@@ -27,7 +27,7 @@ import {
 
 const updating = suite('updates at a member')
 
-updating('of two drafted alike one is acknowledged and the other refused', () => {
+updating('of two proposals at one rank, one commits and the other is refused', () => {
   const at = world(3)
   set(at, 0, 1)
   const [one, other] = [draft(at, 0, 2), draft(at, 1, 3)] as [RefRecord, RefRecord]
@@ -64,7 +64,7 @@ updating('the proposal to settle many large records fits a message', () => {
   assert.ok(Math.max(...sizes) > 50_000 && Math.max(...sizes) <= MESSAGE_BYTES_MAX, `${sizes} bytes`)
 })
 
-updating('without a majority it ends in time, and says who was silent', () => {
+updating('a proposal without a quorum times out, and names the silent voters', () => {
   const at = world(3)
   set(at, 0, 1)
   at.down = new Set([1, 2])
@@ -80,7 +80,7 @@ updating('without a majority it ends in time, and says who was silent', () => {
   assert.is(propose(at, 1, record), 'acknowledged', 'by the same bytes, at another member')
 })
 
-updating('voters that live are waited for, though they take long, and not asked all the time', () => {
+updating('slow online voters are awaited, with backoff', () => {
   const at = world(3)
   set(at, 0, 1)
   const record = draft(at, 0, 2) as RefRecord
@@ -96,7 +96,7 @@ updating('voters that live are waited for, though they take long, and not asked 
   assert.is(outcome(at), 'acknowledged')
 })
 
-updating('a vote that comes late is told of too, and comparing finds nothing to tell', () => {
+updating('a late vote is pushed to the carriers, so anti-entropy finds no difference', () => {
   const at = world(3)
   set(at, 0, 1)
   at.sent.length = 0
@@ -132,20 +132,20 @@ function splitVote() {
   return { at, settling, thirdIsBack }
 }
 
-updating('a change that was replaced is not told to be made once a voter is back', () => {
+updating('a superseded proposal is not reported as committed when a voter returns', () => {
   const { at, settling, thirdIsBack } = splitVote()
   assert.is(propose(at, 0, settling), 'acknowledged')
   assert.is(thirdIsBack(), 'refused')
 })
 
-updating('a change that was made once a voter was back is not replaced as a rival', () => {
+updating('a proposal that commits when a voter returns is not superseded', () => {
   const { at, settling, thirdIsBack } = splitVote()
   assert.is(thirdIsBack(), 'acknowledged')
   at.down.clear()
   assert.is(propose(at, 0, settling), 'refused')
 })
 
-updating('a ref of our own whose electorate lost a member is to be renewed', () => {
+updating('an owner reconfigures its ref after a voter is lost', () => {
   const at = world(5)
   const record = draftOf(at, 0, { owner: peer(0), name: 'mine', root: Uint8Array.of(1) }) as RefRecord
   assert.is(propose(at, 0, record), 'acknowledged')
@@ -161,7 +161,7 @@ updating('a ref of our own whose electorate lost a member is to be renewed', () 
   )
 })
 
-updating('a ref whose voters can not be named anew yet is tried again less and less often', () => {
+updating('a failing reconfiguration backs off', () => {
   const at = world(5)
   const record = draftOf(at, 0, { owner: peer(0), name: 'mine', root: Uint8Array.of(1) }) as RefRecord
   assert.is(propose(at, 0, record), 'acknowledged')
@@ -180,7 +180,7 @@ updating('a ref whose voters can not be named anew yet is tried again less and l
   assert.ok(triedIn(1) >= 4, 'another loss is not the last one')
 })
 
-updating('a pin is renewed by one member, once a voter has lost its place, unless it ends by itself', () => {
+updating('one node reconfigures a pin after the repair delay, unless the pin expires', () => {
   const at = world(5)
   const pins = [0, 90_000].map((lifetimeMs) => {
     const metadata = [{ key: PIN_MARK, value: '1' }]
@@ -202,7 +202,7 @@ updating('a pin is renewed by one member, once a voter has lost its place, unles
   assert.equal(renewed(), ['pin-0'])
 })
 
-updating('a name of all members is renewed by one of them, as soon as a voter is dead', () => {
+updating('one node reconfigures a shared name as soon as a voter is dead', () => {
   const at = world(5)
   const name = draftOf(at, 0, { owner: SHARED, name: 'photos', root: Uint8Array.of(1) }) as RefRecord
   assert.is(propose(at, 0, name), 'acknowledged')
@@ -235,7 +235,7 @@ function renewAll(at: World): string[] {
   return names
 }
 
-updating('nodes that die one after another leave a majority of what nobody wrote to meanwhile', () => {
+updating('an idle name keeps a quorum while nodes fail one after another', () => {
   const at = world(3)
   const want = { owner: SHARED, name: 'keys', root: Uint8Array.of(1) }
   assert.is(propose(at, 0, draftOf(at, 0, want) as RefRecord), 'acknowledged')
@@ -252,7 +252,7 @@ updating('nodes that die one after another leave a majority of what nobody wrote
   }
 })
 
-updating('what the first member made alone is voted on by those that joined it', () => {
+updating('a name created by the founder alone gets the joining nodes as voters', () => {
   const at = world(3)
   at.holders = holdersOf(1)
   const names = ['keys', 'pin'].map((name) => {

@@ -20,7 +20,7 @@ import {
 
 const reading = suite('reads and drafts at a member')
 
-reading('who knows nobody yet drafts no next record, unless it was to vote alone', () => {
+reading('an isolated node drafts no record, unless it is the only voter', () => {
   for (const [count, drafted] of [[3, 'unknown'] as const, [1, 'draft'] as const]) {
     const at = world(count)
     set(at, 0, 1)
@@ -34,7 +34,7 @@ reading('who knows nobody yet drafts no next record, unless it was to vote alone
   }
 })
 
-reading('a read asks those that carry it, and the latest a majority', () => {
+reading('a plain read asks the carriers, and a latest read a majority', () => {
   const at = world(5)
   set(at, 0, 1)
   const id = [...(at.refs[0] as Refs).table.carried.keys()][0] as string
@@ -53,7 +53,7 @@ reading('a read asks those that carry it, and the latest a majority', () => {
   }
 })
 
-reading('the latest asks one of two other voters, the faster one, and both once that is late', () => {
+reading('a latest read asks the faster of two other voters, and both once that one is late', () => {
   const at = world(3)
   set(at, 0, 1)
   const id = [...(at.refs[0] as Refs).table.carried.keys()][0] as string
@@ -81,7 +81,7 @@ reading('the latest asks one of two other voters, the faster one, and both once 
   assert.ok(waited <= 1, 'who was late is asked last from then on')
 })
 
-reading('of two changes begun at once, one may be acknowledged unless all voters say that it is not', () => {
+reading('of two concurrent proposals one may be committed, unless all voters deny it', () => {
   const at = world(3)
   set(at, 0, 1)
   set(at, 1, 1)
@@ -120,7 +120,7 @@ function absence(at: World, down: readonly number[] = []) {
   return { early: early > 0, sure: told?.type === 'ref-read-over' && told.quorum }
 }
 
-reading('that there is no such ref takes all but so few that these can have acknowledged none', () => {
+reading('absence needs enough answers to rule out a committed first record', () => {
   assert.equal(absence(world(5)), { early: true, sure: true })
   assert.equal(absence(world(5), [1]), { early: true, sure: true })
   assert.equal(absence(world(5), [1, 2]), { early: false, sure: false })
@@ -128,7 +128,7 @@ reading('that there is no such ref takes all but so few that these can have ackn
   assert.equal(absence(world(1)), { early: true, sure: true })
 })
 
-reading('a member that has run for a while asks nobody whether it owns a name', () => {
+reading('a node that has run for a while knows locally whether it owns a name', () => {
   const at = world(3)
   const id = refId({ owner: peer(0), name: 'nothing' }, cryptoOf(OWNER).sha256)
   const asked = (): number => {
@@ -142,24 +142,21 @@ reading('a member that has run for a while asks nobody whether it owns a name', 
   assert.is(asked(), 0)
 })
 
-reading('who has just started waits for members that it does not know yet, before it says so', () => {
+reading('a node that has just started waits for unknown peers before it reports absence', () => {
   const at = world(5)
   at.young = true
   assert.equal(absence(at), { early: false, sure: true })
 })
 
-reading(
-  'who does not ask for the latest of a name that a majority does not know waits for no silent one',
-  () => {
-    const at = world(3)
-    const id = refId({ owner: OWNER, name: 'nothing' }, cryptoOf(OWNER).sha256)
-    at.down = new Set([1])
-    const ask = { type: 'ref-read', request: 4, id, latest: false } as const
-    perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
-    assert.equal(at.told, [], 'it may know')
-    tick(at, 250)
-    assert.ok(at.told.some((one) => one.type === 'ref-read-over' && one.quorum))
-  }
-)
+reading('a plain read of a name that a majority does not know waits for no silent node', () => {
+  const at = world(3)
+  const id = refId({ owner: OWNER, name: 'nothing' }, cryptoOf(OWNER).sha256)
+  at.down = new Set([1])
+  const ask = { type: 'ref-read', request: 4, id, latest: false } as const
+  perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
+  assert.equal(at.told, [], 'it may know')
+  tick(at, 250)
+  assert.ok(at.told.some((one) => one.type === 'ref-read-over' && one.quorum))
+})
 
 reading.run()

@@ -11,7 +11,7 @@ import { set, start, tick, world } from '../support/refs-world.ts'
 
 const suiteOfRefs = suite('refs at a member')
 
-suiteOfRefs('an update is acknowledged by the members, and read at each', () => {
+suiteOfRefs('an update commits, and every node reads it', () => {
   const at = world(3)
   assert.is(set(at, 0, 1), 'acknowledged')
   assert.is(set(at, 0, 2), 'acknowledged')
@@ -22,7 +22,7 @@ suiteOfRefs('an update is acknowledged by the members, and read at each', () => 
   }
 })
 
-suiteOfRefs('bytes that prove nothing are dropped', () => {
+suiteOfRefs('messages with invalid signatures are dropped', () => {
   const at = world(3)
   const scene = { holders: at.holders, nowMs: 0, apart: false, young: false }
   const junk: RefMessage = {
@@ -34,7 +34,7 @@ suiteOfRefs('bytes that prove nothing are dropped', () => {
   assert.ok(refsDeadline(at.refs[0] as Refs) > 0)
 })
 
-suiteOfRefs('what a starting member finds on its disk is known, and its votes', () => {
+suiteOfRefs('a restarted node loads its refs and votes', () => {
   const at = world(3)
   assert.is(set(at, 0, 1), 'acknowledged')
   const again = start(1, 2, [...(at.states[1]?.values() ?? [])])
@@ -43,7 +43,7 @@ suiteOfRefs('what a starting member finds on its disk is known, and its votes', 
   assert.is(held?.ballot.vote?.sequence, 1)
 })
 
-suiteOfRefs('nothing is remembered of refs that others carry, nor of members that have left', () => {
+suiteOfRefs('no state remains of refs carried elsewhere, or of nodes that have left', () => {
   const at = world(5)
   const outside = at.refs.findIndex(({ table }) => {
     return !electorateOf(at.holders, PHOTOS_ID, 3).includes(table.self)

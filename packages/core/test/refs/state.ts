@@ -21,7 +21,7 @@ function stage(count: number): RefStage {
   return { holders, nowMs, apart: false, young: false, receive: () => [] }
 }
 
-state('what another tells is known, and said once', () => {
+state('a record from a peer is learned, and announced once', () => {
   const refs: Refs = start(0, 1, [])
   assert.equal(
     take(refs, stage(3), PHOTOS_ID, told).map(({ type }) => type),
@@ -31,7 +31,7 @@ state('what another tells is known, and said once', () => {
   assert.equal(take(refs, stage(3), PHOTOS_ID, { records: [] }), [])
 })
 
-state('what another brings is kept by those that should carry it, and by nobody else', () => {
+state('a pushed ref is stored by its carriers only', () => {
   const carrier = start(0, 1, [])
   const after = { type: 'taken', to: peer(1), token: 7 } as const
   const kept = takeUnasked(carrier, stage(3), told, after).filter(({ type }) => type === 'keep-ref')
@@ -42,7 +42,7 @@ state('what another brings is kept by those that should carry it, and by nobody 
   assert.ok(all.filter((type) => type === 'keep-ref').length < others.length)
 })
 
-state('what is sent to oneself is received at once, and to others sent', () => {
+state('a message to oneself is delivered at once, and others are sent', () => {
   const refs = start(0, 1, [])
   const heard: string[] = []
   const receive = (from: string) => {
@@ -56,7 +56,7 @@ state('what is sent to oneself is received at once, and to others sent', () => {
   assert.equal(post(refs, at, peer(1), message), [{ type: 'send', to: peer(1), message }])
 })
 
-state('each keep has a number of its own', () => {
+state('each write has its own token', () => {
   const refs = start(0, 1, [])
   take(refs, stage(3), PHOTOS_ID, told)
   const [held] = [...refs.table.read.values()]

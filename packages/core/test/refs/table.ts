@@ -25,7 +25,7 @@ const table = () =>
   createRefTable({ self: peer(0), network: NETWORK, crypto: cryptoOf(peer(0)), replicas: 3 })
 const first = record([])
 
-tables('what a disk kept is known again, votes and all', () => {
+tables('stored state is loaded with its votes', () => {
   const one = table()
   const held = holdRef(one, first.id, true)
   learn(one, held, [voted(first, 'a', 'b')])
@@ -43,7 +43,7 @@ tables('what a disk kept is known again, votes and all', () => {
   assert.not(checkRefState(bytes, '8'.repeat(32), cryptoOf('anybody')))
 })
 
-tables('two states of one disk are joined whichever is later: votes, who voted, and starts', () => {
+tables('two stored states merge in either order: votes, receipts and boot counters', () => {
   const next = record([first])
   const state = (known: KnownRef[], more: Partial<Ballot>) => {
     const held = holdRef(table(), first.id, true)
@@ -64,7 +64,7 @@ tables('two states of one disk are joined whichever is later: votes, who voted, 
   }
 })
 
-tables('what every carrier tells is verified once', () => {
+tables('a record that every carrier sends is verified once', () => {
   let verified = 0
   const crypto = cryptoOf(peer(0))
   const verify: typeof crypto.verify = (...signed) => {
@@ -92,7 +92,7 @@ tables('a ref that was only read moves to the disk when it is to be carried', ()
   assert.is(one.read.size, 1_024)
 })
 
-tables('the electorate is the first living members of the slot, fewer only where fewer live', () => {
+tables('the electorate is the first online nodes of the slot', () => {
   const holders = holdersOf(6)
   const all = electorateOf(holders, first.id, 3)
   assert.is(all.length, 3)
@@ -105,7 +105,7 @@ tables('the electorate is the first living members of the slot, fewer only where
   assert.is(electorateOf(holdersOf(2), first.id, 3).length, 2)
 })
 
-tables('one that is away is named where that costs no vote more, and no other', () => {
+tables('an offline voter is added only if that leaves the majority unchanged', () => {
   const gone = (count: number, ...away: number[]) => {
     const holders = holdersOf(count)
     for (const n of away) become(holders, n, { state: 'dead' })
@@ -132,7 +132,7 @@ tables('holders of the slot, voters and the owner carry it', () => {
   assert.not(livingCarriers(one, holders, first.id).some((id) => id === peer(0) || id === 'x'))
 })
 
-tables('there is a limit to what one member carries', () => {
+tables('the number of carried refs is bounded', () => {
   const one = table()
   for (let i = 0; i < 100_000; i++) holdRef(one, `${i}`, true)
   assert.throws(

@@ -21,7 +21,7 @@ import {
 
 const voting = suite('a member that votes')
 
-voting('no vote is given, and no caller told, before it is on disk', () => {
+voting('no vote is sent, and no caller answered, before the write is durable', () => {
   const at = world(3)
   set(at, 0, 1)
   const record = draft(at, 0, 2) as RefRecord
@@ -39,7 +39,7 @@ voting('no vote is given, and no caller told, before it is on disk', () => {
   assert.is(outcome(at), 'acknowledged')
 })
 
-voting('who alone has the key of a new name writes that it is begun before anybody hears of it', () => {
+voting('the first record under a node key is durable before it is proposed', () => {
   const at = world(3)
   const want = { owner: peer(0), name: 'mine', root: Uint8Array.of(1) }
   const record = draftOf(at, 0, want) as RefRecord
@@ -52,7 +52,7 @@ voting('who alone has the key of a new name writes that it is begun before anybo
   assert.is(outcome(at), 'acknowledged')
 })
 
-voting('an update that can not be written where it is made is not told to be made', () => {
+voting('an update whose local write fails is not reported as committed', () => {
   const at = world(3)
   set(at, 0, 1)
   const record = draft(at, 0, 2) as RefRecord
@@ -62,7 +62,7 @@ voting('an update that can not be written where it is made is not told to be mad
   assert.is(propose(at, 0, record), 'acknowledged', 'others have it, and whoever tries again finishes it')
 })
 
-voting('a member put back to an older state does not vote twice', () => {
+voting('a rolled-back voter does not vote twice', () => {
   const at = world(3)
   set(at, 0, 1)
   const old = [...(at.states[1]?.values() ?? [])]
@@ -80,7 +80,7 @@ voting('a member put back to an older state does not vote twice', () => {
   assert.ok([...(at.refs[1] as Refs).table.carried.values()].every(({ ballot }) => ballot.floor > 0))
 })
 
-voting('one put back to an older state does not vote twice after another start, either', () => {
+voting('a rolled-back voter does not vote twice after another restart either', () => {
   const at = world(3)
   set(at, 0, 1)
   const old = [...(at.states[1]?.values() ?? [])]
@@ -118,23 +118,26 @@ function writesOf(at: World, work: () => void): number[] {
   return at.writes.map((count, n) => count - (before[n] as number))
 }
 
-voting('a new name costs two writes a voter at most and one more where it is made, an update one', () => {
-  const at = world(3)
-  const atMost = (most: number[], work: () => void) => {
-    const writes = writesOf(at, work)
-    assert.ok(
-      writes.every((count, n) => count >= 1 && count <= (most[n] as number)),
-      `${writes} writes, at most ${most}`
-    )
+voting(
+  'a new name costs at most two writes per voter and one more on the proposer; an update costs one',
+  () => {
+    const at = world(3)
+    const atMost = (most: number[], work: () => void) => {
+      const writes = writesOf(at, work)
+      assert.ok(
+        writes.every((count, n) => count >= 1 && count <= (most[n] as number)),
+        `${writes} writes, at most ${most}`
+      )
+    }
+    atMost([3, 2, 2], () => assert.is(set(at, 0, 1), 'acknowledged'))
+    const updates = () => {
+      for (let root = 2; root < 12; root++) assert.is(set(at, 0, root), 'acknowledged')
+    }
+    atMost([11, 11, 11], updates) // what others told of one is written with the next, and of the last by itself
   }
-  atMost([3, 2, 2], () => assert.is(set(at, 0, 1), 'acknowledged'))
-  const updates = () => {
-    for (let root = 2; root < 12; root++) assert.is(set(at, 0, root), 'acknowledged')
-  }
-  atMost([11, 11, 11], updates) // what others told of one is written with the next, and of the last by itself
-})
+)
 
-voting('a member that votes alone writes an update once', () => {
+voting('a single voter writes an update once', () => {
   const at = world(1)
   set(at, 0, 1)
   tick(at, 5_000)
@@ -144,7 +147,7 @@ voting('a member that votes alone writes an update once', () => {
   )
 })
 
-voting('what was acknowledged is told, though all were killed before they had written who voted', () => {
+voting('a commit survives all nodes crashing before they store the receipts', () => {
   const at = world(3)
   set(at, 0, 1)
   tick(at, 5_000)
@@ -158,7 +161,7 @@ voting('what was acknowledged is told, though all were killed before they had wr
   assert.equal(told?.type === 'ref-read-over' && told.entry.best?.record.root, Uint8Array.of(2))
 })
 
-voting('a voter that is asked again while its vote is written writes it once', () => {
+voting('a request repeated during the write of a vote causes no second write', () => {
   const at = world(3)
   set(at, 0, 1)
   const record = draft(at, 0, 2) as RefRecord

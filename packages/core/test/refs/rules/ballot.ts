@@ -26,27 +26,27 @@ function votedFor({ epoch, sequence, hash }: RefRecord): Partial<Ballot> {
   return { vote: { epoch, sequence, hash } }
 }
 
-ballots('a first record, and one that follows what was acknowledged, get the vote', () => {
+ballots('a first record and the successor of a committed one get the vote', () => {
   assert.is(judged(first, []), 'vote')
   assert.is(judged(second, [voted(first, 'b', 'c')]), 'vote')
   assert.is(judged(second, [], {}, [voted(first, 'b', 'c')]), 'vote', 'known here already')
 })
 
-ballots('one vote a sequence: the same bytes again, and no rival', () => {
+ballots('one vote per sequence: repeated for the same record, refused for a rival', () => {
   const chain = [voted(first, 'a', 'b')]
   assert.is(judged(second, chain, votedFor(second)), 'again')
   assert.is(judged(rival, chain, votedFor(second)), 'rival')
   assert.is(judged(second, chain, votedFor(record([second]))), 'stale')
 })
 
-ballots('what follows nothing that was acknowledged gets none', () => {
+ballots('a successor of an uncommitted record is refused', () => {
   assert.is(judged(second, [voted(first, 'b')]), 'unfounded')
   assert.is(judged(second, []), 'unfounded')
   const skipping = record([first], { sequence: 5 })
   assert.is(judged(skipping, [voted(first, 'b', 'c')]), 'unfounded')
 })
 
-ballots('the electorate of the one before votes, nobody of the own choice', () => {
+ballots('a record must have the voters that its predecessor named', () => {
   const chosen = record([first], { voters: [ids('a', 'x', 'y')] })
   assert.is(judged(chosen, [voted(first, 'b', 'c')]), 'unfounded')
   const elsewhere = record([record([], { electorate: ids('x', 'y', 'z') })])
@@ -55,13 +55,13 @@ ballots('the electorate of the one before votes, nobody of the own choice', () =
   assert.is(judged(packed, []), 'unfounded')
 })
 
-ballots('what is acknowledged already leaves no vote for less', () => {
+ballots('a record that ranks below a committed one is refused', () => {
   const known = [voted(second, 'b', 'c')]
   assert.is(judged(rival, [voted(first, 'b', 'c')], {}, known), 'stale')
   assert.is(judged(first, [], {}, known), 'stale')
 })
 
-ballots('what settles rivals must name the one that was voted for', () => {
+ballots('a settlement must cover the last vote', () => {
   const third = record([first], { root: Uint8Array.of(7) })
   const settling = record([second, rival])
   const chain = [voted(second, 'a'), voted(rival, 'b'), voted(first, 'a', 'b')]
@@ -71,7 +71,7 @@ ballots('what settles rivals must name the one that was voted for', () => {
   assert.is(judged(settling, chain), 'vote')
 })
 
-ballots('of two that settle the same, what settles both follows the vote for either', () => {
+ballots('a settlement of two settlements covers a vote for either', () => {
   const [one, other] = [record([second, rival]), record([second, rival], { root: Uint8Array.of(3) })]
   const last = record([one, other])
   const chain = [one, other, second, rival].map((each) => voted(each)).concat(voted(first, 'a', 'b'))
@@ -80,7 +80,7 @@ ballots('of two that settle the same, what settles both follows the vote for eit
   assert.is(judged(last, chain, votedFor(record([first], { root: Uint8Array.of(8) }))), 'unfounded')
 })
 
-ballots('below its floor a member abstains', () => {
+ballots('a voter abstains below its rollback floor', () => {
   const chain = [voted(first, 'b', 'c')]
   assert.is(judged(second, chain, { floor: 3 }), 'unproven')
   assert.is(judged(second, chain, { floor: 2 }), 'vote')
@@ -89,7 +89,7 @@ ballots('below its floor a member abstains', () => {
   assert.is(judged(second, chain, { floor: 3 }, [voted(second, 'b')]), 'unproven')
 })
 
-ballots('a recovery gets the vote of those that it names, over any vote of an older epoch', () => {
+ballots('a recovery outranks any vote of an older epoch', () => {
   const recovered = record([first], { epoch: 1, since: 2, voters: [ids('a', 'b', 'c')] })
   assert.is(judged(recovered, [], votedFor(record([second]))), 'vote')
   assert.is(judged(second, [voted(first, 'b', 'c')], votedFor(recovered)), 'stale')

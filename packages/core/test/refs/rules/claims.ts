@@ -31,7 +31,7 @@ const after = (before: RefRecord, n: number | undefined, more: Partial<RefBody> 
 const about = (all: readonly TreeClaims[]) =>
   all.map(({ kind, roots, except }) => `${kind} ${hex(roots)} but ${hex(except)}`)
 
-claims('an update claims what it keeps, but for what the record before it has claimed', () => {
+claims('an update claims what it retains, except what its predecessor claimed', () => {
   const second = after(first, 2)
   const holding = toHold(by, second, first, [])
   assert.is(hex(holding?.roots ?? []), '02 01')
@@ -53,7 +53,7 @@ claims('a record of digests is kept as long as the root that it was put with', (
   assert.equal(about(toLetGo(by, second, true)), ['ref 02 01 43 42 41 but '])
 })
 
-claims('what was claimed for an update that lost ends; what may still win, or is a fork, stays', () => {
+claims('claims of a lost proposal end; those of a pending proposal or a fork stay', () => {
   const best = after(after(first, 2), 3)
   const fork = after(after(first, 2), 4)
   const noted = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
@@ -65,7 +65,7 @@ claims('what was claimed for an update that lost ends; what may still win, or is
   assert.is(toGiveUp(by, { best, forks: [] }, noted).isOver, true)
 })
 
-claims('a pin has the claims of its uploads, until it is removed or has others in their place', () => {
+claims('a pin keeps the claims of its uploads until it is removed or replaces them', () => {
   const pin = record([], { root: root(1), ...metadata({ uploads: FIRST, past: SECOND }) })
   assert.is(toHold(by, pin, undefined, []), undefined, 'the upload has claimed all of it')
   assert.equal(about(toLetGo(by, pin, false)), [])

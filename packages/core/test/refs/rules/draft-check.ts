@@ -37,50 +37,47 @@ checks('an honest draft is signed: a first one, a next, a settlement, a recovery
   assert.is(doubt(drafted([first], { recover: true }), [first], { recover: true }), undefined)
 })
 
-checks(
-  'no voters of the liar’s own, no past that nobody acknowledged, nothing that was not asked for',
-  () => {
-    const first = known(record([]))
-    const honest = drafted([first])
-    const lie = (more: Partial<RefBody>, chain = [first]) => doubt({ ...honest, ...more }, chain)
-    assert.is(lie({ voters: [liars] }), 'voters that nothing names')
-    assert.is(lie({ sequence: 9 }), 'voters that nothing names')
-    assert.is(lie({}, []), 'voters that nothing names')
-    assert.is(lie({}, [voted(first.record, 'a')]), 'voters that nothing names')
-    const fake = signRef({ ...first.record, electorate: liars, voters: [liars] }, cryptoOf('liar'))
-    const after = drafted([voted(fake, ...liars)])
-    assert.is(doubt(after, [first]), 'voters that nothing names')
-    assert.is(
-      lie({ epoch: 1, since: 2, voters: [liars], electorate: liars }),
-      'a recovery that was not asked for'
-    )
-    assert.is(lie({ predecessors: [] }), 'it follows nothing')
-    assert.is(lie({ root: Uint8Array.of(1) }), 'another root')
-    assert.is(lie({ replicas: 1 }), 'another replicas')
-    assert.is(lie({ name: 'other' }), 'another ref')
-    assert.is(lie({ lifetimeMs: 1 }), 'another lifetimeMs')
-    assert.is(lie({ keep: 0 }), 'another keep')
-    assert.is(lie({ since: 2 }), 'voters that nothing names')
-    assert.is(lie({ history: [{ sequence: 1, root: Uint8Array.of(7) }] }), 'another history')
-    assert.is(lie({ history: [] }), 'another history')
-    assert.is(lie({ metadata: [{ key: 'alone', value: 'x' }] }), 'another metadata')
-    assert.is(doubt(honest, [first], { metadata: [{ key: 'a', value: 'b' }] }), 'another metadata')
-    assert.is(doubt({ ...drafted([]), lifetimeMs: 1 }, []), 'another lifetimeMs')
-    assert.is(
-      doubt(honest, [first], { ifSequence: 7 }),
-      'a next record where it should tell: moved',
-      'the condition does not hold'
-    )
-    const recovered = drafted([first], { recover: true })
-    assert.is(
-      doubt({ ...recovered, keep: 9 }, [first], { recover: true }),
-      'another keep',
-      'no more of a recovery than was asked for'
-    )
-  }
-)
+checks('a draft with invented voters, an uncommitted past or unrequested changes is refused', () => {
+  const first = known(record([]))
+  const honest = drafted([first])
+  const lie = (more: Partial<RefBody>, chain = [first]) => doubt({ ...honest, ...more }, chain)
+  assert.is(lie({ voters: [liars] }), 'voters that nothing names')
+  assert.is(lie({ sequence: 9 }), 'voters that nothing names')
+  assert.is(lie({}, []), 'voters that nothing names')
+  assert.is(lie({}, [voted(first.record, 'a')]), 'voters that nothing names')
+  const fake = signRef({ ...first.record, electorate: liars, voters: [liars] }, cryptoOf('liar'))
+  const after = drafted([voted(fake, ...liars)])
+  assert.is(doubt(after, [first]), 'voters that nothing names')
+  assert.is(
+    lie({ epoch: 1, since: 2, voters: [liars], electorate: liars }),
+    'a recovery that was not asked for'
+  )
+  assert.is(lie({ predecessors: [] }), 'it follows nothing')
+  assert.is(lie({ root: Uint8Array.of(1) }), 'another root')
+  assert.is(lie({ replicas: 1 }), 'another replicas')
+  assert.is(lie({ name: 'other' }), 'another ref')
+  assert.is(lie({ lifetimeMs: 1 }), 'another lifetimeMs')
+  assert.is(lie({ keep: 0 }), 'another keep')
+  assert.is(lie({ since: 2 }), 'voters that nothing names')
+  assert.is(lie({ history: [{ sequence: 1, root: Uint8Array.of(7) }] }), 'another history')
+  assert.is(lie({ history: [] }), 'another history')
+  assert.is(lie({ metadata: [{ key: 'alone', value: 'x' }] }), 'another metadata')
+  assert.is(doubt(honest, [first], { metadata: [{ key: 'a', value: 'b' }] }), 'another metadata')
+  assert.is(doubt({ ...drafted([]), lifetimeMs: 1 }, []), 'another lifetimeMs')
+  assert.is(
+    doubt(honest, [first], { ifSequence: 7 }),
+    'a next record where it should tell: moved',
+    'the condition does not hold'
+  )
+  const recovered = drafted([first], { recover: true })
+  assert.is(
+    doubt({ ...recovered, keep: 9 }, [first], { recover: true }),
+    'another keep',
+    'no more of a recovery than was asked for'
+  )
+})
 
-checks('an electorate is of the first members of its slot, give or take those that came or went', () => {
+checks('an electorate must match placement, allowing for joins and departures', () => {
   const members = Array.from({ length: 40 }, (_, i) => ({
     id: `peer-${i}` as PeerId,
     weight: 1,

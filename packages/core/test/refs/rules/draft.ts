@@ -43,12 +43,12 @@ drafts('the next is voted on by the electorate of the one before, and names a ne
   assert.is(body.lifetimeMs, 5)
 })
 
-drafts('what was begun is finished first', () => {
+drafts('a pending proposal is finished first', () => {
   const draft = drafted([voted(first, 'a', 'b'), voted(second, 'a')])
   assert.is(draft.type === 'finish' && draft.record.hash, second.hash)
 })
 
-drafts('rivals are told, and settled only when asked', () => {
+drafts('rivals are reported, and settled only on request', () => {
   const known = [voted(first, 'a', 'b'), voted(second, 'a'), voted(rival, 'b')]
   const split = drafted(known)
   assert.is(split.type === 'split' && split.rivals.length, 2)
@@ -61,7 +61,7 @@ drafts('rivals are told, and settled only when asked', () => {
   )
 })
 
-drafts('a first record that is alone is finished, for there is nothing to settle it with', () => {
+drafts('a single first record is finished, not settled', () => {
   const other = record([], { root: Uint8Array.of(9) })
   for (const settle of [false, true]) {
     const draft = drafted([voted(first, 'a')], { settle })
@@ -71,7 +71,7 @@ drafts('a first record that is alone is finished, for there is nothing to settle
   assert.equal([...settling.predecessors].sort(), [first.hash, other.hash].sort())
 })
 
-drafts('a settlement that was begun stands for the rivals that it names', () => {
+drafts('a pending settlement stands for the rivals that it names', () => {
   const settling = record([second, rival])
   const entry = entryOf(voted(first, 'a', 'b'), voted(second, 'a'), voted(rival, 'b'), voted(settling, 'c'))
   assert.equal(
@@ -99,7 +99,7 @@ drafts('a recovery begins an epoch with voters of its own', () => {
   assert.is(drafted([], { recover: true }).type, 'absent')
 })
 
-drafts('the past does not grow without end', () => {
+drafts('the history is bounded', () => {
   let last: RefRecord = first
   for (let i = 0; i < 30; i++) {
     const { history } = bodyOf(drafted([voted(last, 'a', 'b', 'c', 'd', 'e', 'f')]))

@@ -31,7 +31,7 @@ entries('the highest acknowledged record is the best, and lower ones are forgott
   assert.is(entry.rivals.length + entry.forks.length, 0)
 })
 
-entries('what has no majority stays a rival until one of them has', () => {
+entries('proposals stay rivals until one has a majority', () => {
   const split = entryOf(voted(first, 'a', 'b'), voted(second, 'a'), voted(rival, 'b'))
   assert.is(split.best?.record.hash, first.hash)
   assert.is(split.rivals.length, 2)
@@ -40,7 +40,7 @@ entries('what has no majority stays a rival until one of them has', () => {
   assert.is(split.rivals.length, 0)
 })
 
-entries('receipts from anywhere add up; what is known already changes nothing', () => {
+entries('receipts from any source accumulate, and merging is idempotent', () => {
   const entry = entryOf(voted(first, 'a'))
   assert.is(entry.best, undefined)
   assert.ok(mergeEntry(entry, [voted(first, 'b')]))
@@ -49,7 +49,7 @@ entries('receipts from anywhere add up; what is known already changes nothing', 
   assert.not(mergeEntry(entry, [voted(record([], { name: 'other' }), 'a', 'b')]))
 })
 
-entries('receipts that nobody asked for do not displace those of the voters', () => {
+entries('receipts of non-voters do not displace those of voters', () => {
   const entry = emptyEntry(first.id)
   const strangers = Array.from({ length: 64 }, (_, n) => `stranger-${n}`)
   const hear = (...voters: string[]) => {
@@ -63,7 +63,7 @@ entries('receipts that nobody asked for do not displace those of the voters', ()
   assert.equal([...(again.best?.receipts.keys() ?? [])], ids('a', 'b'))
 })
 
-entries('the order in which it is learnt does not matter', () => {
+entries('merging is commutative', () => {
   const settled = record([second, rival])
   const known = [
     voted(first, 'a', 'b'),
@@ -89,7 +89,7 @@ function line(count: number) {
   return all as [RefRecord, RefRecord, RefRecord, ...RefRecord[]]
 }
 
-entries('of too many rivals those stay that voters voted for last, and then the highest', () => {
+entries('of too many rivals, those with the most latest votes stay, then the highest', () => {
   const all = line(RIVALS_MAX + 3)
   const [low, , third, ...later] = all
   const entry = entryOf(voted(first, 'a', 'b', 'c'), voted(low, 'a'), voted(third, 'a'))
@@ -101,7 +101,7 @@ entries('of too many rivals those stay that voters voted for last, and then the 
   assert.ok(kept.includes(all.at(-1)?.hash ?? ''), 'the latest')
 })
 
-entries('what was voted for here stays, however much support others have', () => {
+entries('the rival that this node voted for is never evicted', () => {
   const [mine, ...others] = line(RIVALS_MAX + 4)
   const entry = entryOf(voted(first, 'a', 'b', 'c'))
   const known = [voted(mine), ...others.map((one, i) => voted(one, `p${i}`))]
@@ -115,7 +115,7 @@ entries('what was voted for here stays, however much support others have', () =>
   )
 })
 
-entries('two acknowledged alike, and what a recovery left behind, are forks', () => {
+entries('a second commit at one rank, and a commit that a recovery missed, are forks', () => {
   const twice = entryOf(voted(second, 'a', 'b'), voted(rival, 'b', 'c'))
   assert.is(twice.forks.length, 1)
   const electorate = ids('x', 'y', 'z')
@@ -129,7 +129,7 @@ entries('two acknowledged alike, and what a recovery left behind, are forks', ()
   )
 })
 
-entries('an older one is a fork where the record tells of another in its place', () => {
+entries('an older record is a fork if the history has another root at its sequence', () => {
   const third = record([second], {
     history: [second, first].map(({ sequence, root }) => ({ sequence, root }))
   })
@@ -143,7 +143,7 @@ entries('an older one is a fork where the record tells of another in its place',
   assert.equal(entryOf(voted(later, 'a', 'b'), voted(alone, 'z')).forks, [], 'of that time it tells nothing')
 })
 
-entries('one that a rival had settled, which was settled itself, is no fork once its votes are known', () => {
+entries('a record superseded by nested settlements is no fork once its votes are known', () => {
   const [mine, other] = [second, rival]
   const one = record([mine, other], { root: Uint8Array.of(5) })
   const two = record([mine, other], { root: Uint8Array.of(6) })

@@ -6,7 +6,7 @@ import { fromRefName, isRefName, toRefName } from '../../../src/refs/rules/name.
 
 const name = suite('name')
 
-name('what is typed differently and looks the same is one name', () => {
+name('names are normalized, so that those that look the same are one', () => {
   assert.is(toRefName('été'), toRefName('e\u0301te\u0301'))
   assert.is(toRefName(' My photos '), 'My%20photos')
   assert.is(toRefName('photos/2024 @home'), 'photos%2F2024%20%40home')
@@ -14,13 +14,13 @@ name('what is typed differently and looks the same is one name', () => {
   assert.is(toRefName('photos'), 'photos', 'what a record can have is left as it is')
 })
 
-name('control characters, nothing, and what is too long are refused', () => {
+name('control characters, empty names and long names are refused', () => {
   for (const typed of ['', '  ', '.', '..', 'a\nb', 'a\u202eb', 'x'.repeat(256), 'a\0']) {
     assert.throws(() => toRefName(typed), /BAD_NAME|nothing can be called/, JSON.stringify(typed))
   }
 })
 
-name('every typed name comes back, and is one that members of any version take', () => {
+name('every typed name round-trips, and is valid for every version', () => {
   const typed = fc.string({
     unit: fc.constantFrom('a', 'é', ' ', '/', '@', '%', '2', '0', '5', 'F'),
     minLength: 1

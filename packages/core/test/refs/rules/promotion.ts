@@ -62,7 +62,7 @@ promotion('it keeps the roots that the old one kept', () => {
   )
 })
 
-promotion('it stands alone until it is shared, and is never without its lineage', () => {
+promotion('it has a single voter until it is shared, and always keeps its origin', () => {
   assert.is(standsAlone(next()), SELF)
   assert.equal(next().electorate, [SELF])
   const retold = next({ metadata: [{ key: 'size', value: '2' }] })
@@ -79,7 +79,7 @@ promotion('it stands alone until it is shared, and is never without its lineage'
   }
 })
 
-promotion('nobody becomes alone by metadata, and what is told of the origin has its place', () => {
+promotion('user metadata can neither set a single voter nor displace the origin', () => {
   const claimed = metadataAfter([], { metadata: [{ key: 'alone', value: 'x' }, ...lineage] })
   assert.equal(claimed, [])
   const many = Array.from({ length: METADATA_MAX }, (_, i) => ({ key: `k${i}`, value: '' }))

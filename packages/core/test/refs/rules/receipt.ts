@@ -7,12 +7,12 @@ import { cryptoOf, NETWORK } from '../../support/refs.ts'
 const receipts = suite('receipts of refs')
 const vote = { network: NETWORK, voter: 'a' as PeerId, hash: '9'.repeat(64), timeMs: 1_700_000_000_000 }
 
-receipts('a receipt reads back with nothing but its bytes', () => {
+receipts('a receipt can be verified from its bytes alone', () => {
   const receipt = signVote(vote, cryptoOf('a'))
   assert.equal(readVote(receipt.bytes, NETWORK, cryptoOf('anybody')), receipt)
 })
 
-receipts('another signer, another network and a changed byte prove nothing', () => {
+receipts('another signer, another network and a changed byte are refused', () => {
   const forged = signVote(vote, cryptoOf('b'))
   assert.throws(() => readVote(forged.bytes, NETWORK, cryptoOf('anybody')), /proves nothing/)
   const receipt = signVote(vote, cryptoOf('a'))

@@ -53,7 +53,7 @@ refs('a record larger than the limit is not made', () => {
   assert.is(REF_BYTES_MAX, 10_240)
 })
 
-refs('the id is of owner and name, and says the slot', () => {
+refs('the id is a hash of owner and name, and determines the slot', () => {
   const id = refId({ owner: OWNER, name: 'photos' }, sha256)
   assert.is.not(id, refId({ owner: OWNER, name: 'photo' }, sha256))
   assert.is.not(id, refId({ owner: 'other' as PeerId, name: 'photos' }, sha256))
@@ -67,14 +67,14 @@ refs('a name is one segment of a path that reads the same to everyone', () => {
   for (const name of bad) assert.not(isRefName(name), JSON.stringify(name))
 })
 
-refs('a majority of every group acknowledges, and less does not', () => {
+refs('a commit needs a majority of every group', () => {
   const voters = [ids('a', 'b', 'c'), ids('c', 'd')]
   assert.ok(isAcknowledged({ voters }, new Set(ids('b', 'c', 'd'))))
   assert.not(isAcknowledged({ voters }, new Set(ids('a', 'b', 'c'))))
   assert.not(isAcknowledged({ voters }, new Set(ids('c', 'd'))))
 })
 
-refs('what settles rivals is voted on by those who voted on them, and those whom they name', () => {
+refs('a settlement needs the voters and the electorates of all rivals', () => {
   const base = record([], { electorate: ids('a', 'b', 'c') })
   const one = record([base], { electorate: ids('c', 'd', 'e') })
   const other = record([base], { electorate: ids('a', 'b', 'f') })

@@ -5,7 +5,7 @@ import { isSpared, isToSpare, SPARED_MAX, sparedLabel } from '../../../src/refs/
 
 const sparing = suite('sparing')
 
-sparing('content of which most goes is kept, and what loses half or less is an update like any other', () => {
+sparing('content is retained if an update discards more than half of it', () => {
   const photos = { bytes: 1_000, newBytes: 1_000, spared: 0 }
   for (const [stays, kept] of [
     [0, true],
@@ -17,11 +17,14 @@ sparing('content of which most goes is kept, and what loses half or less is an u
   assert.is(isToSpare({ bytes: 0, stays: 0, newBytes: 9, spared: 0 }), false, 'nothing was there')
 })
 
-sparing('a name that changes wholly each time takes a few copies more, and a failed dump is noticed', () => {
-  const dump = { bytes: 1_000, stays: 0, spared: SPARED_MAX }
-  assert.is(isToSpare({ ...dump, newBytes: 990 }), false)
-  assert.is(isToSpare({ ...dump, newBytes: 20 }), true)
-})
+sparing(
+  'a name that changes completely retains a few versions, and always the one before a failed dump',
+  () => {
+    const dump = { bytes: 1_000, stays: 0, spared: SPARED_MAX }
+    assert.is(isToSpare({ ...dump, newBytes: 990 }), false)
+    assert.is(isToSpare({ ...dump, newBytes: 20 }), true)
+  }
+)
 
 sparing("a pin is known by its label, and one without end is somebody's own", () => {
   const pin = { name: sparedLabel('my photos@home', 3), lifetimeMs: 1 }

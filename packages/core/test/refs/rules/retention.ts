@@ -11,7 +11,7 @@ const past = (...roots: (number | undefined)[]) =>
 const of = (now: number | undefined, keep: number, ...before: (number | undefined)[]): RefRecord =>
   record([], { root: now === undefined ? undefined : root(now), keep, history: past(...before) })
 
-keeping('the root, and the last K that were other ones; nothing past a removal, nothing once removed', () => {
+keeping('a ref retains its root and the last K distinct ones, but nothing across a removal', () => {
   assert.is(hex(keptRoots(of(9, 1, 8, 7))), '09 08')
   assert.is(hex(keptRoots(of(9, 0, 8, 7))), '09')
   assert.is(hex(keptRoots(of(9, 2, 9, 8, 8, 7, 6))), '09 08 07')
@@ -19,19 +19,16 @@ keeping('the root, and the last K that were other ones; nothing past a removal, 
   assert.is(hex(keptRoots(of(undefined, 3, 8, 7))), '')
 })
 
-keeping(
-  'an end leaves out what is kept, and includes the root itself once it has expired or is removed',
-  () => {
-    const ends = (one: RefRecord, expired = false) => hex(toEnd(one, expired).roots)
-    assert.is(ends(of(9, 1, 8, 7, 6)), '07 06')
-    assert.is(ends(of(9, 1, 8, 9, 7, 8)), '07')
-    assert.is(ends(of(9, 1, 8, 7), true), '09 08 07')
-    assert.is(ends(of(undefined, 1, 8, 7)), '08 07')
-    assert.is(hex(toEnd(of(9, 1, 8), true).kept), '')
-  }
-)
+keeping('tombstones spare retained roots, and include the current root after expiry or removal', () => {
+  const ends = (one: RefRecord, expired = false) => hex(toEnd(one, expired).roots)
+  assert.is(ends(of(9, 1, 8, 7, 6)), '07 06')
+  assert.is(ends(of(9, 1, 8, 9, 7, 8)), '07')
+  assert.is(ends(of(9, 1, 8, 7), true), '09 08 07')
+  assert.is(ends(of(undefined, 1, 8, 7)), '08 07')
+  assert.is(hex(toEnd(of(9, 1, 8), true).kept), '')
+})
 
-keeping('what is claimed already counts only after the one record that it follows', () => {
+keeping('existing claims are reused only from a single predecessor', () => {
   const first = record([], { root: root(1) })
   const follow = (more: Partial<RefBody>) => record([first], { root: root(2), history: past(1), ...more })
   const claimed = (next: RefRecord, before: RefRecord | undefined) => hex(toClaim(next, before).claimed)

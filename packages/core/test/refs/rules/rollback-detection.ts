@@ -26,7 +26,7 @@ function finding(
   return findingOf(proof, { voters: [group], sequence: 10 }, { self, boot }, nowMs)
 }
 
-catchUp('a member that nobody knows a later life of votes, once a majority with it was heard', () => {
+catchUp('a voter votes once a majority reports no later boot', () => {
   assert.is(finding(5, { b: { boot: 4, sequence: 9 }, c: { boot: 3, sequence: 9 } }).type, 'sound')
   assert.is(finding(5, { b: { boot: 4, sequence: 9 } }).type, 'sound')
   assert.is(finding(5, {}).type, 'unknown')
@@ -34,7 +34,7 @@ catchUp('a member that nobody knows a later life of votes, once a majority with 
   assert.is(finding(1, {}, ids('a'), 0).type, 'sound', 'who votes alone has nobody to ask')
 })
 
-catchUp('the rest is waited for longer while what a majority tells does not settle it', () => {
+catchUp('the wait is longer while the answers of a majority are inconclusive', () => {
   const early = (told: Record<string, Told>, ms: number) => finding(5, told, ids('a', 'b', 'c'), ms).type
   const [one, later] = [{ b: { boot: 4, sequence: 9 } }, { b: { boot: 7, sequence: 9 } }]
   assert.equal([early(one, REST_WAIT_MS - 1), early(one, REST_WAIT_MS)], ['wait', 'sound'])
@@ -42,7 +42,7 @@ catchUp('the rest is waited for longer while what a majority tells does not sett
   assert.is(early(later, PROOF_WAIT_MS), 'unknown')
 })
 
-catchUp('who is dead is not waited for, once a majority has answered', () => {
+catchUp('dead voters are not awaited once a majority has answered', () => {
   const isLiving = (peer: PeerId) => peer !== 'c'
   const asked = (told: Record<string, Told>) => {
     const proof = { ...newProof(0), told: new Map(Object.entries(told) as [PeerId, Told][]) }
@@ -54,19 +54,19 @@ catchUp('who is dead is not waited for, once a majority has answered', () => {
   assert.is(asked({}), 'wait')
 })
 
-catchUp('one put back to an older state abstains past all that it may have voted for', () => {
+catchUp('a rolled-back voter abstains past everything that it may have voted for', () => {
   const told = { b: { boot: 7, sequence: 10 }, c: { boot: 2, sequence: 9 } }
   assert.equal(finding(5, told), { type: 'floor', sequence: 12, boot: 8 })
   assert.equal(finding(7, told), { type: 'floor', sequence: 12, boot: 8 })
 })
 
-catchUp('whatever number of starts a voter tells, the next question can be sent', () => {
+catchUp('any reported boot counter leaves the next question encodable', () => {
   const most = Number.MAX_SAFE_INTEGER
   const found = finding(5, { b: { boot: most, sequence: 10 }, c: { boot: 2, sequence: 9 } })
   assert.equal(found, { type: 'floor', sequence: 12, boot: most })
 })
 
-catchUp('without enough of the others it does not vote at all', () => {
+catchUp('a voter abstains if too few peers answer', () => {
   assert.is(finding(5, { b: { boot: 7, sequence: 10 } }).type, 'unknown')
   const five = ids('a', 'b', 'c', 'd', 'e')
   const two = { b: { boot: 7, sequence: 9 }, c: { boot: 1, sequence: 9 } }
@@ -76,14 +76,14 @@ catchUp('without enough of the others it does not vote at all', () => {
   assert.is(finding(5, ahead).type, 'unknown', 'the proposal is behind what others voted on')
 })
 
-catchUp('fellow voters are those of the own groups', () => {
+catchUp('peer voters are those in the same groups', () => {
   assert.equal(
     peerVotersOf({ voters: [ids('a', 'b'), ids('c', 'd'), ids('b', 'a', 'e')] }, self),
     ids('b', 'e')
   )
 })
 
-catchUp('the highest start is noted, the one before told, and the oldest note given up', () => {
+catchUp('the highest boot counter is stored, the previous one returned, and the oldest evicted', () => {
   const ballot = newBallot()
   let start = 0
   const note = (peer: string, boot: number) => noteBoot(ballot, peer as PeerId, { boot, start: `${++start}` })
@@ -95,7 +95,7 @@ catchUp('the highest start is noted, the one before told, and the oldest note gi
   assert.not(ballot.boots.has('b' as PeerId))
 })
 
-catchUp('who asks again in one life is told the same again; another life with as many starts is not', () => {
+catchUp('a repeated question gets the same answer; another start with the same counter does not', () => {
   const ballot = newBallot()
   const note = (boot: number, start: string) => noteBoot(ballot, 'b' as PeerId, { boot, start })
   assert.is(note(3, 'one'), 0)

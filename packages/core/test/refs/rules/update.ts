@@ -25,7 +25,7 @@ function update(...voters: string[]) {
   return one
 }
 
-primary('nobody is asked before the record is on disk, and those that are silent again', () => {
+primary('voters are asked once the record is durable, and silent ones again', () => {
   const one = update()
   one.kept = false
   assert.equal(toAsk(one, 0), [])
@@ -51,7 +51,7 @@ primary('it is refused once a majority is out of reach', () => {
   assert.is(outcomeOf(one, 0, allLive)?.type, 'refused')
 })
 
-primary('where a voter voted for a rival, the others are waited for a moment if they live', () => {
+primary('after a vote for a rival, online voters are awaited briefly', () => {
   const one = update('a')
   one.refusals.set('b' as PeerId, 'rival')
   assert.is(outcomeOf(one, SPLIT_MS - 1, allLive), undefined)
@@ -60,7 +60,7 @@ primary('where a voter voted for a rival, the others are waited for a moment if 
   assert.is(outcomeOf(update('a'), SPLIT_MS, noneLives), undefined, 'nobody refused it')
 })
 
-primary('too few in time names the silent', () => {
+primary('a timeout names the silent voters', () => {
   const outcome = outcomeOf(update('a'), PROPOSE_TIMEOUT_MS, noneLives)
   assert.equal(outcome?.type === 'too-few' && outcome.silent, ids('b', 'c'))
 })

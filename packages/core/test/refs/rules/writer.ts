@@ -40,27 +40,24 @@ writers('a draft is signed, proposed and acknowledged', () => {
   assert.is(endOf(on(acknowledged(second))), 'acknowledged')
 })
 
-writers(
-  'what was begun is finished first: to the same root that is the update, to another the one before',
-  () => {
-    const same = begin()
-    assert.is(
-      same.on({ type: 'drafted', draft: { type: 'finish', record: second, chain: [] } }).type,
-      'propose'
-    )
-    assert.is(endOf(same.on(acknowledged(second))), 'acknowledged')
-    for (const more of [{ keep: 7 }, { metadata: [{ key: 'by', value: 'another' }] }]) {
-      const other = begin(more)
-      other.on({ type: 'drafted', draft: { type: 'finish', record: second, chain: [] } })
-      assert.is(other.on(acknowledged(second)).type, 'draft', 'the same root, and not the same update')
-    }
-    const other = begin()
-    other.on({ type: 'drafted', draft: { type: 'finish', record: rival, chain: [] } })
-    assert.is(other.on(acknowledged(rival)).type, 'draft')
+writers('a pending proposal is finished first, and counts as this update if it has the same root', () => {
+  const same = begin()
+  assert.is(
+    same.on({ type: 'drafted', draft: { type: 'finish', record: second, chain: [] } }).type,
+    'propose'
+  )
+  assert.is(endOf(same.on(acknowledged(second))), 'acknowledged')
+  for (const more of [{ keep: 7 }, { metadata: [{ key: 'by', value: 'another' }] }]) {
+    const other = begin(more)
+    other.on({ type: 'drafted', draft: { type: 'finish', record: second, chain: [] } })
+    assert.is(other.on(acknowledged(second)).type, 'draft', 'the same root, and not the same update')
   }
-)
+  const other = begin()
+  other.on({ type: 'drafted', draft: { type: 'finish', record: rival, chain: [] } })
+  assert.is(other.on(acknowledged(rival)).type, 'draft')
+})
 
-writers('a lost race is run again, a split is told, and settled only when asked', () => {
+writers('a lost race is retried; a conflict is reported, and settled only on request', () => {
   const one = begin()
   one.on({ type: 'signed', record: second })
   assert.is(one.on(refused(second)).type, 'draft')
@@ -75,7 +72,7 @@ writers('a lost race is run again, a split is told, and settled only when asked'
   assert.is(next.type === 'draft' && next.want.settle, true)
 })
 
-writers('who was asked and is gone may have done it: what was signed is recognised', () => {
+writers('after a failover the writer recognizes its own committed record', () => {
   const one = begin({ ifSequence: 1 })
   one.on({ type: 'signed', record: second })
   assert.is(one.on({ type: 'lost' }).type, 'draft')
@@ -90,7 +87,7 @@ writers('who was asked and is gone may have done it: what was signed is recognis
   )
 })
 
-writers('it ends: after so many rounds, for want of voters, and when the condition fails', () => {
+writers('an update ends after too many rounds, without a quorum, or when its condition fails', () => {
   const { on } = begin()
   let step: RefStep = { type: 'end', result: { type: 'absent' } }
   for (let i = 0; i < 8; i++) {
@@ -104,7 +101,7 @@ writers('it ends: after so many rounds, for want of voters, and when the conditi
   assert.is(endOf(begin().on({ type: 'updated', outcome: { type: 'failed', reason: 'x' } })), 'failed')
 })
 
-writers('what voters refused is not finished again and again, but settled', () => {
+writers('a refused proposal is settled, not proposed again', () => {
   const { on } = begin({ settle: true })
   on({ type: 'signed', record: second })
   on(refused(second))
@@ -112,7 +109,7 @@ writers('what voters refused is not finished again and again, but settled', () =
   assert.is(next.type === 'draft' && next.want.settle, true)
 })
 
-writers('each round waits longer, by chance: else the same writers would meet again', () => {
+writers('rounds back off randomly and exponentially', () => {
   const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(5) }
   const { writer, step } = newRefWriter(want, () => 0.5)
   const waits = [step, ...Array.from({ length: 3 }, () => onRefWriter(writer, { type: 'lost' }))]
