@@ -93,7 +93,7 @@ async function isReadable(refs: Refs, name: string, options: RefOptions): Promis
 }
 
 function tooLong(name: string): CairnError {
-  return new CairnError('BAD_NAME', `${name} is too long to be hidden from members`, {
+  return new CairnError('BAD_NAME', `${name} is too long to be encrypted`, {
     hint: 'names of encrypted content have up to 155 bytes'
   })
 }

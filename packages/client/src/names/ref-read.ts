@@ -226,9 +226,13 @@ export async function list(
 }
 
 export function behind(node: NodeAt, name: string): CairnError {
-  return new CairnError('TOO_FEW_REPLICAS', `${node.url} knows of no ${name} as late as was seen`, {
-    hint: 'the nodes with the later state are offline: retry when they are back'
-  })
+  return new CairnError(
+    'TOO_FEW_REPLICAS',
+    `${node.url} has an older state of ${name} than this client has seen`,
+    {
+      hint: 'the nodes with the later state are offline: retry when they are back'
+    }
+  )
 }
 
 /** The NOT_FOUND error. For a client with its own key, the hint shows how to address the node's name. */

@@ -214,7 +214,7 @@ async function checkDraft(
 ): Promise<void> {
   const { scene, network, signal } = by
   const refused = (why: string): CairnError =>
-    new CairnError('BAD_MESSAGE', `${from.url} drafted what must not be signed: ${why}`, {
+    new CairnError('BAD_MESSAGE', `refused to sign the draft from ${from.url}: ${why}`, {
       hint: 'the node is faulty or dishonest: use another node'
     })
   const why = doubtOf(body, { want, chain, network, sha256 })

@@ -37,7 +37,10 @@ const RENEW_AGAIN_MAX_MS = 60_000
 export function propose(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-propose' }): RefAction[] {
   const { request, record } = event
   if (refs.updates.size >= UPDATES_MAX) {
-    const outcome = { type: 'failed', reason: `${UPDATES_MAX} updates are under way here` } as const
+    const outcome = {
+      type: 'failed',
+      reason: `this node already has ${UPDATES_MAX} updates in progress`
+    } as const
     return [{ type: 'ref-updated', request, outcome }]
   }
   const held = holdRef(refs.table, record.id, true)

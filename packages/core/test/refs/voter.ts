@@ -133,7 +133,7 @@ voting(
     const updates = () => {
       for (let root = 2; root < 12; root++) assert.is(set(at, 0, root), 'acknowledged')
     }
-    atMost([11, 11, 11], updates) // what others told of one is written with the next, and of the last by itself
+    atMost([11, 11, 11], updates) // learned receipts go into the next write
   }
 )
 

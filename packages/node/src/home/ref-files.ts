@@ -97,10 +97,7 @@ export async function openRefFiles(
       try {
         await serial(() => writeFiles())
       } catch (error) {
-        log(
-          'error',
-          `could not checkpoint the journal of names, will retry: ${asCairnError(error).message}`
-        )
+        log('error', `could not checkpoint the journal of names, will retry: ${asCairnError(error).message}`)
         nextMs = AGAIN_MS
       }
       timer = undefined
@@ -185,7 +182,7 @@ async function readStates(directory: string, { network, crypto, log }: Reading) 
     else {
       lost.push(id)
       await rename(path, `${path}.damaged`)
-      log('error', `${path} is damaged and set aside: the name in it comes back from the other members`)
+      log('error', `${path} is damaged and set aside: the name will be restored from other nodes`)
     }
   }
   for (const name of await readdir(directory)) {

@@ -29,7 +29,7 @@ export async function nameBrought(
   const added = { root, trees, blocks: brought.blocks, ack: brought.ack ?? 'all', onStored }
   const set = await shell.refs.set(name, { ...asked, settle: true, ifSequence: 0 }, by, { added })
   // Another node created the same name with the same content concurrently, and stored it.
-  if (stored === undefined) throw new CairnError('REF_STALE', `${fromRefName(name)} was made just now`)
+  if (stored === undefined) throw new CairnError('REF_STALE', `${fromRefName(name)} was created concurrently`)
   return { ...set, stored }
 }
 
@@ -40,7 +40,7 @@ export async function nameBrought(
 function checkNone({ id, core, crypto }: Shell, name: string, owner: PeerId): void {
   for (const one of new Set([id, owner])) {
     if (bestRef(core.refs, refId({ owner: one, name }, crypto.sha256))?.root === undefined) continue
-    throw new CairnError('REF_STALE', `there is a ${fromRefName(name)} already`)
+    throw new CairnError('REF_STALE', `${fromRefName(name)} already exists`)
   }
 }
 
@@ -59,7 +59,7 @@ async function wholeTrees(root: CID, { metadata = {} }: RefAsked, { blocks }: Br
 }
 
 function notWhole(why: string): CairnError {
-  return new CairnError('BAD_REQUEST', `what came with the name is not whole: ${why}`, {
+  return new CairnError('BAD_REQUEST', `the content sent with the name is incomplete: ${why}`, {
     hint: 'send the blocks as an upload, and then set the name'
   })
 }

@@ -115,7 +115,7 @@ export async function holdAll(shell: Shell, walk: Walk): Promise<Held> {
     } catch (error) {
       signal.throwIfAborted()
       if (!CairnError.is(error)) throw error
-      shell.log('warn', `a mirror has not all of ${root}, which its name keeps too: ${error.message}`)
+      shell.log('warn', `a mirror could not fetch all of the earlier root ${root}: ${error.message}`)
       held.isAll = false
     }
   }

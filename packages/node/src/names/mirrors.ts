@@ -132,10 +132,10 @@ function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-loo
 
 function checkAsked(lagMs: number, leaseMs: number | undefined): void {
   if (!Number.isInteger(lagMs) || lagMs < LAG_MS_LEAST || lagMs > LAG_MS_MOST) {
-    throw new CairnError('BAD_REQUEST', `a lag is 1 s to 24 h, not ${lagMs} ms`)
+    throw new CairnError('BAD_REQUEST', `the lag must be 1 s to 24 h, not ${lagMs} ms`)
   }
   if (leaseMs !== undefined && (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_LEAST)) {
-    throw new CairnError('BAD_REQUEST', `a lease is 1 s at least, not ${leaseMs} ms`)
+    throw new CairnError('BAD_REQUEST', `the lease must be at least 1 s, not ${leaseMs} ms`)
   }
 }
 
@@ -218,7 +218,7 @@ async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-
   const walk = { id, generation, signal: abort.signal }
   try {
     if (all) await freeRest(shell, walk, () => false)
-    else if (marks?.isFull === true) shell.log('warn', 'a mirror of so many blocks frees nothing')
+    else if (marks?.isFull === true) shell.log('warn', 'a mirror has too many blocks to collect its garbage')
     else if (marks !== undefined) await freeRest(shell, walk, marks.has)
   } finally {
     workOf(state, id).marks = undefined

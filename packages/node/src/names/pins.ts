@@ -97,7 +97,7 @@ async function endUploads({ uploads, core, store, log }: Shell): Promise<void> {
   const { uploadIdleMs, uploadIdleFullMs } = core.config
   const idleMs = store.usage().full ? Math.min(uploadIdleMs, uploadIdleFullMs) : uploadIdleMs
   for (const id of await uploads.abandon(idleMs)) {
-    log('warn', `a put was begun and never finished: what it stored is deleted (upload ${id})`)
+    log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
   }
   await uploads.sweep()
 }
@@ -298,6 +298,6 @@ async function contentBytes(shell: Shell, root: CID): Promise<number> {
 function noPin(root: CID, shared: boolean): CairnError {
   const where = shared ? '' : '; in an open network a pin is removed where it was put'
   return new CairnError('NOT_FOUND', `there is no pin ${root}`, {
-    hint: `cairn pin ls lists those there are${where}`
+    hint: `cairn pin ls lists all pins${where}`
   })
 }

@@ -49,7 +49,7 @@ export async function promote(
     ])
     const { whole } = mirror
     if (whole === undefined) {
-      throw new CairnError('NOT_FOUND', `nothing of ${mirror.ref.name} is whole here yet`, {
+      throw new CairnError('NOT_FOUND', `the mirror of ${mirror.ref.name} has no complete version yet`, {
         hint: 'cairn mirror ls shows how far it has come'
       })
     }
@@ -63,7 +63,7 @@ export async function promote(
     const outcome = await shell.refs.propose(record.bytes)
     if (outcome.type !== 'acknowledged') {
       throw new CairnError('REF_CONFLICT', `${fromRefName(name)} was not promoted: ${outcome.type}`, {
-        hint: 'another name is free for sure: --name'
+        hint: 'choose another name with --name'
       })
     }
     const ref = await shell.refs.get(next)
@@ -78,7 +78,7 @@ export async function promote(
 async function isNew(shell: Shell, old: RefName, next: RefName): Promise<void> {
   const same = refId(next, shell.crypto.sha256) === refId(old, shell.crypto.sha256)
   if (!same && (await shell.refs.get(next)) === undefined) return
-  throw new CairnError('BAD_REQUEST', `there is a ${next.name} of that owner already`, {
+  throw new CairnError('BAD_REQUEST', `that owner already has a name ${next.name}`, {
     hint: 'give the new one another name or key: --name, --key'
   })
 }
@@ -88,7 +88,7 @@ async function steady(mirror: Mirror): Promise<void> {
   const untilMs = monotonicMs() + STEADY_MS
   while (mirror.phase === 'keeping' || mirror.phase === 'freeing') {
     if (monotonicMs() > untilMs) {
-      throw new CairnError('BUSY', 'the mirror is still letting go of what it had before', {
+      throw new CairnError('BUSY', 'the mirror is still releasing an earlier version', {
         hint: 'try again in a minute'
       })
     }

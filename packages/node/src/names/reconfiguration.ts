@@ -34,8 +34,8 @@ export function createRenewals<T extends Renewal>(
     if (now < sayAtMs) return
     quietMs = now < sayAtMs + quietMs ? Math.min(2 * quietMs, QUIET_MAX_MS) : QUIET_MS
     sayAtMs = now + quietMs
-    const more = failed.size > 1 ? `, and so for ${failed.size - 1} other names` : ''
-    log(`new voters could not be named in the place of those that are gone: ${reason}${more}`)
+    const more = failed.size > 1 ? `; the same for ${failed.size - 1} other names` : ''
+    log(`could not replace offline voters: ${reason}${more}`)
     failed.clear()
   }
   return async (one) => {

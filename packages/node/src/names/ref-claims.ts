@@ -225,6 +225,6 @@ async function addBelow(shell: Shell, root: CID, found: CidSet, get: GetBlock | 
     }
   } catch (error) {
     if (!CairnError.is(error)) throw error
-    shell.log('warn', `${root} can't be compared with what follows it: ${asCairnError(error).message}`)
+    shell.log('warn', `could not compare ${root} with its successor: ${asCairnError(error).message}`)
   }
 }

@@ -90,7 +90,10 @@ export function createTombstoneWriter(shell: () => Shell, home: string): Tombsto
 async function addKept(shell: Shell, root: CID, keep: Found): Promise<void> {
   for await (const _ of findBelow(root, keep, (cid) => shell.reads.get(cid))) {
     if (keep.blocks.size <= KEPT_MAX) continue
-    throw new CairnError('TOO_LARGE', `${root} has over ${KEPT_MAX} blocks: nothing before it is let go of`)
+    throw new CairnError(
+      'TOO_LARGE',
+      `${root} has over ${KEPT_MAX} blocks: its earlier versions are not collected`
+    )
   }
 }
 

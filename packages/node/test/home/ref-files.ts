@@ -65,7 +65,7 @@ async function killed(work: (files: RefFiles, directory: string) => Promise<void
 
 const files = suite('names on disk')
 
-files('what was kept is there after a kill, however much of the next record was written', async () => {
+files('durable state survives a kill at any point of the next record', async () => {
   const home = await killed(async (running) => {
     for (const state of [first, second]) await running.keep(id, state)
   })
@@ -86,7 +86,7 @@ files('what was kept is there after a kill, however much of the next record was 
   }
 })
 
-files('what a killed node was still writing is removed', async () => {
+files('temporary files of a killed node are removed', async () => {
   const home = await killed((running) => running.keep(id, first))
   try {
     for (const name of [`.${id}.ref.0123456789ab`, `${id.slice(0, 32)}.0.leaves.ending`])
@@ -98,7 +98,7 @@ files('what a killed node was still writing is removed', async () => {
   }
 })
 
-files('after a stop the files have everything, as programs before the journal read them', async () => {
+files('after a clean stop the files are complete, for versions without the journal', async () => {
   const home = await killed(async (running) => {
     await Promise.all([first, second].map((state) => running.keep(id, state)))
     running.note(id, third)
@@ -112,7 +112,7 @@ files('after a stop the files have everything, as programs before the journal re
   }
 })
 
-files('what a program that knows no journal wrote after a kill is not taken back', async () => {
+files('replay does not undo what a version without the journal wrote after a kill', async () => {
   const home = await killed((running) => running.keep(id, second))
   try {
     await writeFile(join(home.directory, `${id}.ref`), last)
@@ -122,21 +122,18 @@ files('what a program that knows no journal wrote after a kill is not taken back
   }
 })
 
-files(
-  'what a file had beyond the journal is there after a kill: no vote may have been forgotten',
-  async () => {
-    const home = await killed((running) => running.keep(id, second))
-    const floored = Uint8Array.from(second)
-    floored[floored.length - 2] = 7 // it does not vote below this; the last byte counts other members
-    try {
-      await writeFile(join(home.directory, `${id}.ref`), floored)
-      const { options } = await open(home.path)
-      assert.equal([options.states.length, options.states[0]?.at(-2), options.lost], [1, 7, []])
-    } finally {
-      await home[Symbol.asyncDispose]()
-    }
+files('state that is only in a file survives replay', async () => {
+  const home = await killed((running) => running.keep(id, second))
+  const floored = Uint8Array.from(second)
+  floored[floored.length - 2] = 7 // it does not vote below this; the last byte counts other members
+  try {
+    await writeFile(join(home.directory, `${id}.ref`), floored)
+    const { options } = await open(home.path)
+    assert.equal([options.states.length, options.states[0]?.at(-2), options.lost], [1, 7, []])
+  } finally {
+    await home[Symbol.asyncDispose]()
   }
-)
+})
 
 files('a name that is carried again before its file is gone keeps it', async () => {
   const home = await killed(async (running) => {
@@ -152,7 +149,7 @@ files('a name that is carried again before its file is gone keeps it', async () 
   }
 })
 
-files('what a voter found out about its starts is there at the next one', async () => {
+files('the result of rollback detection survives a restart', async () => {
   const home = await killed((running) => running.keepBoot(7, 5))
   try {
     const { boot, restored } = (await open(home.path)).options
@@ -174,7 +171,7 @@ files('a name that was handed over does not come back after a kill', async () =>
   }
 })
 
-files('a damaged file is told of, also beside a journal', async () => {
+files('a damaged file is reported, also beside a journal', async () => {
   const home = await killed((running) => running.keep(id, second))
   try {
     await writeFile(join(home.directory, `${id}.ref`), last.subarray(0, 99))
@@ -185,7 +182,7 @@ files('a damaged file is told of, also beside a journal', async () => {
   }
 })
 
-files('who waits for a write that fails hears of it, and the next one goes to another file', async () => {
+files('a failed write rejects its waiters, and the next goes to a new file', async () => {
   const home = await killed(async (running, directory) => {
     const blocked = join(directory, '00000001.journal')
     await mkdir(blocked)

@@ -9,7 +9,7 @@ const journals = suite('the journal of names')
 
 const idOf = (n: number): string => n.toString(16).padStart(64, '0')
 
-journals('while the files can not be written it takes so much and no more, and goes on after', async () => {
+journals('the journal is bounded while checkpoints fail, and recovers afterwards', async () => {
   const home = await temporary()
   try {
     const journal = createRefJournal(home.path, 1_000)

@@ -11,7 +11,7 @@ import { temporary } from '../support/home.ts'
 
 const holding = suite('claims before a vote')
 
-holding('blocks that came for an update are claimed for it, and not for one that others began', async () => {
+holding('inlined blocks are claimed for their own update, not for that of another writer', async () => {
   const home = await temporary()
   await mkdir(join(home.path, 'refs'))
   const put: string[] = []

@@ -36,7 +36,7 @@ brought(
 )
 
 brought(
-  'what is there already is replaced the ordinary way, also by the same again',
+  'an existing name is replaced by the ordinary path, also with the same content',
   scoped(async (use) => {
     const net = use(await alone())
     const { client } = net.at(0)
@@ -65,7 +65,7 @@ async function bring(node: CairnNode, name: string, count?: number): Promise<str
 }
 
 brought(
-  'a tree that is not whole is refused, and a name that is there, before anything is stored',
+  'an incomplete tree and an existing name are refused before anything is stored',
   scoped(async (use) => {
     const net = use(await alone())
     const node = net.at(0)
@@ -85,7 +85,7 @@ brought(
 )
 
 brought(
-  'a name of the node itself, as older versions made them, is the one that is meant',
+  'a name of the node itself, as older versions made them, takes precedence',
   scoped(async (use) => {
     const net = use(await alone())
     const node = net.at(0)

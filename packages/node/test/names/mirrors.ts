@@ -105,7 +105,7 @@ mirrors(
 )
 
 mirrors(
-  'a mirror with a lease has all of a ref once it is read much, and lets go of it when that is over',
+  'a mirror with a lease fetches a ref that is read often, and releases it when the lease ends',
   scoped(async (use) => {
     const net = use(await openNodes(3, { create: { open: false, replicas: 1 } }))
     const [one, two, three] = net.nodes as [CairnNode, CairnNode, CairnNode]

@@ -30,7 +30,7 @@ const during = (body: (net: Nodes) => Promise<void>) => async () => {
 }
 
 pins(
-  'a pin whose voters are gone one after another is renewed by the others, whoever made it',
+  'a pin is reconfigured as its voters fail one after another, whichever node made it',
   during(async (net) => {
     const { voters, other } = await votersOf(net, net.at(0))
     const gone = voters[0] as CairnNode
@@ -43,7 +43,7 @@ pins(
 )
 
 pins(
-  'a pin most of whose voters are gone at once can be removed',
+  'a pin that has lost its quorum can be removed',
   during(async (net) => {
     const { voters, other } = await votersOf(net, net.at(0))
     await Promise.all(voters.slice(0, 2).map((node) => node.stop()))
@@ -55,7 +55,7 @@ pins(
 /** What a node's users see, its labels in order. */
 const labelsAt = async (node: CairnNode) => (await node.pins()).map(({ name }) => name ?? '-').sort()
 
-pins('each label keeps the content by itself, whichever member is asked, until it is removed', async () => {
+pins('each label retains the content until it is removed, through any node', async () => {
   const net = await openNodes(3)
   try {
     const [one, two] = [net.at(0), net.at(1)]

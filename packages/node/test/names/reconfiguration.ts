@@ -8,7 +8,7 @@ const renewals = suite('names that are to name their voters anew')
 const MINUTE_MS = 60_000
 const away: RefResult = { type: 'too-few', record: undefined, silent: ['12D3gone'] }
 
-renewals('that members are away is said once for all names, then less and less often', async () => {
+renewals('failures are logged once for all names, with backoff', async () => {
   const said: string[] = []
   let nowMs = 0
   const renew = createRenewals(
@@ -30,7 +30,7 @@ renewals('that members are away is said once for all names, then less and less o
   assert.ok(said.length - first <= 2, `${said.length - first} in the next`)
 })
 
-renewals('a few are under way at once, the others wait for their turn, and each has one', async () => {
+renewals('concurrency is bounded, and every queued name gets its turn', async () => {
   const open: (() => void)[] = []
   const begun: string[] = []
   const renew = createRenewals(

@@ -71,7 +71,7 @@ keeps(
 )
 
 keeps(
-  'what the member that made the update leaves undone the others do, and a lifetime ends',
+  'other nodes finish the garbage collection of a failed writer, and a lifetime expires',
   scoped(async (use) => {
     const net = use(await network(4))
     const { root, id } = await putFile(net, 3, 10)
@@ -118,7 +118,7 @@ keeps(
 )
 
 keeps(
-  'usage tells what each name keeps, and what of it no other does',
+  'usage reports the total and exclusive bytes of each name',
   scoped(async (use) => {
     const net = use(await network(3))
     await name(net, 0, 10)
@@ -175,7 +175,7 @@ keeps(
 )
 
 keeps(
-  'an upload that nobody goes on with is over, also when its node was started again',
+  'an abandoned upload is released, also after its node restarts',
   scoped(async (use) => {
     const net = use(await network(3))
     await net.at(0).upload(nextUpload()).put(blocksOf(5))
@@ -190,7 +190,7 @@ keeps(
 )
 
 keeps(
-  'what came of a put that was too large makes room for others soon',
+  'the space of a put that was too large is freed soon',
   scoped(async (use) => {
     const full = { capacity: 40 * 1024 * 1024, config: { ...config, uploadIdleFullMs: 500 } }
     const net = use(await openNodes(1, { create: { open: false, replicas: 1 }, ...full }))

@@ -23,7 +23,7 @@ async function putRoots(node: CairnNode): Promise<void> {
   await node.upload('cd'.repeat(16)).put(blocks)
 }
 
-refs('what one sets every other reads, also after all have started again', async () => {
+refs('every node reads what one has set, also after all have restarted', async () => {
   const cluster = await openNodes(3)
   try {
     await cluster.gathered()
@@ -65,7 +65,7 @@ refs('what one sets every other reads, also after all have started again', async
   }
 })
 
-refs('a key that no node has signs what any node carries; a lost member stops nothing', async () => {
+refs('any node proposes a record signed by a client key, and losing a node stops nothing', async () => {
   const cluster = await openNodes(4)
   const keys = await temporary()
   try {
@@ -93,7 +93,7 @@ refs('a key that no node has signs what any node carries; a lost member stops no
   }
 })
 
-refs('what a name points to is claimed for it, and of the next tree only what is new', async () => {
+refs('a name claims its tree, and of the next tree only the new blocks', async () => {
   const cluster = await openNodes(3)
   try {
     await cluster.gathered()

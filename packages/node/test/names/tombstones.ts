@@ -38,31 +38,28 @@ function shellOf(blocks: readonly Block[], claim: (keys: readonly BlockKey[]) =>
   } as unknown as Shell
 }
 
-ending(
-  'what was left when holders were away ends the next time, though the first batch got through in part',
-  async () => {
-    const home = await temporary()
-    try {
-      const { root, blocks } = await fileOf([], 2)
-      const ended = new Set<BlockKey>()
-      let isAway = true
-      const claim = (keys: readonly BlockKey[]): void => {
-        // each block has other holders; those of the last one are there
-        for (const key of isAway ? keys.slice(-1) : keys) ended.add(key)
-        if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
-      }
-      const { end } = createTombstoneWriter(() => shellOf(blocks, claim, ended), home.path)
-      const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-      const claims = { ...about, roots: [root.bytes], except: [] }
-      assert.ok(CairnError.is(await end(claims).catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
-      isAway = false
-      await end(claims)
-      assert.equal([...ended].sort(), blocks.map(({ cid }) => keyOf(cid)).sort())
-    } finally {
-      await home[Symbol.asyncDispose]()
+ending('collection resumes after offline holders interrupted its first batch', async () => {
+  const home = await temporary()
+  try {
+    const { root, blocks } = await fileOf([], 2)
+    const ended = new Set<BlockKey>()
+    let isAway = true
+    const claim = (keys: readonly BlockKey[]): void => {
+      // each block has other holders; those of the last one are there
+      for (const key of isAway ? keys.slice(-1) : keys) ended.add(key)
+      if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
     }
+    const { end } = createTombstoneWriter(() => shellOf(blocks, claim, ended), home.path)
+    const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+    const claims = { ...about, roots: [root.bytes], except: [] }
+    assert.ok(CairnError.is(await end(claims).catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
+    isAway = false
+    await end(claims)
+    assert.equal([...ended].sort(), blocks.map(({ cid }) => keyOf(cid)).sort())
+  } finally {
+    await home[Symbol.asyncDispose]()
   }
-)
+})
 
 ending('no block ends before what it links to, and directories of files end slot after slot', async () => {
   const home = await temporary()

@@ -58,7 +58,7 @@ function get(cluster: Cluster, node: number, latest = false) {
 
 const refs = suite('refs between simulated nodes')
 
-refs('an update by way of one node is read by way of every other', () => {
+refs('an update through one node is read through every other', () => {
   const cluster = five()
   for (let n = 1; n <= 3; n++) {
     const result = set(cluster, n, n)
@@ -69,7 +69,7 @@ refs('an update by way of one node is read by way of every other', () => {
   }
 })
 
-refs('two at once: one is acknowledged, and the other follows it or is told', () => {
+refs('of two concurrent updates one commits, and the other follows it or reports a conflict', () => {
   const cluster = five()
   assert.is(set(cluster, 0, 1).type, 'acknowledged')
   const results: RefResult[] = []
@@ -213,7 +213,7 @@ refs(
   }
 )
 
-refs('a member that was cut off while a name went on for long follows it too', () => {
+refs('a node that was cut off during many updates cannot create the name again, and catches up', () => {
   const cluster = together(TEN.length)
   for (let n = 1; n <= 20; n++) assert.is(set(cluster, 0, n).type, 'acknowledged')
   const id = refId({ owner: OWNER, name: 'photos' }, hash256)

@@ -66,7 +66,7 @@ export function readVote(from: Uint8Array, network: string, crypto: Pick<Crypto,
   const { statement: said, signature } = decode(receipt, from)
   const good = said.version === VERSION && said.network === network
   if (!good || !crypto.verify(said.voter, signedBytes(said), signature)) {
-    throw new CairnError('BAD_MESSAGE', 'refused receipt of a ref: it proves nothing')
+    throw new CairnError('BAD_MESSAGE', 'refused a vote receipt: wrong signature, version or network')
   }
   const { voter, hash, timeMs } = said
   return { voter, hash, timeMs, bytes: from.slice() }
