@@ -99,8 +99,10 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     }
   }
   const list = async (): Promise<AccessKey[]> => {
-    if (!(await buckets.list()).some(({ name }) => name === KEYS_BUCKET)) return []
-    const page = await buckets.page(KEYS_BUCKET, { limit: KEYS_MAX + 1 })
+    const page = await buckets.page(KEYS_BUCKET, { limit: KEYS_MAX + 1 }).catch((error: unknown) => {
+      if (!CairnError.is(error, 'NOT_FOUND')) throw error // without a quorum there may be keys
+    })
+    if (page === undefined) return []
     const ids = page.entries.flatMap((entry) => ('key' in entry && entry.key !== BEGUN ? [entry.key] : []))
     const keys = await Promise.all(ids.map((id) => read(options, id)))
     return keys.filter((key) => key !== undefined).sort((a, b) => a.createdMs - b.createdMs)
