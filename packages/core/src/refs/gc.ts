@@ -187,14 +187,20 @@ export interface Tidied {
   expired: boolean
   /** Whether it failed and must be retried. */
   failed: boolean
+  /** With `failed`: it was only throttled, so the next scan may try again. */
+  throttled?: boolean
 }
 
-export function onTidied(state: RefGc, { id, hash, expired, failed }: Tidied, nowMs: number): void {
+export function onTidied(
+  state: RefGc,
+  { id, hash, expired, failed, throttled = false }: Tidied,
+  nowMs: number
+): void {
   const seen = state.seen.get(id)
   if (seen === undefined) return
   seen.busy = false
   if (seen.hash !== hash) return
-  if (failed) seen.againAtMs = nowMs + RETRY_MS
+  if (failed) seen.againAtMs = throttled ? nowMs : nowMs + RETRY_MS
   else seen.done = expired ? 'expired' : 'kept'
 }
 

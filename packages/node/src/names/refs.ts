@@ -307,7 +307,7 @@ async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Pr
   const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
   const isGone = record.root === undefined || expired
   // The core retries it.
-  if (!isGone && !ending.isDue(id)) return shell().dispatch({ ...told, failed: true })
+  if (!isGone && !ending.isDue(id)) return shell().dispatch({ ...told, failed: true, throttled: true })
   try {
     await letGo(state, record, { expired })
     shell().dispatch({ ...told, failed: false })

@@ -4,8 +4,13 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { MUTANTS, testMutant } from '../../src/index.ts'
 
-/** Those played here, a disk's and a promise's: `npm run simulate -- --teeth` plays all, and so does CI. */
-const PLAYED = ['a receipt before the sync', 'let go on N - 1 promises']
+/** The bugs played here. `npm run simulate -- --teeth` plays all, and so does CI. */
+const PLAYED = [
+  'a receipt before the sync',
+  'let go on N - 1 promises',
+  'dead nodes leave the roster',
+  'a name has only N voters'
+]
 const SIZE = { first: 1, seeds: 100, nodes: 12, minutes: 3 }
 
 const mutants = suite('planted bugs')
