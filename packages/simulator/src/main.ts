@@ -131,12 +131,13 @@ function explain(values: Values, settings: Settings, scenario: Scenario): void {
   if (values.keep !== undefined) writeFileSync(values.keep, `${JSON.stringify(short, null, 1)}\n`)
 }
 
-/** @returns how many runs broke, or lost data that they were given to keep */
+/** @returns the number of runs that violated an invariant, or lost data in a trace or saved scenario */
 async function playSeeds(values: Values, settings: Settings, scenarios: Iterator<Scenario>): Promise<number> {
   const failed: Scenario[] = []
   let [done, losses] = [0, 0]
   const { threads } = settings
-  // Drawn faults may destroy all copies of a block. For a recorded churn, the question is whether they do.
+  // Random faults may destroy all replicas of a block. For a recorded trace, data loss is the result to
+  // report.
   const isGiven = values.trace !== undefined || values.scenario !== undefined
   await playAll(scenarios, { threads, mutant: undefined }, (outcome, scenario) => {
     done++
@@ -155,7 +156,7 @@ async function playSeeds(values: Values, settings: Settings, scenarios: Iterator
   return failed.length + losses
 }
 
-/** Seeds that may be needed to find a mutant, however few CI runs otherwise. */
+/** Seeds available to find a mutant, however few CI runs otherwise. */
 const MUTANT_SEEDS = 500
 
 /** @returns the number of surviving mutants plus seeds that fail without one */
@@ -176,7 +177,7 @@ async function playMutants(values: Values, settings: Settings): Promise<number> 
   return missed + unsound.size
 }
 
-/** @returns how many attacks succeed against all rules, or fail though the rule against them is left out */
+/** @returns the number of attacks that succeed despite all defences, or fail with their defence disabled */
 function playAttacks(values: Values, { first }: Settings): number {
   const [days, honest] = [numberOf(values.days, 90, 'days'), numberOf(values.nodes, 300, 'nodes')]
   const size = { seed: first, days, honest, slots: 256 }

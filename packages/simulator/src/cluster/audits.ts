@@ -15,7 +15,7 @@ import { hash256 } from '../engine/hash.ts'
 import { feed, nodeOf, peerOf } from '../engine/simulation.ts'
 import { type Cluster, diskOf, later } from './state.ts'
 
-/** The time that it takes to read and hash the blocks of one round, ms. */
+/** Time to read and hash the blocks of one round, ms. */
 const READ_MS = 20
 
 type Auditing = Extract<CoreAction, { type: 'make-challenge' | 'prove' | 'fault' }>
@@ -66,7 +66,7 @@ function digestOf(nonce: Uint8Array, holder: PeerId, { key, offset }: Range): Ui
   return hash256(toUtf8(`${toHex(nonce)} ${holder} ${key} ${offset}`))
 }
 
-/** A wrong digest, or the right one from another holder, chosen at random. */
+/** A liar's digest: a wrong one, or the right one after requesting the block from a random other holder. */
 function lie(cluster: Cluster, node: number, nonce: Uint8Array, item: Range): Uint8Array {
   if (cluster.ways.lie !== 'asks') return hash256(nonce)
   const others = cluster.nodes.flatMap(({ up }, other) =>
@@ -77,7 +77,7 @@ function lie(cluster: Cluster, node: number, nonce: Uint8Array, item: Range): Ui
   return digestOf(nonce, peerOf(node), item)
 }
 
-/** Tells a node that another asks it for a block which the other had said that it holds. */
+/** Reports to a node that a peer requested a block which that peer has attested. */
 export function noteRequest(
   cluster: Cluster,
   { from, at, key }: { from: number; at: number; key: BlockKey }

@@ -18,9 +18,9 @@ import { noteRequest } from './audits.ts'
 import { addClaims, hasRoom, sync, write } from './disk.ts'
 import { type Cluster, diskOf, later, quarantine, tellChanges } from './state.ts'
 
-/** A transfer that moves nothing for so long is broken off, as in the shell. */
+/** A transfer without progress is aborted after this, ms, as in the real node. */
 const STALL_MS = 10_000
-/** The bytes that are sent for a block when only its claims go. */
+/** Bytes sent per block when only its claims are transferred. */
 const CLAIM_BYTES = 300
 
 interface Way {
@@ -32,8 +32,8 @@ interface Way {
 }
 
 /**
- * Runs `arrive` after `ms` if the bytes get from one node to the other. Otherwise calls `fail` at the node
- * that began the transfer: soon when the other is known to be gone, late when it is only silent.
+ * Runs `arrive` after `ms` if the bytes reach the other node. Otherwise calls `fail` on the initiating node:
+ * quickly if the peer is down, after the stall timeout if it is silent.
  */
 export function across(
   cluster: Cluster,
@@ -61,7 +61,7 @@ export function across(
   })
 }
 
-/** The time that a block takes from one node to another, after what is on its way already. */
+/** A block's transfer time between two nodes, including queueing behind earlier transfers. */
 function wayMs(cluster: Cluster, from: number, to: number, bytes: number): number {
   if (from === to) return 0
   return (
@@ -69,10 +69,10 @@ function wayMs(cluster: Cluster, from: number, to: number, bytes: number): numbe
   )
 }
 
-/** The number of blocks that are sent and answered for together: as many as one group commit takes. */
+/** Blocks sent and acknowledged together: one group commit. */
 const FRAME_KEYS = 8
 
-/** Sends one frame after the other, so that transfers to others get their turn in between. */
+/** Sends one frame at a time, so that transfers to other nodes interleave. */
 export function sendBlocks(
   cluster: Cluster,
   node: number,
@@ -130,12 +130,12 @@ function keep(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOu
     return 'full'
   }
   if (!bytes)
-    addClaims(disk, key, claims) // at once, since the block may be collected before the next sync
+    addClaims(disk, key, claims) // at once, because the block may be collected before the next sync
   else write(disk, key, { size, claims, corrupt: !isGood })
   return 'held'
 }
 
-/** Runs `then` once all that was written is on disk. */
+/** Runs `then` after the next sync. */
 function synced(cluster: Cluster, node: number, then: () => void): void {
   const disk = diskOf(cluster, node)
   later(cluster, node, disk.syncMs, () => {
@@ -164,7 +164,7 @@ export function fetchBlocks(
     if (!isGood) return told(key, 'corrupt')
     if (purpose === 'read') return told(key, 'held')
     const claims = sharedClaims(block.claims)
-    // a mirror has no claims to give, and a holder keeps no block without one
+    // a mirror has no shared claims, and a holder stores no block without one
     if (claims.length === 0) return told(key, 'failed')
     const outcome = keep(cluster, node, key, { ...block, claims, bytes: true, isGood })
     if (outcome !== 'held') return told(key, 'failed')
@@ -179,7 +179,7 @@ export function fetchBlocks(
     const ms = wayMs(cluster, from, node, block?.size ?? 0)
     const back = { from, to: node, owner: node, ms }
     const arrive = () => {
-      if (cluster.cancelled.has(id)) return // the stream was closed, so nobody takes what was on its way
+      if (cluster.cancelled.has(id)) return // the stream was closed, so data in flight is discarded
       if (block === undefined) told(key, 'absent')
       else take(key, block)
     }
@@ -202,7 +202,7 @@ export function fetchBlocks(
   )
 }
 
-/** Reads a copy to give it away. It is verified, and quarantined when it is damaged. */
+/** Reads a replica for a peer. A corrupt replica is quarantined instead. */
 function readBlock(cluster: Cluster, node: number, key: BlockKey) {
   const { blocks, dropped } = diskOf(cluster, node)
   const block = dropped.has(key) ? undefined : blocks.get(key)

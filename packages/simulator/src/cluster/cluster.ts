@@ -43,7 +43,7 @@ import {
   tellChanges
 } from './state.ts'
 
-/** Writes and reads messages as the shell does. */
+/** Encodes and decodes messages as the real node does. */
 const wire: Wire<Message> = { encode: encodeMessage, decode: decodeMessage }
 
 export function simulateCluster(options: ClusterOptions): Cluster {
@@ -66,7 +66,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       if (seats !== undefined) facts.addresses.push(addressOf(node))
       const core = createCore({ ...about, ...isPublic, refs: refsOf(refs, node) }, nowMs)
       cores[node] = core
-      // The clocks of machines have fractions of a millisecond, which no message may have.
+      // Real clocks return fractions of a millisecond, which must never reach a message.
       const clockOf = (atMs: number) => (seats === undefined ? atMs : atMs + 0.125)
       return {
         step: (event, atMs) => coreStep(core, event, clockOf(atMs)),
@@ -75,8 +75,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     },
     observe: (node, action) => perform(cluster, node, action)
   })
-  // All in one literal, because an object that grows by assignment is slow to read, and everything reads this
-  // one.
+  // One literal, because an object that grows by assignment is slow to read, and this one is hot.
   const cluster: Cluster = {
     ...sim,
     cores,
@@ -108,7 +107,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   return cluster
 }
 
-/** In a public network. Each node has an address range of its own. */
+/** A node's address in a public network, each in its own address range. */
 function addressOf(node: number): string {
   return `/ip4/10.${node >> 8}.${node & 255}.1/tcp/1`
 }
@@ -117,14 +116,14 @@ function noteRead(this: Cluster, node: number, key: BlockKey, isGood: boolean): 
   for (const read of this.reads) if (read.node === node && read.key === key && !isGood) read.isGood = false
 }
 
-/** Tells the new core after a restart what the disk has. */
+/** Reports the disk's contents to the new core after a restart. */
 export function reopenDisk(cluster: Cluster, node: number): void {
   const disk = diskOf(cluster, node)
   for (const slot of disk.slots.keys()) disk.changed.add(slot)
   tellChanges(cluster, node)
 }
 
-/** Makes keys of blocks that nobody has put yet. */
+/** Generates unused block keys. */
 export function freshKeys(cluster: Cluster, count: number): BlockKey[] {
   return Array.from({ length: count }, () => {
     const digest = hash256(toUtf8(`${cluster.options.seed} ${cluster.nextId++}`))
@@ -167,12 +166,12 @@ export function put(
   return record
 }
 
-/** Ends the claims that an earlier put made on these blocks, through any node. */
+/** Writes tombstones for an earlier put's claims on these blocks, through any node. */
 export function endPut(cluster: Cluster, node: number, ended: Put, keys: readonly BlockKey[]): Put {
   return claimAgain(cluster, node, ended, { keys, live: false })
 }
 
-/** Replaces the claims of an earlier put on these blocks: they have ended now, or want another N. */
+/** Replaces an earlier put's claims on these blocks with tombstones or another replication factor. */
 export function claimAgain(
   cluster: Cluster,
   node: number,
@@ -218,7 +217,7 @@ type Acts = {
   [T in CoreAction['type']]?: (cluster: Cluster, node: number, action: CoreAction & { type: T }) => void
 }
 
-/** Performs one action. Those that matter to nobody here, such as a line for the log, are ignored. */
+/** Performs one action. Actions without a simulated effect, such as log lines, are ignored. */
 function perform(cluster: Cluster, node: number, action: CoreAction): void {
   const act = ACTS[action.type] as ((...all: Parameters<typeof perform>) => void) | undefined
   act?.(cluster, node, action)

@@ -26,7 +26,7 @@ interface Known extends KnownClaims {
   claims: readonly HeldClaim[]
 }
 
-/** What a disk knows of a block that it holds or has collected. */
+/** A disk's record of a held or collected block. */
 export function knownTo(disk: SimulatedDisk, key: BlockKey): Known | undefined {
   const held = disk.blocks.get(key)
   const all = held?.claims ?? disk.collected.get(key)
@@ -53,7 +53,7 @@ export function performCollect(cluster: Cluster, node: number, action: Action): 
       const { held, collected } = listEnded(disk)
       const copies = dated(disk, action.collected ? collected : held, cluster.nowMs)
       const spent = action.collected ? listSpent(disk, cluster.nowMs, keepEndedMs) : []
-      const version = disk.version + 1 // 0 belongs to no disk
+      const version = disk.version + 1 // version 0 is reserved for a full listing
       const isSame = !action.collected && action.since === version
       const said = isSame ? { copies: [], slots: [] } : { copies }
       feed(cluster, node, { type: 'ended', token: action.token, spent, next: undefined, version, ...said })
@@ -75,7 +75,7 @@ export function performCollect(cluster: Cluster, node: number, action: Action): 
   })
 }
 
-/** Two nodes exchange claims, and each keeps those that are valid. Bytes are not moved. */
+/** Fetches and merges another node's claims, without the blocks. */
 function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'take-claims' }): void {
   const { transfer, keys, endedForMs } = action
   const from = nodeOf(action.from)
@@ -105,7 +105,7 @@ function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'ta
   across(cluster, { from: node, to: from, owner: node, ms: ms + SYNC_MS }, give, over)
 }
 
-/** A collected block takes no live claim, since its bytes must come with that. */
+/** Merges claims. A collected block accepts no live claim, which must arrive with the bytes. */
 function keepClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly HeldClaim[]) {
   const known = knownTo(disk, key)
   const merged = mergeClaims(known?.claims ?? [], claims)

@@ -27,15 +27,12 @@ export interface SimulatedBlock {
   size: number
   claims: HeldClaim[]
   corrupt: boolean
-  /**
-   * On a lying disk: the time from which on a power cut no longer undoes this, and what stands here after an
-   * earlier cut.
-   */
+  /** On a lying disk: when this write becomes durable, and the version that an earlier power cut restores. */
   firmAtMs: number
   before: SimulatedBlock | undefined
 }
 
-/** What waits for the next sync. */
+/** A write waiting for the next sync. */
 interface Written {
   key: BlockKey
   size: number
@@ -47,26 +44,26 @@ export interface SimulatedDisk {
   readonly blocks: Map<BlockKey, SimulatedBlock>
   readonly slots: Map<number, Set<BlockKey>>
   readonly changed: Set<number>
-  /** The places of the last summaries, so that an emptied slot is reported once. */
+  /** The places reported as non-empty, so that an emptied slot is reported once. */
   readonly told: Set<number>
   readonly written: Written[]
   /** The tombstones of blocks that were collected. */
   readonly collected: Map<BlockKey, HeldClaim[]>
   /** When the disk first saw that a claim had ended, by key and claimant. */
   readonly endedMs: Map<BlockKey, Map<string, number>>
-  /** Damaged copies, for the scrubber to find. */
+  /** Corrupt replicas, for the scrubber to find. */
   readonly rotten: Set<BlockKey>
-  /** Rises with each change of blocks, of their claims, or of collected blocks. */
+  /** Incremented on each change of blocks, claims or tombstones. */
   version: number
-  /** The last answer of `listEnded`, and the version that it is of. */
+  /** The cached result of `listEnded`, and the version that it is for. */
   readonly endedKnown: { version: number; held: Copy[]; collected: Copy[] }
-  /** The most blocks that the disk holds. */
+  /** Capacity in blocks. */
   limit: number
-  /** The time that a sync takes, ms. What is written meanwhile waits for the next one. */
+  /** The duration of a sync, ms. */
   syncMs: number
-  /** How long before it is true the disk says that it has synced, ms. 0 for an honest disk. */
+  /** How long before durability the disk acknowledges a sync, ms. 0 for an honest disk. */
   lieMs: number
-  /** On a node that lies: the blocks whose bytes it has thrown away while it says that it holds them. */
+  /** On a lying node: the blocks that it has discarded but still reports as held. */
   readonly dropped: Set<BlockKey>
   readonly sha256: Crypto['sha256']
 }
@@ -91,7 +88,7 @@ export function createDisk(sha256: Crypto['sha256']): SimulatedDisk {
   }
 }
 
-/** The time that an SSD takes to sync, roughly. */
+/** The approximate sync time of an SSD, ms. */
 export const SYNC_MS = 2
 
 export function write(
@@ -102,11 +99,11 @@ export function write(
   disk.written.push({ key, size, claims, corrupt })
 }
 
-/** Ends a sync: all that was written is on disk, or the disk says so. */
+/** Completes a sync: all pending writes become durable, or a lying disk reports that they are. */
 export function sync(disk: SimulatedDisk, nowMs: number): void {
   for (const { key, size, claims, corrupt } of disk.written.splice(0)) {
     const known = disk.blocks.get(key)
-    const isBad = known?.corrupt ?? corrupt // a block that is there gets the claims, and is not written again
+    const isBad = known?.corrupt ?? corrupt // an existing block gets the claims but is not rewritten
     store(disk, key, size, claims)
     const block = disk.blocks.get(key) as SimulatedBlock
     block.firmAtMs = nowMs + disk.lieMs
@@ -115,12 +112,12 @@ export function sync(disk: SimulatedDisk, nowMs: number): void {
   }
 }
 
-/** The process ends: what was not synced is torn, and is dropped when the disk is next opened. */
+/** Simulates a process crash: unsynced writes are lost. */
 export function tear(disk: SimulatedDisk): void {
   disk.written.length = 0
 }
 
-/** The power fails: what a lying disk had not really synced is lost too. */
+/** Simulates a power cut: a lying disk also loses acknowledged writes that were not yet durable. */
 export function cutPower(disk: SimulatedDisk, nowMs: number): void {
   tear(disk)
   for (const [key, block] of disk.blocks) {
@@ -133,7 +130,7 @@ export function cutPower(disk: SimulatedDisk, nowMs: number): void {
   }
 }
 
-/** A copy of the whole disk, to be put back later as an old backup. */
+/** A snapshot of the disk, to be restored later as a stale backup. */
 export function copyOf(disk: SimulatedDisk): SimulatedDisk {
   const copy = createDisk(disk.sha256)
   for (const [key, claims] of disk.collected) copy.collected.set(key, claims)
@@ -189,7 +186,7 @@ export function erase(disk: SimulatedDisk, key: BlockKey): void {
   disk.changed.add(slotOf(key))
 }
 
-/** Answers `list-copies`: the blocks of these slots that want this N. */
+/** Implements `list-copies`: the replicas of these places. */
 export function listCopies(
   { slots, blocks }: SimulatedDisk,
   places: readonly { slot: number; replicas: number }[],
@@ -216,7 +213,7 @@ export function collect(disk: SimulatedDisk, key: BlockKey, claims: HeldClaim[])
 /** The blocks whose claims have all ended, both held and collected. */
 export function listEnded(disk: SimulatedDisk): { held: readonly Copy[]; collected: readonly Copy[] } {
   const { version, blocks, collected, endedKnown } = disk
-  if (endedKnown.version === version) return endedKnown // this is asked every second, and seldom changes
+  if (endedKnown.version === version) return endedKnown // called every second, and seldom changes
   const held = [...blocks].flatMap(([key, { claims }]) => endedOf(key, claims))
   const gone = [...collected].flatMap(([key, claims]) => endedOf(key, claims))
   return Object.assign(endedKnown, { version, held, collected: gone })

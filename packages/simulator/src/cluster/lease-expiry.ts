@@ -14,7 +14,7 @@ import { type Cluster, diskOf, later, tellChanges } from './state.ts'
 
 type Action = CoreAction & { type: 'list-owned' | 'drop-lapsed' }
 
-/** Claims have no signature here. In the place of their proof stands who made them. */
+/** Simulated claims are unsigned: the proof is just the owner's id. */
 export function proofBy(owner: PeerId): Uint8Array {
   return toUtf8(owner)
 }

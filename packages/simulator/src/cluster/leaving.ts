@@ -9,11 +9,11 @@ import type { Cluster } from './state.ts'
 /** A member that is leaving for good. */
 export interface Leaving {
   readonly node: number
-  /** The question to the others whether they stay. It is asked once all is handed over. */
+  /** The inquiry that asks whether the others are staying. Sent once everything is handed over. */
   asked: number | undefined
 }
 
-/** Undefined when the member may not leave. Then it has told nobody. */
+/** Returns undefined, without any announcement, if the member may not leave. */
 export function beginLeaving(cluster: Cluster, node: number): Leaving | undefined {
   const core = cluster.cores[node]
   if (core === undefined || mayLeave(core).verdict === 'stay') return undefined
@@ -21,7 +21,7 @@ export function beginLeaving(cluster: Cluster, node: number): Leaving | undefine
   return { node, asked: undefined }
 }
 
-/** Looks once how far the member is. When this gives `gone`, its last messages are on their way. */
+/** Advances a leave by one check. On `gone`, the member's last messages have been sent. */
 export function goOnLeaving(cluster: Cluster, leaving: Leaving): 'gone' | 'stays' | 'waits' {
   const { node, asked } = leaving
   const core = cluster.cores[node]

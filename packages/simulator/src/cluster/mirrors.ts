@@ -16,7 +16,7 @@ import { feed, peerOf } from '../engine/simulation.ts'
 import { addClaims, erase, type SimulatedDisk, store } from './disk.ts'
 import { type Cluster, diskOf, later, type MirrorWorld, tellChanges } from './state.ts'
 
-/** The time that it takes to write and sync a small file, ms. */
+/** Time to write and sync a small file, ms. */
 const KEEP_MS = 3
 
 export function createMirrorWorld(nodes: number): MirrorWorld {
@@ -24,7 +24,7 @@ export function createMirrorWorld(nodes: number): MirrorWorld {
   return { kept, roots: new Map(), waiting: new Map() }
 }
 
-/** Tells the new core after a restart of its mirrors. */
+/** Restores the persisted mirrors after a restart. */
 export function reopenMirrors(cluster: Cluster, node: number): void {
   const kept = cluster.mirrors.kept[node] as Map<string, KeptMirror>
   for (const [id, one] of kept) feed(cluster, node, { type: 'mirror', id, kept: one })
@@ -86,7 +86,7 @@ function end(disk: SimulatedDisk, claim: HeldClaim, goes: (key: BlockKey) => boo
   }
 }
 
-/** Holds the blocks one after the other. */
+/** Fetches and claims the blocks one at a time. */
 function hold(
   cluster: Cluster,
   node: number,

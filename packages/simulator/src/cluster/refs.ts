@@ -18,7 +18,7 @@ import { seals } from '../engine/members.ts'
 import { feed } from '../engine/simulation.ts'
 import { type Cluster, later, type RefWorld } from './state.ts'
 
-/** The time that it takes to write and sync a small file and its directory, ms. */
+/** Time to write and sync a small file and its directory, ms. */
 const KEEP_MS = 3
 const LATE_MS = 5_000
 /** The network for which refs are signed. */
@@ -36,7 +36,7 @@ export function createRefWorld(nodes: number): RefWorld {
   return { disks, starts: 0, asked: new Map(), ...told, keepsLate: false }
 }
 
-/** What a node finds on its disk when it starts. */
+/** A node's persisted ref state at startup. */
 export function refsOf(world: RefWorld, node: number): RefOptions {
   const disk = world.disks[node] as RefWorld['disks'][0]
   const start = (++world.starts).toString(16).padStart(16, '0')
@@ -97,7 +97,7 @@ function ask<T extends RefAction['type']>(
   feed(cluster, node, { ...event, request })
 }
 
-/** Updates a ref through a node. `done` is told how it ended, unless the node dies before. */
+/** Updates a ref through a node. `done` gets the result, unless the node dies first. */
 export function setRef(
   cluster: Cluster,
   node: number,

@@ -7,7 +7,7 @@ import { type Cluster, diskOf, type LetGo, later, quarantine, tellChanges } from
 
 type Action = CoreAction & { type: 'list-copies' | 'verify-copies' | 'let-go' }
 
-/** Marks the requests of one life, so that those of the next differ. */
+/** The run id of a node's nth start. */
 export function lifeOf(life: number): string {
   return life.toString(16).padStart(16, '0')
 }

@@ -23,40 +23,37 @@ import type { MembersOptions } from '../engine/members.ts'
 import { feed, peerOf, type Simulation } from '../engine/simulation.ts'
 import { erase, hasRoom, type SimulatedDisk, summaries } from './disk.ts'
 
-/** The time between a change on disk and the core's hearing of it, since the shell gathers changes, ms. */
+/** Delay until the core learns of a disk change, ms, because the real node batches changes. */
 const SUMMARY_MS = 100
 
 export interface ClusterOptions extends MembersOptions {
-  /** The disk of node i in bytes. One TiB by default. */
+  /** A node's capacity in bytes. One TiB by default. */
   capacity?: (node: number) => number
   zone?: (node: number) => string | undefined
-  /** The settings in which a node differs from the rest. */
+  /** Per-node overrides of the settings. */
   configOf?: (node: number) => Partial<Config>
-  /** The incarnation that a starting node remembers. By default, one for each life. */
+  /** The incarnation that a starting node remembers. By default, its restart count. */
   incarnation?: (node: number, life: number) => number
-  /** How much longer than usual a read takes, ms. */
+  /** Additional read latency, ms. */
   slowMs?: (node: number) => number
-  /**
-   * How a node that dropped a block answers an audit: with any digest, or with what it secretly gets from
-   * another.
-   */
+  /** How a node that dropped a block answers an audit: with a wrong digest, or by fetching it from a peer. */
   lie?: 'wrong' | 'asks'
   /** Makes it a public network, which node 0 founds. Each node has an address range of its own. */
   seats?: SeatRules
 }
 
 export interface Put {
-  /** The node that took the put, its life then, and the time. */
+  /** The coordinating node and its run, and the start time. */
   readonly by: { node: number; life: number }
   readonly startedMs: number
   readonly ack: Ack
   /** The size of each block. */
   readonly size: number
   readonly claims: ReadonlyMap<BlockKey, HeldClaim>
-  /** When each receipt was given, by `node key`. */
+  /** When each receipt was signed, by `node key`. */
   readonly signedMs: Map<string, number>
   settled: SettledBlock[] | undefined
-  /** How often the core told the result. It must do so once. */
+  /** How often the core reported the result. Must be exactly once. */
   settlements: number
   overs: number
 }
@@ -66,7 +63,7 @@ export interface Read {
   readonly life: number
   readonly key: BlockKey
   found: boolean | undefined
-  /** Whether the read gave what was asked for. */
+  /** Whether the read returned the correct bytes. */
   isGood: boolean
 }
 
@@ -76,7 +73,7 @@ export interface LetGo {
   readonly atMs: number
   readonly replicas: number
   readonly promised: readonly number[]
-  /** When the node began to ask, and when each of the others promised. */
+  /** When the node opened the attempt, and when each of the others promised. */
   readonly sinceMs: number
   readonly promisedMs: readonly number[]
 }
@@ -86,40 +83,37 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   readonly disks: SimulatedDisk[]
   readonly puts: Map<number, Put & { bytes: boolean }>
   readonly surveys: Map<number, { tally: Tally; silent: PeerId[] }>
-  /** The members that did not answer an inquiry, by its request. */
+  /** The members that did not answer an inquiry, by request number. */
   readonly inquiries: Map<number, readonly PeerId[]>
   readonly reads: Read[]
-  /** Nodes that send wrong bytes in place of blocks. */
+  /** Nodes that send corrupt blocks. */
   readonly garbling: Set<number>
-  /** Nodes whose disk can't be read. */
+  /** Nodes with an unreadable disk. */
   readonly unreadable: Set<number>
-  /** Transfers that their node gave up: `node life transfer`. */
+  /** Cancelled transfers, as `node life transfer`. */
   readonly cancelled: Set<string>
-  /** Called with each receipt: the node holds these blocks. */
+  /** Called for each receipt that a node signs. */
   receipted(node: number, keys: readonly BlockKey[]): void
-  /** Called with each copy that was quarantined as damaged. */
+  /** Called for each quarantined replica. */
   quarantined(node: number, key: BlockKey): void
-  /** Called with each block that a node got whole from another. */
+  /** Called for each block that a node fetched from another. */
   delivered(node: number, key: BlockKey, isGood: boolean): void
-  /** The copies that were released, and the promises that allowed it. */
+  /** The released replicas, and the promises that allowed each release. */
   readonly letGo: LetGo[]
-  /**
-   * When a node last asked to release a copy (`node key`), and when it last promised to keep one (`node asker
-   * key`).
-   */
+  /** The time of each node's last release request (`node key`) and last promise (`node asker key`). */
   readonly words: Map<string, number>
-  /** The refs on the nodes' disks, and who waits for an answer about one. */
+  /** Persisted ref state and pending ref requests. */
   readonly refs: RefWorld
-  /** What the nodes' disks keep of mirrors, and the blocks of roots. */
+  /** Persisted mirror state, and the blocks of each root. */
   readonly mirrors: MirrorWorld
-  /** Each liar that was found out: by whom, and when. */
+  /** Faults detected by audits: by which node, against which, and when. */
   readonly faults: { by: number; of: number; kind: FaultKind; atMs: number }[]
   readonly ways: Pick<ClusterOptions, 'slowMs' | 'lie'>
-  /** Each node that another one took for dead, and when. */
+  /** Each declaration of a node's death by another, and when. */
   readonly deaths: { by: number; of: number; atMs: number }[]
   /** Blocks collected, by node. */
   readonly collected: { node: number; key: BlockKey; atMs: number }[]
-  /** Copies that went because their owners' leases were over. */
+  /** Replicas deleted because their owners' leases expired. */
   readonly lapsed: { node: number; key: BlockKey; owners: number[]; atMs: number }[]
   /** The number of blocks that repair has moved. */
   repaired: number
@@ -131,7 +125,7 @@ export function diskOf(cluster: Cluster, node: number): SimulatedDisk {
   return cluster.disks[node] as SimulatedDisk
 }
 
-/** Runs `run` after `ms`, unless the process ends before. */
+/** Runs `run` after `ms`, unless the node's process ends first. */
 export function later(cluster: Cluster, node: number, ms: number, run: () => void): void {
   const { life } = cluster.nodes[node] as { life: number }
   enqueue(cluster.queue, cluster.nowMs + ms, () => {
@@ -140,13 +134,13 @@ export function later(cluster: Cluster, node: number, ms: number, run: () => voi
   })
 }
 
-/** Gives a node the addresses of all others, except those that take no part. */
+/** Gives a node the addresses of all others, except those in `outside`. */
 export function joinOthers(cluster: Cluster, node: number, outside: ReadonlySet<number> = new Set()): void {
   const others = [...cluster.nodes.keys()].filter((other) => other !== node && !outside.has(other))
   feed(cluster, node, { type: 'join', addresses: others.map(peerOf) })
 }
 
-/** Tells the core a while later what changed on disk. */
+/** Reports disk changes to the core after a delay. */
 export function tellChanges(cluster: Cluster, node: number): void {
   later(cluster, node, SUMMARY_MS, () => {
     const changed = summaries(diskOf(cluster, node))
@@ -157,7 +151,7 @@ export function tellChanges(cluster: Cluster, node: number): void {
   })
 }
 
-/** Puts a copy aside that a read or the scrubber found damaged, and tells the core. */
+/** Quarantines a replica that a read or the scrubber found corrupt, and notifies the core. */
 export function quarantine(cluster: Cluster, node: number, key: BlockKey, replicas = 3): void {
   erase(diskOf(cluster, node), key)
   cluster.quarantined(node, key)
@@ -166,7 +160,7 @@ export function quarantine(cluster: Cluster, node: number, key: BlockKey, replic
 }
 
 export interface MirrorWorld {
-  /** What each node's disk keeps of its mirrors, by the ref's id. */
+  /** Each node's persisted mirrors, by ref id. */
   readonly kept: Map<string, KeptMirror>[]
   /** The blocks below each root. */
   readonly roots: Map<string, BlockKey[]>
@@ -179,12 +173,12 @@ export interface RefWorld {
   /** The number of starts of all nodes so far. */
   starts: number
   readonly asked: Map<number, { node: number; life: number; tell: (action: RefAction) => void }>
-  /** Told what becomes known as acknowledged, and which refs to renew. */
+  /** Called when a record is acknowledged, or a ref needs renewal or garbage collection. */
   onRef: (node: number, action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'tidy-ref' }) => void
-  /** Told of every record that a writer signs. */
+  /** Called for every record that a writer signs. */
   onSigned: (record: RefRecord) => void
-  /** Makes the claims of a record, and then calls `propose`, which puts it to the vote. */
+  /** Writes a record's claims, then calls `propose` to start the vote. */
   onHold: (node: number, record: RefRecord, propose: () => void) => void
-  /** A mutant: the disk says that it has kept a write some seconds before it has. */
+  /** A mutant: the disk acknowledges a write several seconds before it is durable. */
   keepsLate: boolean
 }

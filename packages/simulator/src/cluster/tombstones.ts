@@ -15,7 +15,7 @@ import {
 } from '@cairn/core'
 import type { SimulatedDisk } from './disk.ts'
 
-/** Notes the time from which on these claims are known to have ended, unless it is noted already. */
+/** Records the creation time of these tombstones, keeping any earlier record. */
 export function date(
   { endedMs }: SimulatedDisk,
   key: BlockKey,
@@ -36,10 +36,7 @@ export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: numbe
   })
 }
 
-/**
- * Lists the tombstones of blocks that have live ones too, even if there are only a few. A node's disk waits
- * for more.
- */
+/** Lists old tombstones of blocks that also have live claims, however few. A real store waits for a batch. */
 export function listSpent(disk: SimulatedDisk, nowMs: number, afterMs: number): EndedCopy[] {
   const spent: EndedCopy[] = []
   for (const [key, block] of disk.blocks) {

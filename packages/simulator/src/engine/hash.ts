@@ -4,21 +4,21 @@
  */
 
 const DIGEST_BYTES = 32
-/** Odd numbers with bits set all over, from MurmurHash3 and xxHash. */
+/** Odd mixing constants from MurmurHash3 and xxHash. */
 const [C1, C2, C3, C4] = [0x85ebca6b, 0xc2b2ae35, 0x9e3779b1, 0x27d4eb2f]
 
 function turned(value: number, by: number): number {
   return (value << by) | (value >>> (32 - by))
 }
 
-/** The last mix of MurmurHash3: each bit of the value changes half of the bits of the result. */
+/** MurmurHash3's finaliser: each input bit changes half of the output bits. */
 function mixed(value: number): number {
   let mix = Math.imul(value ^ (value >>> 16), C1)
   mix = Math.imul(mix ^ (mix >>> 13), C2)
   return mix ^ (mix >>> 16)
 }
 
-/** The four bytes from an offset on, or as many as there are. */
+/** The little-endian word at an offset, zero-padded at the end. */
 export function wordAt(bytes: Uint8Array, at: number): number {
   if (at + 3 < bytes.length) {
     const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8)
@@ -52,10 +52,7 @@ export function hash256(bytes: Uint8Array): Uint8Array {
   return digest
 }
 
-/**
- * Mixes the next event into the hash of all before: FNV-1a by words, rotated so that high bits reach low
- * ones.
- */
+/** Mixes the next event into the running hash: FNV-1a by words, rotated so that high bits reach low ones. */
 export function folded(hash: number, bytes: Uint8Array): number {
   let next = Math.imul(hash ^ bytes.length, FNV_PRIME)
   for (let at = 0; at < bytes.length; at += 4) {

@@ -27,7 +27,7 @@ import {
 import type { Link } from './network.ts'
 import { createSimulation, feed, nodeOf, peerOf, runUntil, type Simulation } from './simulation.ts'
 
-/** One node's new opinion of another. */
+/** A change of one node's state as observed by another. */
 export interface Verdict {
   atMs: number
   by: number
@@ -41,12 +41,12 @@ export interface MembersOptions {
   link: Link
   config?: Partial<Config>
   isPublic?: boolean
-  /** What a node does in place of what its core decides: for those that lie. */
+  /** Rewrites a node's actions, to simulate Byzantine behaviour. */
   twist?: (node: number, actions: readonly MembershipAction[], nowMs: number) => readonly MembershipAction[]
 }
 
 export interface Members extends Simulation<Gossip, MembershipEvent, MembershipAction> {
-  /** Each node's membership in its present life. */
+  /** Each node's membership state in its current run. */
   readonly states: Membership[]
   readonly verdicts: Verdict[]
 }
@@ -98,7 +98,10 @@ export function factsOf(node: number) {
   return { addresses, capacity: 2 ** 40, full: false, version: '0.1.0', ...none }
 }
 
-/** Signatures that only tell signers apart. Nobody forges here, and Ed25519 would take most of the time. */
+/**
+ * Fake signatures that only distinguish signers. No node forges them, and Ed25519 would dominate the run
+ * time.
+ */
 export function seals(id: PeerId) {
   return {
     sign: (bytes: Uint8Array) => seal(id, bytes),
@@ -117,20 +120,19 @@ function seal(by: PeerId, bytes: Uint8Array): Uint8Array {
 }
 
 /**
- * Lets all nodes know each other at once, as long after they met. With ten thousand nodes, each would
- * otherwise have to hear ten thousand messages. What they know of a member is one shared object until it
- * changes.
+ * Puts all nodes into a converged state at once; at ten thousand nodes, each would otherwise need ten
+ * thousand messages. Table entries are shared between nodes until they change.
  */
 export function acquaint({ states }: Members): void {
   const own = states.map(({ self, table }) => table.known.get(self) as Known)
   for (const { table, self, rumours } of states) {
-    rumours.levels.length = 0 // nobody spreads this any more
+    rumours.levels.length = 0 // nothing is left to gossip
     rumours.size = 0
     for (const known of own) if (known.member.id !== self) enterKnown(table, known)
   }
 }
 
-/** Lets everyone join through node 0 and waits until all know each other. @throws Error when they do not */
+/** Joins all nodes through node 0 and waits until all know each other. @throws Error on timeout */
 export function gather(sim: Members, limitMs = 60_000): number {
   for (let node = 1; node < sim.nodes.length; node++) {
     feed(sim, node, { type: 'join', addresses: [peerOf(0)] })
@@ -162,7 +164,7 @@ export function allSee(
   )
 }
 
-/** The verdicts of death since a time, except those about `dead`. */
+/** The declarations of death since a time, except those by or about the nodes in `dead`. */
 export function falseDeaths(sim: Members, sinceMs: number, dead: readonly number[] = []): Verdict[] {
   return sim.verdicts.filter(
     ({ state, atMs, of, by }) =>
@@ -170,7 +172,7 @@ export function falseDeaths(sim: Members, sinceMs: number, dead: readonly number
   )
 }
 
-/** What a node knows as text, the same for the same table. */
+/** A node's member table in a canonical text form. */
 export function tableOf(sim: Members, node: number): string {
   const state = sim.states[node]
   if (state === undefined) return ''

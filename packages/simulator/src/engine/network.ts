@@ -7,16 +7,14 @@ import { pick, type Random } from '@cairn/core'
 export interface Link {
   delayMsMin: number
   delayMsMax: number
-  /**
-   * The part of messages that are lost, 0 … 1. Connections are still made, since TCP sends a handshake again.
-   */
+  /** Message loss rate, 0 … 1. Connections still succeed, because TCP retransmits the handshake. */
   loss: number
-  /** The part of the arriving messages that arrive twice, 0 … 1. */
+  /** The fraction of delivered messages that are duplicated, 0 … 1. */
   duplication: number
 }
 
 export const LAN: Link = { delayMsMin: 1, delayMsMax: 1, loss: 0, duplication: 0 }
-/** A link between homes on a bad day. */
+/** A poor residential link. */
 export const LOSSY: Link = { delayMsMin: 1, delayMsMax: 50, loss: 0.1, duplication: 0.01 }
 
 export interface Network {
@@ -24,18 +22,18 @@ export interface Network {
   link: Link
   /** The nodes that each node is connected to. */
   readonly links: Set<number>[]
-  /** Cut directions, as `from * nodes + to`. What is sent that way is lost. */
+  /** Cut directions, as `from * nodes + to`. Messages in such a direction are lost. */
   readonly cuts: Set<number>
   /** The side of the partition on which each node is. */
   readonly sides: number[]
-  /** The speed of each node's link to all others, bytes a millisecond each way. */
+  /** Each node's bandwidth, bytes per millisecond in each direction. */
   readonly rates: number[]
   /** The time until which each node's link is busy, up and down. */
   readonly upMs: number[]
   readonly downMs: number[]
 }
 
-/** The speed of a link that nobody has slowed down, bytes a millisecond: some 100 MB/s. */
+/** The default bandwidth, bytes per millisecond: 100 MB/s. */
 export const FAST = 100_000
 
 export function createNetwork(nodes: number, link: Link, random: Random): Network {
@@ -46,9 +44,8 @@ export function createNetwork(nodes: number, link: Link, random: Random): Networ
 }
 
 /**
- * Sends bytes after everything that the sender is still sending, and returns when the last of them arrives,
- * after everything that the receiver still gets from others. While a sender waits for a receiver, it sends to
- * others.
+ * Queues bytes on the sender's uplink and the receiver's downlink, and returns when the last byte arrives. A
+ * busy receiver does not block the sender's transfers to other nodes.
  */
 export function occupy(
   network: Network,
@@ -118,7 +115,7 @@ export function connect(network: Network, a: number, b: number): void {
   network.links[b]?.add(a)
 }
 
-/** Closes all connections of a node and returns whose they were. */
+/** Closes all connections of a node and returns its former peers. */
 export function disconnectAll(network: Network, node: number): number[] {
   const peers = [...(network.links[node] ?? [])]
   for (const peer of peers) network.links[peer]?.delete(node)

@@ -60,14 +60,14 @@ export interface SimulationOptions<Message, Event, Action> {
   wire: Wire<Message>
   /** The largest message that the protocol allows, bytes. */
   messageBytesMax: number
-  /** Makes a node's core, at first (`life` 0) and after each restart (`life` 1, 2, …). */
+  /** Creates a node's core, initially (`life` 0) and after each restart (`life` 1, 2, …). */
   create(node: number, life: number, random: Random, nowMs: number): Core<Message, Event, Action>
   observe(node: number, action: Action | NetworkAction<Message>, nowMs: number): void
 }
 
-/** A node's own clock, from which its core takes the time. It never goes back, like any monotonic clock. */
+/** A node's monotonic clock, which supplies the time to its core. */
 export interface Clock {
-  /** The virtual time and the node's own when the clock was last set, and its milliseconds in one of ours. */
+  /** The virtual and local time when the clock was last set, and its rate relative to virtual time. */
   setMs: number
   ownMs: number
   rate: number
@@ -77,12 +77,12 @@ interface Node<Message, Event, Action> {
   core: Core<Message, Event, Action>
   life: number
   up: boolean
-  /** The time until which a frozen node does nothing. What reaches it waits. */
+  /** The end of a freeze. Events are queued until then. */
   heldUntilMs: number
   held: (Event | NetworkEvent<Message>)[]
-  /** The time at which its timer goes off. */
+  /** When its timer fires. */
   timerMs: number
-  /** The connections that are being made, and when each will be ready. */
+  /** Dials in progress, and when each completes. */
   dialling: Map<number, number>
 }
 
@@ -93,13 +93,13 @@ export interface Simulation<Message, Event, Action> {
   readonly clocks: Clock[]
   readonly queue: Queue<() => void>
   nowMs: number
-  /** FNV-1a over everything that happened: time, node and event. */
+  /** FNV-1a over the time, node and type of every event. */
   hash: number
   messages: number
   bytes: number
 }
 
-/** The names of nodes, one string each, so that its hash for look-ups is computed once. */
+/** Interned node names, so that each string's hash is computed once. */
 const NAMES: PeerId[] = []
 
 /** A node's name, which is also its only address. */
@@ -148,7 +148,7 @@ export function runTo<M, E, A>(sim: Simulation<M, E, A>, untilMs: number): void 
 }
 
 /**
- * Runs until `holds` is true, and looks every `stepMs`. Gives how long that took, or undefined after
+ * Runs until `holds` is true, checking every `stepMs`. Returns the elapsed time, or undefined after
  * `limitMs`.
  */
 export function runUntil<M, E, A>(
@@ -165,19 +165,19 @@ export function runUntil<M, E, A>(
   return sim.nowMs - startMs
 }
 
-/** Gives a node an event from outside, as from a person, the disk or the local network. */
+/** Delivers an external event to a node, as from a user, the disk or the local network. */
 export function feed<M, E, A>(sim: Simulation<M, E, A>, node: number, event: E | NetworkEvent<M>): void {
   deliver(sim, node, event)
 }
 
-/** Ends a node's process. Its sockets close, and the others notice if the network lets them. */
+/** Kills a node's process. Its sockets close, which reachable peers notice. */
 export function kill<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   const state = at(sim, node)
   record(sim, node, 'kill')
   state.up = false
   state.life++
   for (const peer of disconnectAll(sim.network, node)) {
-    if (!reaches(sim.network, node, peer)) continue // the other's socket stays open, and silent
+    if (!reaches(sim.network, node, peer)) continue // the peer's socket stays open and silent
     const { life } = at(sim, peer)
     enqueue(sim.queue, sim.nowMs + delayMs(sim.network), () => {
       if (at(sim, peer).life === life && !isConnected(sim.network, node, peer)) {
@@ -284,7 +284,7 @@ function perform<M, E, A>(sim: Simulation<M, E, A>, node: number, action: A | Ne
   if (known.type === 'dial-anew') dialAnew(sim, node, known.peer)
 }
 
-/** No node of the simulator is behind a router: whoever is there can be dialled. */
+/** The simulator has no NAT: every reachable node can be dialled. */
 function dialAnew<M, E, A>(sim: Simulation<M, E, A>, from: number, peer: PeerId): void {
   const reached = dial(sim, from, nodeOf(peer)) !== undefined
   const { life } = at(sim, from)
@@ -293,7 +293,7 @@ function dialAnew<M, E, A>(sim: Simulation<M, E, A>, from: number, peer: PeerId)
   })
 }
 
-/** Sets the node's timer. If it goes off early, nothing is due, and it is set again. */
+/** Sets the node's timer. A timer that fires early is set again. */
 function arm<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   const state = at(sim, node)
   const dueMs = Math.max(Math.ceil(timeOf(sim, node, state.core.deadline())), sim.nowMs + 1)
@@ -331,9 +331,7 @@ function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, b
   }
 }
 
-/**
- * Connects two nodes, unless they are. Gives when that is done, or undefined when the other can't be reached.
- */
+/** Connects two nodes if necessary. Returns when the connection is ready, or undefined if unreachable. */
 function dial<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): number | undefined {
   const { network } = sim
   const [caller, callee] = [at(sim, from), at(sim, to)]

@@ -20,13 +20,13 @@ import {
 interface Planned {
   readonly name: string
   attack(): Attack
-  /** What does not hold, in words. */
+  /** Describes the violated property, if any. */
   broken(world: World, quiet: World): string | undefined
-  /** The rule that is left out to see the attack succeed. */
+  /** The defence to disable in the control run, where the attack must succeed. */
   readonly without: { rules?: Partial<SeatRules>; rule?: Setting['without'] }
 }
 
-/** The attackers come on the second day, and act once they have had seats for a few days. */
+/** The attackers join after two days, and act once they have had seats for a few days. */
 const COME_MS = 2 * DAY_MS
 const ACT_MS = COME_MS + SEAT_RULES.ageingMs + 4 * DAY_MS
 const at = (world: World, ms: number) => world.nowMs > ms - STEP_MS && world.nowMs <= ms
@@ -42,13 +42,10 @@ function firstBroken(claims: readonly (readonly [holds: boolean, broken: string]
 
 const lostNothing = ({ told }: World) => [told.lost === 0, `${told.lost} slots were lost`] as const
 
-/** The slots, and the names in them, for which attackers search keys. */
+/** The number of slots, with their names, for which attackers grind keys. */
 const CHOSEN = 4
 
-/**
- * Three keys for each chosen slot that come before those of honest members, out of a thousand that were
- * tried.
- */
+/** The best three of a thousand ground keys for each chosen slot, which precede the honest members. */
 function searched(world: World): string[] {
   return [...world.slots.keys()].slice(0, CHOSEN).flatMap((slot) => {
     const tried = Array.from({ length: 1_000 }, (_, i): PlacedMember => {
@@ -176,16 +173,16 @@ export const PLANNED: readonly Planned[] = [
   }
 ]
 
-/** Whether honest members have a majority of those that vote on the names of a slot. */
+/** Whether honest members are a majority of the voters of a slot's names. */
 function areHonest({ holders, members }: World, slot: number): boolean {
   const voters = votersIn(holders, slot, 5)
   return voters.filter((id) => members.get(id)?.isHonest).length > voters.length / 2
 }
 
-/** What was measured, and what does not hold. */
+/** The metrics of an attack, and the violated property, if any. */
 export interface Tried extends Metrics {
   name: string
-  /** The part of the copies that attackers hold, and of the slots of which they hold all. */
+  /** The fraction of replicas that attackers hold, and of slots whose replicas they all hold. */
   copies: number
   all: number
   seats: number
@@ -198,7 +195,7 @@ export function quietNetwork(size: Size): World {
   return simulatePublicNetwork({ ...size, rules: SEAT_RULES, attack: {} })
 }
 
-/** @param isWhole whether honest members follow all rules, or leave out the one that stops this attack */
+/** @param isWhole true to enable all defences, false to disable the one that stops this attack */
 export function tryAttack(
   planned: Planned,
   size: Size,

@@ -9,11 +9,9 @@ import { type Cluster, diskOf, joinOthers, quarantine } from '../cluster/state.t
 import { LAN, LOSSY } from '../engine/network.ts'
 import { restart, runTo, runUntil, stall } from '../engine/simulation.ts'
 
-/**
- * Audits come often, so that an hour has thousands of rounds. A case still waits a minute for its verdict.
- */
+/** Frequent audits, so that an hour has thousands of rounds. A case still waits a minute for its verdict. */
 const OFTEN: Partial<Config> = { auditIntervalMs: 1_000, repairDelayMs: 3_000 }
-/** The time between two rounds of one member where cycles are counted, ms. All else is quick beside it. */
+/** The audit interval of the detection experiment, ms. Long enough to dominate all other delays. */
 const ROUND_MS = 60_000
 
 export interface HonestRun {
@@ -25,7 +23,7 @@ export interface HonestRun {
   accused: number
 }
 
-/** Runs members that never lie, until so many rounds have ended, with or without an answer. */
+/** Runs honest members until this many rounds have ended, answered or not. */
 export function auditHonest(seed: number, rounds: number): HonestRun {
   const random = seeded(seed * 6_367 + 3)
   const nodes = 4 + pick(random, 5)
@@ -37,7 +35,7 @@ export function auditHonest(seed: number, rounds: number): HonestRun {
   const before: HonestRun = { rounds: 0, silent: 0, proven: 0, absent: 0, accused: 0 }
   while (before.rounds + done.rounds < rounds) {
     runTo(cluster, cluster.nowMs + 1 + pick(random, 20_000))
-    if (disturb(cluster, random, keys)) add(before, done) // a restarted member begins its counts anew
+    if (disturb(cluster, random, keys)) add(before, done) // a restart resets the member's counters
     done = summed(cluster)
   }
   runTo(cluster, cluster.nowMs + 120_000) // long enough for all cases to be judged
@@ -52,13 +50,13 @@ function add(to: HonestRun, { rounds, silent, proven, absent }: HonestRun): void
   to.absent += absent
 }
 
-/** How much longer a read takes, ms: mostly little, sometimes longer than anyone waits. */
+/** Additional read latency, ms: usually small, sometimes beyond every timeout. */
 function slowness(random: Random): number {
   const luck = pick(random, 100)
   return luck < 70 ? pick(random, 50) : luck < 95 ? pick(random, 5_000) : pick(random, 120_000)
 }
 
-/** Does something to one of the members. True when it was restarted. */
+/** Applies a random fault or write to one member. Returns true if the member was restarted. */
 function disturb(cluster: Cluster, random: Random, keys: BlockKey[]): boolean {
   const node = pick(random, cluster.nodes.length)
   const choice = pick(random, 10)
@@ -74,7 +72,7 @@ function disturb(cluster: Cluster, random: Random, keys: BlockKey[]): boolean {
     joinOthers(cluster, node)
     return true
   } else if (choice < 9) {
-    // Puts the same blocks under another claim, so that their holders exchange it, and whole blocks too.
+    // Put the same blocks under another claim, so that their holders exchange claims and blocks.
     put(
       cluster,
       node,
@@ -103,11 +101,11 @@ export interface LiarRun {
   cycle: number
   /** The number of other members that were accused. Must be 0. */
   falsely: number
-  /** The time from finding the liar until all blocks that it dropped had their copies on others again, ms. */
+  /** The time from detection until all dropped blocks were re-replicated, ms. */
   repairedMs: number | undefined
 }
 
-/** Runs five members, one of which throws away a tenth of what it acknowledged and lies about it. */
+/** Runs five members, one of which discards a tenth of its acknowledged blocks and lies about it. */
 export function auditLiar(seed: number, lie: 'wrong' | 'asks'): LiarRun {
   const random = seeded(seed * 7_103 + 5)
   const nodes = 5
@@ -136,7 +134,7 @@ function gather(cluster: Cluster): Cluster {
   return cluster
 }
 
-/** Few at a time: when a member is busy, another takes its place, and then there are more copies than N. */
+/** Small batches, because a busy member gets a stand-in, which leaves more than N replicas. */
 const BATCH_BLOCKS = 20
 const BATCH_MS = 2_000
 

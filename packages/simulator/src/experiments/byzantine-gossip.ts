@@ -27,12 +27,12 @@ import { feed, kill, peerOf, runTo, runUntil } from '../engine/simulation.ts'
 
 const HONEST = 12
 const LIARS = 2
-/** Members that exist in what the liars say, and have keys. Nobody answers for them. */
+/** Members that the liars invent. They have keys but never respond. */
 const INVENTED = 24
 const LIE_MS = 500
 const MEET_MS = 60_000
 const LYING_MS = 20_000
-/** A death is found by a failed probe of each member, and then a suspicion that few confirm. */
+/** Detection needs a failed probe by each member, then a suspicion with few confirmations. */
 const DEATH_MS = 60_000
 const HIGHEST = 2 ** 48
 
@@ -40,7 +40,7 @@ const honest = Array.from({ length: HONEST }, (_, node) => node)
 const real = Array.from({ length: HONEST + LIARS }, (_, node) => node)
 const invented = Array.from({ length: INVENTED }, (_, i) => HONEST + LIARS + i)
 
-/** Plays one seed. Gives what an honest member believed or missed, or undefined. */
+/** Runs one seed. Returns the lie that an honest member accepted or the death that it missed, if any. */
 export function byzantineGossip(seed: number, isPublic = seed % 2 === 1): string | undefined {
   try {
     return run(seed, isPublic)
@@ -98,7 +98,7 @@ function falselyBelieved(sim: Members, by: number): string[] {
   ]
 }
 
-/** A message full of lies. The liar knows the present incarnations, as every member does. */
+/** A message of forged rumours. The liar knows the current incarnations, as every member does. */
 function lie(sim: Members, liar: number, to: number, isPublic: boolean): MembershipAction {
   const rumours: Rumour[] = []
   for (const of of honest) {

@@ -19,14 +19,14 @@ const RULES = {
   leaseLeastMs: LEASE_MS,
   leaseMostMs: LEASE_MS
 }
-/** Comparing as seldom as will do: it is most of the work. */
+/** Infrequent anti-entropy, which would otherwise dominate the run time. */
 const SELDOM = { compareIntervalMs: 2_000, compareIdleMs: 20_000 }
 const HOLDERS = 5
 const [GONE, COMING, THERE] = [HOLDERS, HOLDERS + 1, HOLDERS + 2] as const
 const NODES = HOLDERS + 3
 const BLOCKS = 40
 
-/** Plays one seed. Gives what went wrong, or undefined. */
+/** Runs one seed. Returns the violation, if any. */
 export function leases(seed: number): string | undefined {
   const random = seeded(seed * 5_273 + 17)
   const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES, config: SELDOM })
@@ -64,7 +64,7 @@ function wronglyLapsed({ lapsed }: Cluster, goneMs: number): string | undefined 
 
 type Four = [number, number, number, number]
 
-/** The first owner goes. The second is offline twice, and each time almost for a whole lease. */
+/** The first owner leaves for good. The second is offline twice, each time for almost a whole lease. */
 function disturb(cluster: Cluster, draw: (count: number) => number): void {
   const step = (ms: number) => runTo(cluster, cluster.nowMs + ms)
   const first = draw(HOLDERS)
@@ -87,7 +87,7 @@ function disturb(cluster: Cluster, draw: (count: number) => number): void {
   wake(cluster, COMING)
 }
 
-/** A node starts, or starts again, with its disk. */
+/** Starts or restarts a node with its existing disk. */
 function wake(cluster: Cluster, node: number): void {
   restart(cluster, node)
   if (diskOf(cluster, node).blocks.size > 0) reopenDisk(cluster, node)

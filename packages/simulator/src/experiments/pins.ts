@@ -24,10 +24,10 @@ import { OF_WRITERS, type RefChaos, type RefOp } from './ref-chaos.ts'
 import { claimAll, claimerAt, type RefLedger } from './ref-claims.ts'
 
 const ROOT = Uint8Array.of(1, 0x55, 1, 0)
-/** How often a change is tried again when another was faster, as in the shell. */
+/** Attempts of a change that loses a race, as in the real node. */
 const TRIES_MAX = 5
 
-/** Sets what the writers do from now on. */
+/** Makes the writers update pins from now on. */
 export function writePins(chaos: RefChaos, ledger: RefLedger): void {
   chaos.write = (_chaos, node, op) => {
     const choice = pick(chaos.random, 5)
@@ -46,7 +46,7 @@ function claimsOf(id: string, live: boolean): TreeClaims {
   return { kind: 'upload', id, sequence, live, replicas: 3, roots: [ROOT], except: [] }
 }
 
-/** `to` is the upload that put the content, or what else the pin is changed to. */
+/** `to` is the id of the upload that put the content, or `kept` or `removed`. */
 type Change = { op: RefOp; to: string; tries: number }
 
 function change(chaos: RefChaos, ledger: RefLedger, node: number, { op, to, tries }: Change): void {

@@ -37,26 +37,23 @@ export const DAY_MS = 24 * HOUR_MS
 export const STEP_MS = 2 * HOUR_MS
 const N = 3
 const REPAIR_DELAY_MS = 15_000
-/**
- * An honest member is up for three days and away for six hours, on the mean, and leaves for good after a
- * year.
- */
+/** Mean times of an honest member: online for three days, offline for six hours, and gone after a year. */
 const UP_MS = 3 * DAY_MS
 const AWAY_MS = 6 * HOUR_MS
 const LIFE_MS = 365 * DAY_MS
-/** A member that is offline for as long is forgotten. */
+/** A member that is offline for this long is forgotten. */
 const FORGET_MS = 7 * DAY_MS
-/** A copy that is not needed any more is kept for a week, so that a return costs nothing. */
+/** A surplus replica is retained for a week, so that a return costs nothing. */
 const SPARE_MS = 7 * DAY_MS
 
 export interface Participant {
   readonly id: PeerId
   readonly isHonest: boolean
-  /** The range of addresses in which it can be reached. Undefined for a member that somebody made up. */
+  /** The address range at which it is reachable. Undefined for an invented member. */
   readonly range: string | undefined
   readonly capacity: number
   isUp: boolean
-  /** When it comes or goes next, and when it is gone for good. */
+  /** When it next goes online or offline, and when it leaves for good. */
   nextMs: number
   readonly endMs: number
   sinceMs: number
@@ -67,17 +64,17 @@ export interface World {
   readonly seats: Seats
   readonly holders: Holders
   readonly members: Map<PeerId, Participant>
-  /** The members that really have a copy of each slot of the sample, and when each last was a holder. */
+  /** The members that really have a replica of each sampled slot, and when each was last a holder. */
   readonly slots: Map<number, Map<PeerId, number>>
   nowMs: number
-  /** Honest members that ever were. */
+  /** The number of honest members created so far. */
   honest: number
-  /** Whether the attackers keep what they promise. */
+  /** Whether the attackers really store their replicas. */
   behaves: boolean
   readonly told: Metrics
 }
 
-/** What was measured. */
+/** The measurements of a run. */
 export interface Metrics {
   /** Copies that honest members fetched. */
   copied: number
@@ -87,18 +84,18 @@ export interface Metrics {
   lastLetGo: number
   /** How often an honest member lost its seat. */
   unseated: number
-  /** The most that was remembered of members, entries. */
+  /** The peak number of seat records in memory. */
   remembered: number
-  /** Steps in which so many were gone that only last copies were repaired. */
+  /** Steps during which the circuit breaker was open. */
   braked: number
 }
 
 export interface Attack {
   /** What the attackers do in a step. */
   step?(world: World): void
-  /** What one of them says of a member on whose panel it is. Without it, the truth. */
+  /** An attacker's voucher for a member on whose panel it sits. Truthful by default. */
   vouch?(world: World, about: Participant): { range: string | undefined; knownMs?: number } | undefined
-  /** Whether somebody who has the blocks answers audits for attackers that threw theirs away. */
+  /** Whether an accomplice with the blocks answers audits for attackers that discarded theirs. */
   hasFriends?: boolean
 }
 
@@ -109,7 +106,7 @@ export interface Setting {
   attack: Attack
   slots?: number
   honest?: number
-  /** A rule that honest members leave out, so that an attack is seen to succeed. */
+  /** A defence to disable, to show that the attack then succeeds. */
   without?: 'elders' | 'reaching' | 'audits' | undefined
 }
 
@@ -162,9 +159,7 @@ function seating(
   return without === 'elders' ? { ...all, elders: new Set(all.members.keys()) } : all
 }
 
-/**
- * Most have an address range of their own, a tenth is with one of a few providers. Most offer about 1 TiB.
- */
+/** Most members have their own address range; a tenth share a few providers. Most offer about 1 TiB. */
 function honestMember(random: Random, n: number, sinceMs: number): Participant {
   const range = pick(random, 10) === 0 ? `198.51.${pick(random, 12)}.0/24` : `10.${n >> 8}.${n & 255}.0/24`
   const capacity = 2 ** (38 + pick(random, 5))
@@ -173,7 +168,7 @@ function honestMember(random: Random, n: number, sinceMs: number): Participant {
   return { id: `honest-${n}` as PeerId, isHonest: true, range, capacity, isUp: true, nextMs, endMs, sinceMs }
 }
 
-/** A stranger that attacks, and never is offline unless it wants to. */
+/** Adds an attacker, which goes offline only deliberately. */
 export function join(
   world: World,
   name: string,
@@ -187,17 +182,17 @@ export function join(
 
 function enter({ members, seats, holders, nowMs }: World, member: Participant): void {
   members.set(member.id, member)
-  // One that was made up states the address of somebody.
+  // An invented member advertises somebody else's address.
   meet(seats, member.id, member.range ?? `192.0.${members.size & 255}.0/24`, nowMs)
   placeMember(holders, memberOf(member), nowMs)
 }
 
-/** Honest members join at once, so many. */
+/** Adds `count` honest members at once. */
 export function grow(world: World, count: number): void {
   for (let i = 0; i < count; i++) enter(world, honestMember(world.random, world.honest++, world.nowMs))
 }
 
-/** It comes back, or goes away. */
+/** Takes a member online or offline. */
 export function turn({ holders, nowMs }: World, member: Participant, isUp: boolean): void {
   member.isUp = isUp
   placeMember(holders, memberOf(member), nowMs)
@@ -215,7 +210,7 @@ function memberOf({ id, capacity, isUp }: Participant): Member {
   return { id, capacity, incarnation: 0, state: isUp ? 'alive' : 'dead', ...facts }
 }
 
-/** Honest members come and go. For each that is gone for good another comes. */
+/** Applies the churn of honest members. Each one that leaves for good is replaced. */
 function churn(world: World): void {
   const { members, nowMs, random, seats, slots } = world
   for (const member of [...members.values()]) {
@@ -235,9 +230,9 @@ function churn(world: World): void {
   }
 }
 
-/** All that a panel looks at is reached, or not, and reported. Then the seats change. */
+/** Runs one seat round: panels dial their candidates and report, then the seats are recomputed. */
 function round(world: World, { attack, without }: Setting): void {
-  // Whoever threw blocks away is soon found (`audits.ts`), unless a friend answers for it.
+  // Audits soon catch a member that discarded blocks (`audits.ts`), unless an accomplice answers for it.
   const isFound = (about: Participant) =>
     !about.isHonest && !world.behaves && attack.hasFriends !== true && without !== 'audits'
   const reached = (about: Participant) => {
@@ -266,9 +261,7 @@ function round(world: World, { attack, without }: Setting): void {
   )
 }
 
-/**
- * Who must hold a slot fetches it, and who no longer must releases it once N others have promised to keep it.
- */
+/** Holders fetch their slots, and former holders release theirs once N others have promised to keep them. */
 function repair(world: World): void {
   const { slots, told } = world
   for (const [slot, copies] of slots) if (copies.size > 0) repairSlot(world, slot, copies)
@@ -293,7 +286,7 @@ function repairSlot(world: World, slot: number, copies: Map<PeerId, number>): vo
   }
 }
 
-/** The part of the copies that attackers hold, and that of the slots of which they hold all. */
+/** The fraction of replicas that attackers hold, and of slots whose replicas they all hold. */
 export function takenBy({ slots, holders, members }: World): { copies: number; all: number } {
   let [copies, all] = [0, 0]
   for (const slot of slots.keys()) {

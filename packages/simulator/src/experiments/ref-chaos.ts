@@ -10,14 +10,14 @@ import { hash256 } from '../engine/hash.ts'
 import { cut, heal, LAN, LOSSY, partition } from '../engine/network.ts'
 import { kill, restart, runTo, setClock, stall } from '../engine/simulation.ts'
 
-/** After so long without an answer a caller gives up. Its update may have happened or not. */
+/** A caller's timeout, ms. The outcome of its update is then unknown. */
 const GIVE_UP_MS = 20_000
 const PAUSE_MS = 400
 const FAULT_GAP_MS = 3_000
 /** The ref that all writers update. */
 export const OF_WRITERS = { owner: 'owner' as PeerId, name: 'photos' }
 
-/** Bugs to plant, to see that the checker finds them. */
+/** Deliberate bugs that the checker must find. */
 export type RefBug = 'forgets-votes' | 'keeps-late' | 'old-disk-unnoticed'
 
 export interface RefOp {
@@ -35,25 +35,25 @@ export interface RefChaos {
   readonly ops: RefOp[]
   /** Every record that was signed, by its hash. */
   readonly signed: Map<string, RefRecord>
-  /** The hashes of records that some member learned to be acknowledged, in that order. */
+  /** The hashes of records that some member saw acknowledged, in that order. */
   readonly acknowledged: Set<string>
   /** Makes one update through a node. */
   write: (chaos: RefChaos, node: number, op: RefOp) => void
-  /** Records that a member took for forks although later ones follow from them. */
+  /** Records that a member reported as forks although later records descend from them. */
   readonly misjudged: RefRecord[]
   readonly log: string[]
   readonly bug: RefBug | undefined
-  /** Whether a disk was put back to an older state: once at most, as a majority of three withstands. */
+  /** Whether a disk was rolled back. At most once per run, which a quorum of three voters tolerates. */
   restored: boolean
   /**
-   * Makes the restored disk's last vote as hard to notice as can be: one other member hears nothing of it,
-   * and the one that heard is down when the disk comes back. This goes beyond what is promised where the
-   * other was not asked in that life, since nobody can tell then that the disk is old.
+   * Makes the rollback as hard to detect as possible: one peer misses the disk's last vote, and the peer that
+   * saw it is down when the disk returns. This exceeds the guarantee if that peer was not asked in that run,
+   * because no member can then detect the rollback.
    */
   readonly worst: boolean
 }
 
-/** @param voters at most; the planted bugs and the worst case are built to defeat a majority of three */
+/** @param voters the maximum; the deliberate bugs and the worst case are built to defeat three voters */
 export function startRefChaos(
   seed: number,
   bug?: RefBug,
@@ -88,7 +88,7 @@ function note({ acknowledged }: RefChaos, { hash }: RefRecord): void {
   acknowledged.add(hash)
 }
 
-/** Runs so many writers for so long under faults. Each has one operation at a time. */
+/** Runs concurrent writers under faults for `forMs`. Each has one operation in flight at a time. */
 export function runWriters(chaos: RefChaos, writers: number, forMs: number): void {
   const { cluster, random } = chaos
   const untilMs = cluster.nowMs + forMs
@@ -142,8 +142,7 @@ function readLatest(chaos: RefChaos, node: number, op: RefOp): void {
   const id = refId(OF_WRITERS, hash256)
   readRefAt(cluster, node, { id, latest: true }, ({ best }, quorum, begun) => {
     op.endedMs = cluster.nowMs
-    // As in the shell, what may have been acknowledged is settled before it is told. Here it counts as no
-    // answer.
+    // The real node resolves possibly acknowledged records before it replies. Here that counts as no reply.
     op.result = quorum && begun.length === 0 ? 'read' : 'undecided'
     if (op.result === 'read') op.hash = best?.record.hash
   })
@@ -168,7 +167,7 @@ function fault(chaos: RefChaos): void {
   else heal(network)
 }
 
-/** Starts a node again with its disk as it is, or as the planted bug leaves it. */
+/** Restarts a node with its disk intact, or as the deliberate bug leaves it. */
 function start(chaos: RefChaos, node: number): void {
   const { cluster, bug, random } = chaos
   const disk = cluster.refs.disks[node]
@@ -177,7 +176,7 @@ function start(chaos: RefChaos, node: number): void {
   joinOthers(cluster, node)
 }
 
-/** Puts a backup of some seconds ago in the disk's place, once in a run. The voter must notice. */
+/** Rolls a disk back by several seconds, once per run. The voter must detect that. */
 function restore(chaos: RefChaos, node: number): void {
   const { cluster, bug, random, worst } = chaos
   const disk = cluster.refs.disks[node]
@@ -188,7 +187,7 @@ function restore(chaos: RefChaos, node: number): void {
   const heard = worst ? others[pick(random, others.length)] : undefined
   const backup = { boot: disk.boot, restored: disk.restored, states: new Map(disk.states) }
   runTo(cluster, cluster.nowMs + 4_000)
-  // A life that votes and is then forgotten, since only that makes the older state one of an earlier life.
+  // Start a run whose votes are then lost: only then does the backup belong to an earlier run.
   start(chaos, node)
   if (worst) {
     keepWriting(chaos, 4_000)
@@ -206,12 +205,12 @@ function restore(chaos: RefChaos, node: number): void {
   start(chaos, node)
   if (heard === undefined) return
   keepWriting(chaos, 4_000)
-  start(chaos, node) // with a higher number, so that the others know of no later life
+  start(chaos, node) // raises its boot counter, so that peers know of no later run
   keepWriting(chaos, 4_000)
   start(chaos, heard)
 }
 
-/** Makes one operation after the other for so long. */
+/** Issues operations at regular intervals for `forMs`. */
 function keepWriting(chaos: RefChaos, forMs: number): void {
   const { cluster } = chaos
   for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs; ) {
@@ -229,7 +228,7 @@ export function calmRefs(chaos: RefChaos): void {
   runTo(cluster, cluster.nowMs + 30_000)
 }
 
-/** Whether `older` is `newer` itself, or on the line that leads to it. */
+/** Whether `older` is `newer` or one of its ancestors. */
 export function isBehind({ signed }: RefChaos, older: string, newer: string): boolean {
   const seen = new Set<string>()
   const look = [newer]
@@ -242,7 +241,7 @@ export function isBehind({ signed }: RefChaos, older: string, newer: string): bo
   return false
 }
 
-/** Lists what is wrong with the history. Empty when nothing is. */
+/** Lists the violations in the history. */
 export function wrongs(chaos: RefChaos): string[] {
   const { ops, signed, acknowledged, misjudged } = chaos
   const found = misjudged.map(({ sequence }) => `no fork, and shown as one: ${sequence}`)
@@ -269,7 +268,7 @@ export function wrongs(chaos: RefChaos): string[] {
   return found
 }
 
-/** Makes one more update after the calm. It must be acknowledged, and follow from all that were. */
+/** Makes a final update after the faults end. It must be acknowledged and descend from all earlier ones. */
 export function lastWord(chaos: RefChaos): string | undefined {
   const { cluster } = chaos
   let last: string | undefined

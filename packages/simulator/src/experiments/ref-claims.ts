@@ -28,29 +28,29 @@ import { hash256 } from '../engine/hash.ts'
 import { feed, peerOf, runTo } from '../engine/simulation.ts'
 import { OF_WRITERS, type RefChaos } from './ref-chaos.ts'
 
-/** The longest time for a walk over what roots share, and for one batch of claims, ms. */
+/** Maximum duration of a tree walk, and of one batch of claims, ms. */
 const WALK_MS = 2_000
 const BATCH_MS = 500
 const BATCHES = 4
-/** The time between two looks at claims for updates that came to nothing, as in the shell. */
+/** Interval between checks for claims of abandoned updates, ms, as in the real node. */
 const CHECK_MS = 20_000
 
-/** Bugs to plant. */
+/** Deliberate bugs that the checker must find. */
 export type ClaimBug =
   | ('ends-ahead' | 'takes-old-for-claimed' | 'ends-what-is-kept' | 'forgets-its-notes')
-  /** Pins only: what an upload claimed is taken for the pin's own. */
+  /** Pins only: an upload's claims are mistaken for the pin's own. */
   | 'counts-on-uploads'
 
 export interface RefLedger {
   /** The claims on each block, with one register for each claimant. */
   readonly blocks: Map<string, Map<string, { sequence: number; live: boolean }>>
-  /** What each node has noted on its disk as claimed. */
+  /** The claimed roots that each node has recorded on disk. */
   readonly noted: (readonly NotedRoot[])[]
-  /** The number of claims on blocks that have ended. */
+  /** The number of tombstones written. */
   ended: number
 }
 
-/** The blocks of a root. Some come back with other roots, which makes it hard. */
+/** The blocks of a root. Some recur under other roots, which is the hard case. */
 export function treeOf(root: Uint8Array): string[] {
   const n = (root[2] ?? 0) + 256 * (root[3] ?? 0)
   return [`own ${n}`, `pair ${n >> 1}`, `seven ${n % 7}`, `five ${n % 5}`, 'all']
@@ -63,7 +63,7 @@ export const claimerAt = (node: number): NameClaimer => {
   return { self: peerOf(node), id: OF_WRITERS.owner, shared: true, parseCid: () => undefined }
 }
 
-/** Lets every member make the claims that core asks for. */
+/** Makes every member write the claims that the core plans. */
 export function keepLedger(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   const { cluster } = chaos
   const ledger: RefLedger = { blocks: new Map(), noted: cluster.nodes.map(() => []), ended: 0 }
@@ -101,7 +101,7 @@ function planted(claims: TreeClaims, bug: ClaimBug | undefined): TreeClaims {
   return bug === 'ends-what-is-kept' ? { ...claims, except: except.slice(0, 1) } : claims
 }
 
-/** Ends what a member claimed for updates that came to nothing or are long past. */
+/** Ends a member's claims for abandoned or long-superseded updates. */
 function giveUp(chaos: RefChaos, ledger: RefLedger, node: number): void {
   if (ledger.noted[node]?.length === 0) return
   const id = refId(OF_WRITERS, hash256)
@@ -129,7 +129,7 @@ export function claimAll(
   else claim(chaos, ledger, node, { claims: first, done: () => claimAll(chaos, ledger, node, rest, done) })
 }
 
-/** Makes or ends the claims in some batches. If the member dies, the rest is left undone. */
+/** Writes claims or tombstones in several batches. If the member dies, the rest is left undone. */
 function claim(
   { cluster, random }: RefChaos,
   ledger: RefLedger,
@@ -158,7 +158,7 @@ function write(ledger: RefLedger, blocks: readonly string[], { kind, id, sequenc
   }
 }
 
-/** Whether one of these claimants keeps the block. By default, whether anybody does. */
+/** Whether one of these claimants has a live claim on the block. By default, any claimant. */
 function isClaimed({ blocks }: RefLedger, block: string, by?: readonly string[]): boolean {
   const registers = [...(blocks.get(block) ?? [])]
   return registers.some(([claimant, { live }]) => live && by?.includes(claimant) !== false)
@@ -184,7 +184,7 @@ export function latest({ signed, acknowledged }: RefChaos): RefRecord | undefine
   )
 }
 
-/** Lets every member end what it claimed for updates that came to nothing. All look at that by themselves. */
+/** Waits until every member's periodic check has ended its claims for abandoned updates. */
 export function checkHeld({ cluster }: RefChaos, _ledger: RefLedger): void {
   runTo(cluster, cluster.nowMs + 2 * CHECK_MS)
 }

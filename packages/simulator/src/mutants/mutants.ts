@@ -12,18 +12,18 @@ export interface Mutant {
   name: string
   /** The file's path below `packages/`. */
   file: string
-  /** The text to replace, which the file has exactly once. */
+  /** The text to replace, which must occur exactly once in the file. */
   find: string
   put: string
-  /** The seed that found it last, if not 1: it is tried before others. */
+  /** The seed that last found it, if not 1. It is tried first. */
   seed?: number
-  /** The minutes that a scenario must last for the bug to do harm, where a short one is not enough. */
+  /** The scenario length in minutes, if the bug needs more than the default to do harm. */
   minutes?: number
-  /** The experiment that must find it, where drawn scenarios have nobody who lies. */
+  /** The experiment that must find it, if random scenarios cannot. */
   experiment?: keyof typeof EXPERIMENTS
 }
 
-/** Each plays one seed, and gives what was broken. */
+/** Each runs one seed and returns the violation, if any. */
 export const EXPERIMENTS = {
   slander: byzantineGossip,
   leases,
@@ -50,20 +50,20 @@ export const MUTANTS: readonly Mutant[] = [
     put: 'Math.min(most, replicas)'
   },
   {
-    name: 'a receipt before the sync',
+    name: 'a receipt is sent before the sync',
     seed: 6,
     file: SHELL,
     find: 'synced(cluster, to, () => answer(items))',
     put: 'answer(items); synced(cluster, to, () => undefined)'
   },
   {
-    name: 'what is written is not verified',
+    name: 'written blocks are not verified',
     file: SHELL,
     find: "if (bytes && !isGood) return 'refused'",
     put: ''
   },
   {
-    name: 'repair from a corrupt copy',
+    name: 'repair stores a corrupt replica',
     seed: 9,
     file: SHELL,
     find: "if (!isGood) return told(key, 'corrupt')",
@@ -76,20 +76,20 @@ export const MUTANTS: readonly Mutant[] = [
     ].join('\n')
   },
   {
-    name: 'what is read is not verified',
+    name: 'read blocks are not verified',
     file: SHELL,
     find: "if (!isGood) return told(key, 'corrupt')",
     put: "if (!isGood && purpose === 'repair') return told(key, 'corrupt')"
   },
   {
-    name: 'the cap is not kept',
+    name: 'the capacity limit is ignored',
     seed: 2,
     file: SHELL,
     find: 'if (!known && !hasRoom(disk)) {',
     put: 'if (!known && disk.limit < 0) {'
   },
   {
-    name: 'a promise from the index',
+    name: 'a replica is promised without verification',
     seed: 48,
     minutes: 60,
     file: 'simulator/src/cluster/release.ts',
@@ -97,124 +97,124 @@ export const MUTANTS: readonly Mutant[] = [
     put: 'continue'
   },
   {
-    name: 'a second claim is not kept',
+    name: 'a second claim is not stored',
     file: 'simulator/src/cluster/disk.ts',
     find: 'mergeClaims(known?.claims ?? disk.collected.get(key) ?? [], claims)',
     put: '(known?.claims ?? [...claims])'
   },
   {
-    name: 'a forgotten refutation',
+    name: 'accusations are not refuted',
     file: 'core/src/membership/gossip.ts',
     find: 'announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)',
     put: ''
   },
   {
-    name: 'a suspicion never ends',
+    name: 'suspicions never time out',
     seed: 4,
     file: 'core/src/membership/swim.ts',
     find: 'if (dueMs <= nowMs) declareDead(state, { id, incarnation }, nowMs)\n    else',
     put: 'if (dueMs > nowMs)'
   },
   {
-    name: 'those of two sides of a cut never meet',
+    name: 'nodes started across a partition never connect',
     seed: 14,
     file: 'core/src/membership/join.ts',
     find: 'if (joined && candidate.peer === undefined && isKnown(state, candidate.addresses)) continue',
     put: 'if (joined) continue'
   },
   {
-    name: 'a place is never given away',
+    name: 'a dead member keeps its places for ever',
     seed: 4,
     file: 'core/src/placement/holders.ts',
     find: 'if (nowMs < holders.brake.untilMs) return',
     put: 'if (nowMs >= 0) return'
   },
   {
-    name: 'a full member counts as a holder with room',
+    name: 'a holder with free space never repairs',
     file: 'core/src/placement/holders.ts',
     find: 'return own?.living === true && !own.full &&',
     put: 'return own?.living === false &&'
   },
   {
-    name: 'one that leaves keeps its places',
+    name: 'a leaving member keeps its places',
     file: 'core/src/placement/holders.ts',
     find: "const living = isLiving(member.state) && member.state !== 'leaving'",
     put: 'const living = isLiving(member.state)'
   },
   {
-    name: 'leaving without handing over',
+    name: 'a member leaves without handoff',
     seed: 3,
     file: 'core/src/safety/decommission.ts',
     find: 'silent) < value.replicas) add(left, value)',
     put: 'silent) < 0) add(left, value)'
   },
   {
-    name: 'status counts those that lack the block',
+    name: 'status counts holders that lack the block',
     seed: 4,
     file: 'core/src/safety/replica-count.ts',
     find: 'const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)',
     put: 'const isWhole = (_id: PeerId) => true'
   },
   {
-    name: 'a changed view is not looked at',
+    name: 'anti-entropy ignores placement changes',
     file: 'core/src/anti-entropy/reconciler.ts',
     find: 'for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)',
     put: ''
   },
   {
-    name: 'settled is said of whatever is offered',
+    name: 'every handoff offer is confirmed',
     seed: 6,
     file: 'core/src/anti-entropy/handoff.ts',
     find: 'if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)',
     put: 'if (has || place >= 0) alike.push(value)'
   },
   {
-    name: 'edge-triggered repair: what was listed once is taken for held',
+    name: 'edge-triggered repair: a listed block counts as held',
     seed: 6,
     file: 'core/src/anti-entropy/listing.ts',
     find: 'if (missing) {',
     put: 'if (missing && listing.pages === 0) {'
   },
   {
-    name: 'fingerprints without claims',
+    name: 'fingerprints omit claims',
     seed: 14,
     file: 'core/src/claims/fingerprint.ts',
     find: 'parts.push(multihashOf(key), toUtf8(claimsDigest(claims, sha256)))',
     put: 'parts.push(multihashOf(key), toUtf8(claimsDigest(claims.slice(0, 0), sha256)))'
   },
   {
-    name: 'any answer is a receipt',
+    name: 'a refusal counts as a receipt',
     file: 'core/src/transfer/write.ts',
     find: "block.asked.set(transfer.to, outcome === 'held' ? 'held' : 'failed')",
     put: "block.asked.set(transfer.to, outcome !== 'absent' ? 'held' : 'failed')"
   },
   {
-    name: 'half of the receipts are enough for all',
+    name: 'half of the receipts count as all',
     file: 'core/src/transfer/write.ts',
     find: "reason: countOf(block, 'held') >= block.wanted ? undefined",
     put: "reason: countOf(block, 'held') * 2 >= block.wanted ? undefined"
   },
   {
-    name: 'let go on N - 1 promises',
+    name: 'a replica is released on N - 1 promises',
     file: 'core/src/gc/release.ts',
     find: 'if (own.promised.size < own.replicas) continue',
     put: 'if (own.promised.size < own.replicas - 1) continue'
   },
   {
-    name: 'absence read as garbage: what a holder lacks, it lets another let go of',
+    name: 'a holder promises a block that it lacks',
     seed: 13,
     file: 'core/src/gc/release.ts',
     find: 'if (own === undefined) unpromised.absent.push(copy)',
     put: 'if (own === undefined) keys.push(copy.key)'
   },
   {
-    name: 'one claim that ended ends them all',
+    name: 'one tombstone ends all claims',
     file: 'core/src/claims/claim.ts',
     find: 'claims.length > 0 && claims.every(({ live }) => !live)',
     put: 'claims.some(({ live }) => !live)'
   },
   {
-    name: 'what was collected is forgotten',
+    name: 'collection discards the tombstones',
     seed: 2,
     file: 'simulator/src/cluster/collect.ts',
     find: 'collect(disk, key, [...sharedClaims(block.claims)])',
@@ -222,14 +222,14 @@ export const MUTANTS: readonly Mutant[] = [
     minutes: 60
   },
   {
-    name: 'a signature under facts is not verified',
+    name: 'metadata signatures are not verified',
     file: 'core/src/membership/signed-facts.ts',
     find: 'return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
     put: 'return true',
     experiment: 'slander'
   },
   {
-    name: 'unsigned hearsay about a member that signs',
+    name: 'unsigned gossip overwrites signed metadata',
     seed: 2,
     file: 'core/src/membership/signed-facts.ts',
     find: 'if (state.table.known.get(id)?.member.signature === undefined) return true',
@@ -237,70 +237,70 @@ export const MUTANTS: readonly Mutant[] = [
     experiment: 'slander'
   },
   {
-    name: 'unsigned facts in a public network',
+    name: 'a public network accepts unsigned metadata',
     file: 'core/src/membership/signed-facts.ts',
     find: 'if (state.isPublic) return false',
     put: 'if (state.isPublic) return true',
     experiment: 'slander'
   },
   {
-    name: 'a member exists once a stranger says so',
+    name: 'untrusted gossip creates members',
     file: 'core/src/membership/gossip.ts',
     find: 'from !== member.id && !state.isVouched(member.id)',
     put: 'from === state.self',
     experiment: 'slander'
   },
   {
-    name: 'a death is believed of strangers',
+    name: 'untrusted reports of death are accepted',
     file: 'core/src/membership/gossip.ts',
     find: 'else declareDead(state, rumour, nowMs)',
     put: 'declareDead(state, rumour, nowMs)',
     experiment: 'slander'
   },
   {
-    name: 'an accusation by strangers counts without our own',
+    name: 'untrusted accusations need no local probe',
     file: 'core/src/membership/gossip.ts',
     find: 'if (id === state.self || state.suspicions.has(id)) accuse',
     put: 'if (id !== undefined) accuse',
     experiment: 'slander'
   },
   {
-    name: 'every accusation is answered',
+    name: 'refutations are not rate-limited',
     file: 'core/src/membership/gossip.ts',
     find: 'if (state.isPublic && !mustRefute(state, said, nowMs)) return',
     put: '',
     experiment: 'slander'
   },
   {
-    name: 'leases run out while a member is cut off',
+    name: 'leases expire during a partition',
     file: 'core/src/seats/leases.ts',
     find: 'isTogether ? 0 : nowMs - Math.max(lookedMs, one.sinceMs)',
     put: 'isTogether ? 0 : 0',
     experiment: 'leases'
   },
   {
-    name: 'an owner that is back still counts as away',
+    name: 'a returning owner still counts as offline',
     file: 'core/src/seats/lease-expiry.ts',
     find: '  ownerCame(leases, id)',
     put: '',
     experiment: 'leases'
   },
   {
-    name: 'a lease ends by the clock of one holder',
+    name: "one holder's clock expires a lease",
     file: 'core/src/seats/lease-expiry.ts',
     find: 'others.every((by) => hasReportedExpiry(leases, by, owner))',
     put: 'others.length >= 0',
     experiment: 'leases'
   },
   {
-    name: 'a stranger has a seat at once',
+    name: 'a newcomer gets a seat at once',
     file: 'core/src/seats/seats.ts',
     find: 'if (knownMs < rules.ageingMs && 2 * knownMs < oldestMs) break',
     put: 'if (knownMs < 0) break',
     experiment: 'swarm'
   },
   {
-    name: 'a clock that jumps ahead makes strangers older',
+    name: 'a clock jump ages newcomers',
     file: 'core/src/core.ts',
     find: 'if (lateMs > core.config.gapMs) core.stalledMs += lateMs',
     put: '',

@@ -14,7 +14,7 @@ export interface MutantResult {
   seed: number | undefined
   broken: string | undefined
   seeds: number
-  /** Seeds that break without the bug, too. */
+  /** Seeds that also fail without the mutant. */
   unsound: number[]
 }
 
@@ -46,7 +46,7 @@ function brokenWithout({ experiment }: Mutant, scenario: Scenario): string | und
   return experiment === undefined ? play(scenario).broken : EXPERIMENTS[experiment](scenario.seed)
 }
 
-/** Tests several bugs side by side. Each result is reported once it is there, in any order. */
+/** Tests several mutants in parallel, reporting each result as it arrives. */
 export async function testMutants(
   mutants: readonly Mutant[],
   { threads, ...size }: Size & { threads: number },
@@ -59,7 +59,7 @@ export async function testMutants(
   await Promise.all(Array.from({ length: threads }, one))
 }
 
-/** Draws the scenarios of so many seeds. */
+/** Generates the scenarios of `count` consecutive seeds. */
 export function* draw(
   first: number,
   count: number,

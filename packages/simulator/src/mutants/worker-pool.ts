@@ -5,15 +5,12 @@ import type { Outcome } from '../scenario/play.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Mutant } from './mutants.ts'
 
-/**
- * The size of the young generation. A thread's objects live shortly, so with a large one the collector seldom
- * runs. V8's default is 16.
- */
+/** Young generation size, MiB (V8's default is 16). Most objects are short-lived, so this makes GC rare. */
 const YOUNG_MIB = 64
-/** The most threads, whatever the machine. */
+/** Maximum number of threads on any machine. */
 const THREADS_MAX = 64
 
-/** The number of threads that was asked for, or else one for each CPU core. */
+/** The requested number of threads, or one per CPU core. */
 export function threadsOf(asked: number | undefined): number {
   return Math.max(1, Math.min(THREADS_MAX, asked ?? availableParallelism()))
 }
@@ -23,7 +20,7 @@ export interface ScenarioWorker {
   close(): Promise<void>
 }
 
-/** Starts one thread. It plays what it is given in order. */
+/** Starts one worker thread, which runs scenarios in order. */
 export function startWorker(mutant: Mutant | undefined): ScenarioWorker {
   const worker = new Worker(new URL(import.meta.url.replace(/worker-pool(\.\w+)$/, 'worker$1')), {
     workerData: { mutant },
@@ -46,7 +43,7 @@ export function startWorker(mutant: Mutant | undefined): ScenarioWorker {
   }
 }
 
-/** Plays scenarios until there are no more, or one returns true. Each thread takes the next that is free. */
+/** Runs scenarios on a pool of threads until none is left or `onOutcome` returns true. */
 export async function playAll(
   scenarios: Iterator<Scenario>,
   { threads, mutant }: { threads: number; mutant: Mutant | undefined },

@@ -12,9 +12,9 @@ export { heldKeys as allKeys, unwantedOf as garbageOf } from './world.ts'
 const REPLICAS = 3
 
 export interface Chaos extends World {
-  /** Puts whose claims somebody began to end. */
+  /** Puts for which a removal was started. */
   readonly ended: ReadonlySet<Put>
-  /** Copies that were quarantined as damaged, as `node key`. */
+  /** Quarantined replicas, as `node key`. */
   readonly damaged: ReadonlySet<string>
 }
 
@@ -33,7 +33,7 @@ export function startChaos(seed: number): Chaos {
   }
 }
 
-/** Runs for so long with random faults, and with puts and reads. */
+/** Runs random faults, puts and reads for `forMs`. */
 export function faultsFor(chaos: Chaos, forMs: number): void {
   const { cluster, random, scenario } = chaos
   const steps: Step[] = []
@@ -56,7 +56,7 @@ export function calm(chaos: Chaos): void {
 }
 
 /**
- * The members that signed for a block, and those of them without a fault that would excuse a missing copy.
+ * The members that signed a receipt for a block, and those without a fault that excuses a missing replica.
  */
 export function signersOf(chaos: Chaos, record: Put, key: BlockKey): { all: PeerId[]; intact: PeerId[] } {
   const all = record.settled?.find((block) => block.key === key)?.receipts ?? []
@@ -64,12 +64,12 @@ export function signersOf(chaos: Chaos, record: Put, key: BlockKey): { all: Peer
   return { all, intact: all.filter((id) => keepers.includes(nodeOf(id))) }
 }
 
-/** Whether a node released a copy for which it had signed. */
+/** Whether a node released its replica of a block. */
 export function hasLetGo(chaos: Chaos, node: number, key: BlockKey): boolean {
   return letGoOf(chaos, key).some((one) => one.node === node)
 }
 
-/** Blocks that too few living nodes hold. */
+/** The blocks that are under-replicated among the live nodes. */
 export function shortOf(chaos: Chaos): BlockKey[] {
   return shortAmong(chaos, activeNodes(chaos))
 }

@@ -10,13 +10,11 @@ import type { Step } from './scenario.ts'
 import { readTrace, START_MS, traceScenario } from './trace.ts'
 import type { World } from './world.ts'
 
-/**
- * 632 hosts in 365 days. A host was offline 21,255 times and came back with its disk, and 219 times without.
- */
+/** 632 hosts over 365 days, with 21,255 transient failures and 219 disk losses. */
 const HOST_S = 632 * 365 * 86_400
 const AWAY = 21_255
 const LOST = 219
-/** How long a host was offline, s: the median. With the mean it gives a lognormal distribution. */
+/** The median downtime, s. Together with the mean it defines a lognormal distribution. */
 const AWAY_MEDIAN_S = 1_208
 const AWAY_MEAN_S = 104_647
 const AWAY_SIGMA = Math.sqrt(2 * Math.log(AWAY_MEAN_S / AWAY_MEDIAN_S))
@@ -31,15 +29,13 @@ function normal(random: Random): number {
 export interface ChurnOptions {
   seed: number
   nodes: number
-  /** The days of a record that are played: all, unless said. Where the churn is drawn, a year. */
+  /** Days to simulate. By default all of a recorded trace, or a year of synthetic churn. */
   days?: number
-  /** By how much a day is shortened. */
+  /** The time compression factor. */
   speed: number
 }
 
-/**
- * @returns steps that follow from the seed, in the order of time; the first comes a minute after all have met
- */
+/** @returns the seed's steps in time order, starting a minute after the network has formed */
 export function drawChurn({ seed, nodes, days = 365, speed }: ChurnOptions): Step[] {
   const random = seeded(Math.imul(seed, 7_919) + 5)
   const steps: Step[] = []
@@ -60,7 +56,7 @@ export function drawChurn({ seed, nodes, days = 365, speed }: ChurnOptions): Ste
   return steps.sort((a, b) => a.atMs - b.atMs)
 }
 
-/** @returns the steps of a recorded churn's first machines, with all times shortened */
+/** @returns the time-compressed steps of a trace's first `nodes` machines */
 export function hasten(trace: string, { nodes, speed }: Pick<ChurnOptions, 'nodes' | 'speed'>): Step[] {
   return readTrace(trace)
     .filter((step) => 'node' in step && step.node < nodes)
@@ -76,8 +72,8 @@ export interface ChurnResult {
 }
 
 /**
- * Plays the churn on members whose long times are shortened as much: how long they remember one that is away,
- * and how long they keep a surplus replica. The time to find a death and to wait after it stays.
+ * Replays churn with the repair delay, `forgetMs` and surplus retention compressed by the same factor.
+ * Failure detection keeps its real timing.
  */
 export function playChurn(
   steps: readonly Step[],
@@ -96,13 +92,11 @@ export function playChurn(
   return { outcome, blocks, put: REPLICAS * blocks, foreseen: known }
 }
 
-/** The copies that would be made by those who know the future, for blocks with so many copies each. */
+/** The number of replicas that ideal repair strategies would create. */
 export interface Foreseen {
-  /** Knowing whether a machine comes back: one copy for each on a disk that was lost. Chun's oracle. */
+  /** Chun's oracle, which knows whether a machine will return: one replica for each on a lost disk. */
   oracle: number
-  /**
-   * Knowing at once who is offline, and keeping all copies: one for each time too few are there. Carbonite.
-   */
+  /** Carbonite with instant failure detection, keeping all replicas: one whenever too few are online. */
   keeping: number
 }
 

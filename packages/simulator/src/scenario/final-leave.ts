@@ -5,7 +5,7 @@ import { runUntil } from '../engine/simulation.ts'
 import { Broken } from './invariants.ts'
 import { activeNodes, note, type World } from './world.ts'
 
-/** The longest time to copy all that a member has, at the speed that disks and links have by then. */
+/** Timeout for handing over all of a member's blocks, with disks and links back at full speed. */
 const LEAVE_MS = 300_000
 const LOOK_MS = 250
 

@@ -24,16 +24,16 @@ import {
 } from './world.ts'
 
 /**
- * How often the network is asked, a second apart, until it tells the truth. A fetch from a member as slow as
- * the rest is moved to another after up to half of `fetchTimeoutMs`, and spare copies do not count meanwhile.
+ * Surveys, a second apart, until the status must be accurate. A slow fetch moves to another member only after
+ * up to half of `fetchTimeoutMs`, and surplus replicas do not count meanwhile.
  */
 const TRUTH_TRIES = 180
 /**
- * The longest time until copies beyond N are gone. It covers attempts, retries, and claims that are still
- * being compared. A member learns that nobody wants its surplus replica when it offers it again, after 300 s.
+ * Timeout for trimming surplus replicas. It covers attempts, retries and claim synchronisation. A member
+ * learns that its surplus replica is unclaimed only when it offers it again, after 300 s.
  */
 const SPARE_MS = 420_000
-/** A block that was deleted as garbage during a fetch is asked for six times more, up to 30 s apart. */
+/** A block that was collected during a fetch is requested six more times, up to 30 s apart. */
 const GIVE_UP_MS = 180_000
 
 /** An invariant violation. */
@@ -45,7 +45,7 @@ function must(holds: boolean, what: () => string): void {
   if (!holds) throw new Broken(what())
 }
 
-/** Checks what must be true at any time. @throws Broken */
+/** Checks the safety invariants. @throws Broken */
 export function alwaysHolds(world: World): void {
   const { cluster } = world
   must(world.wrong.length === 0, () => world.wrong[0] ?? '')
@@ -71,7 +71,7 @@ export function alwaysHolds(world: World): void {
     }
     if (world.ends.has(record)) continue
     for (const { key, receipts } of record.settled) {
-      if (receipts.length === 0) continue // nobody promised anything
+      if (receipts.length === 0) continue // not acknowledged
       keepersHold(world, record, key)
       noteWhole(world, record, key)
     }
@@ -84,7 +84,7 @@ export function alwaysHolds(world: World): void {
   }
 }
 
-/** Whether a disk or what clients were told has changed since the last look. If not, all holds as before. */
+/** Whether any disk or client result changed since the last check. If not, the invariants still hold. */
 function isChanged({ cluster, puts, looked }: World): boolean {
   let told = cluster.letGo.length
   for (const { record } of puts) told += record.settlements + record.overs
@@ -142,24 +142,25 @@ function brokenBy(world: World, gone: LetGo): string[] {
 }
 
 /**
- * The longest time until full redundancy once the faults are over. By then the last dead member is found dead
- * or alive, its place is given away, all compare, the last retry comes, and the bytes are copied.
+ * Upper bound on the time to full redundancy after the faults end. It sums failure detection, rejoining, the
+ * repair delay, anti-entropy, the last retry and the transfer time.
  */
 export function healWithinMs(
   { scenario: { nodes, config } }: { scenario: Pick<Scenario, 'nodes' | 'config'> },
   missingBytes: number
 ): number {
   const members = Math.max(1, Math.log10(nodes))
-  const suspicionMs = 5 * Math.max(4_000, config.suspicionMinMs ?? 0) * members // for the least willing node
+  // for the slowest configuration
+  const suspicionMs = 5 * Math.max(4_000, config.suspicionMinMs ?? 0) * members
   // One dead member is tried every retryDeadMs, and an address without a member every joinRetryMaxMs.
   const rejoinMs = Math.max(5_000 * nodes, 1.25 * 60_000)
   const compareMs = 2_000 + 2 * Math.max(9_000, config.compareIdleMs ?? 0)
   const retryMs = 30_000
-  const rate = 20_000 // bytes a millisecond of one node's link, with many small blocks
+  const rate = 20_000 // one node's bandwidth with many small blocks, bytes per millisecond
   return suspicionMs + rejoinMs + (config.repairDelayMs ?? 0) + compareMs + retryMs + missingBytes / rate
 }
 
-/** Checks what must be true once the faults have ended and enough time has passed. @throws Broken */
+/** Checks the liveness properties after the faults have ended. @throws Broken */
 export function finallyHolds(world: World): void {
   const { cluster } = world
   const core = activeNodes(world).filter((node) => !world.scenario.cutOff?.nodes.includes(node))
@@ -191,8 +192,8 @@ export function finallyHolds(world: World): void {
 }
 
 /**
- * Whether tombstones may still wait. A node whose last message was lost when it left counts as dead, and
- * may come back. Where the others are no majority, tombstones wait until it is forgotten, which takes days.
+ * Whether garbage collection may lack a quorum. A node whose departure message was lost counts as dead. If
+ * the others are not a majority, collection waits until it is forgotten, which takes days.
  */
 function awaitsOthers({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
   const { living, dead } = (cluster.cores[node] as Core).membership.table
@@ -200,9 +201,9 @@ function awaitsOthers({ cluster, scenario }: World, core: readonly number[], nod
 }
 
 /**
- * Whether a node places exactly the members that are up, and suspects none of them. A member that was
- * suspected or dead during the faults keeps its place for a while. A node that can only speak suspects all
- * others for good.
+ * Whether a node places exactly the live members and suspects none. A member that was suspected or dead
+ * during the faults keeps its place for a while. A node that can send but not receive suspects all others for
+ * good.
  */
 function knowsAll({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
   const { holders, membership } = cluster.cores[node] as Core
@@ -219,7 +220,7 @@ function deathsOf({ cluster }: World, core: readonly number[]): number {
   return cluster.deaths.filter(({ by, of }) => core.includes(by) && core.includes(of)).length
 }
 
-/** Waits until everything has N copies, and checks that nobody says so before. */
+/** Waits until every block has N replicas, and checks that no status reports that too early. */
 function heals(world: World, core: readonly number[], limitMs: number): boolean {
   const { cluster } = world
   const untilMs = cluster.nowMs + limitMs
@@ -240,14 +241,14 @@ function heals(world: World, core: readonly number[], limitMs: number): boolean 
   }
 }
 
-/** Whether a copy of the block is damaged and nobody has read it yet. Nodes still count such a copy. */
+/** Whether the block has a corrupt replica that is still undetected, and therefore still counted. */
 function hasRotten({ cluster }: World, key: BlockKey): boolean {
   return cluster.disks.some(({ rotten }) => rotten.has(key))
 }
 
 type Said = NonNullable<ReturnType<World['cluster']['surveys']['get']>>
 
-/** Asks one node how safe the data is. Undefined when it can't say. */
+/** Runs a survey on one node. Undefined if it does not finish. */
 function surveyOf({ cluster }: World, node: number): Said | undefined {
   const request = cluster.nextId++
   feed(cluster, node, { type: 'survey', request })
@@ -275,7 +276,7 @@ function readsEnd(world: World, core: readonly number[]): void {
   const { cluster, scenario } = world
   const reader = core[0] ?? 0
   let left = [...heldKeys(world)].filter((key) => !diskOf(cluster, reader).blocks.has(key))
-  // There is a second try, since a read that joins one from before the end of the faults fails with it.
+  // Try twice: a read that joins one from before the end of the faults fails with it.
   for (let i = 0; i < 2 && left.length > 0; i++) {
     const asked = left.map((key) => read(cluster, reader, key, scenario.replicas))
     runUntil(cluster, 60_000, () => asked.every(({ found }) => found !== undefined), 250)
@@ -285,7 +286,7 @@ function readsEnd(world: World, core: readonly number[]): void {
 }
 
 function statusIsAccurate(world: World, core: readonly number[]): void {
-  if (core.length < world.scenario.replicas) return // they rightly say that all blocks are short
+  if (core.length < world.scenario.replicas) return // all blocks are rightly reported as under-replicated
   const asker = core[0] ?? 0
   let last = surveyOf(world, asker)
   let truth = 0
@@ -315,7 +316,7 @@ function surplusIsTrimmed(world: World, core: readonly number[]): void {
 
 /** Unclaimed blocks must be collected everywhere and permanently, and no others. */
 function garbageIsCollected(world: World): void {
-  // the end of a claim may still be on its way
+  // a tombstone may still be in flight
   const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
   const before = [...heldKeys(world)].filter((key) => wanted.has(key))
   runUntil(world.cluster, SPARE_MS, () => unwantedOf(world).length === 0, 1_000)
@@ -329,7 +330,7 @@ function garbageIsCollected(world: World): void {
   must(undone === undefined, () => `${undone} was resurrected after its tombstone`)
 }
 
-/** Every holder of a block must know every reason for which it is kept. */
+/** All holders of a block must have the same claims on it. */
 function claimsAreEverywhere(world: World, core: readonly number[]): void {
   const { cluster } = world
   const differs = () => [...heldKeys(world)].filter((key) => !haveSameClaims(world, key, core))
@@ -364,7 +365,7 @@ function quiesces(world: World, core: readonly number[]): void {
     const isOver = found !== undefined || cluster.nodes[node]?.life !== life || !isUp(world, node)
     must(isOver, () => `the read of ${key} by ${node} never ends`)
   }
-  // What is under way on a slow link may take its time.
+  // Transfers on slow links may still be finishing.
   let [moved, bytes] = [-1, 0]
   for (let i = 0; i < 6 && cluster.repaired !== moved; i++) {
     moved = cluster.repaired
@@ -376,7 +377,7 @@ function quiesces(world: World, core: readonly number[]): void {
   must(rate < 8_192, () => `${Math.round(rate)} bytes a second of each node, at rest`)
   const isWanting = (node: number) => (cluster.cores[node] as Core).fetches.wants.byKey.size > 0
   runUntil(cluster, GIVE_UP_MS, () => !core.some(isWanting), 1_000)
-  // A request that is being answered at this moment is no leak. It is gone at the next pass.
+  // A request that is being answered right now is not a leak: the next check no longer sees it.
   const isAtRest = (node: number) =>
     Object.values(pendingOf(cluster.cores[node] as Core)).every((n) => n === 0)
   runUntil(cluster, 1_000, () => core.every(isAtRest), 5)

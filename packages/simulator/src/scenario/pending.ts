@@ -4,7 +4,7 @@
  */
 import type { Core } from '@cairn/core'
 
-/** Counts what is under way in a core. At rest each count is 0. */
+/** Counts a core's unfinished operations. In a quiescent network each count is 0. */
 export function pendingOf({ fetches, writes, reconciler, surveys, freeing }: Core): Record<string, number> {
   const { strays, claiming, collecting } = freeing
   const { releases } = strays

@@ -11,18 +11,18 @@ import type { Scenario } from './scenario.ts'
 import { act, endFaults } from './steps.ts'
 import { createWorld, heldKeys, note, type World } from './world.ts'
 
-/** The time between two checks of what must always hold, in virtual ms, and the most steps between them. */
+/** Interval between checks of the safety invariants, in virtual ms. */
 const LOOK_MS = 5_000
 
 export interface Outcome {
   seed: number
   hash: string
-  /** What was broken. Undefined when nothing was. */
+  /** The violated invariant, if any. */
   broken: string | undefined
   atMs: number
   blocks: number
   acknowledged: number
-  /** How many acknowledged blocks nobody has any more, since the faults took more copies than there were. */
+  /** Acknowledged blocks that were lost because faults destroyed all their replicas. */
   lost: number
   repaired: number
   messages: number
@@ -81,7 +81,7 @@ function run(world: World): void {
   if (scenario.cutOff === undefined) lastLeave(world)
 }
 
-/** Cuts a minority off for good, so that it can only hear or only be heard. */
+/** Permanently cuts a minority off in one direction, so that it can only send or only receive. */
 function cutOff(world: World): void {
   const { cluster, scenario } = world
   if (scenario.cutOff === undefined) return

@@ -5,7 +5,7 @@
 import { type Ack, type Config, DEFAULTS, pick, type Random, seeded, shuffle } from '@cairn/core'
 import { LAN, type Link, LOSSY } from '../engine/network.ts'
 
-/** What can happen. A step that does not fit the state does nothing, such as the start of a running node. */
+/** A fault or client operation. One that does not apply, such as starting a running node, does nothing. */
 export type Act =
   | { type: 'put'; node: number; count: number; size: number; ack: Ack; replicas: number }
   /** Puts the blocks of an earlier put again, under a claim of its own. */
@@ -31,7 +31,7 @@ export interface Scenario {
   seed: number
   nodes: number
   replicas: number
-  /** Nodes that take no part until they join. */
+  /** Nodes that are not members until they join. */
   outside: number[]
   zones: (string | null)[]
   /** Nodes of another version, whose settings differ. */
@@ -42,8 +42,8 @@ export interface Scenario {
   /** The time at which the faults are over. */
   untilMs: number
   /**
-   * Nodes that are cut off in one direction for good once the faults are over. They can only speak (deaf), or
-   * only hear (mute).
+   * Nodes that are permanently cut off in one direction after the faults end. They can only send (deaf) or
+   * only receive (mute).
    */
   cutOff: { nodes: number[]; how: 'deaf' | 'mute' } | undefined
 }
@@ -52,21 +52,21 @@ export interface Draw {
   seed: number
   nodes: number
   minutes: number
-  /** Keep quiet times as long as they were drawn. */
+  /** Simulate quiet periods in full. */
   whole?: boolean
 }
 
-/** The time by which all nodes have met. */
+/** The time by which the network has formed, ms. */
 export const GATHER_MS = 8_000
 /** The average time between two steps of a burst, ms. */
 const STEP_GAP_MS = 1_500
 /** The length of a burst, ms. */
 const BURST_MS = 40_000
-/** The largest part of the whole time that may be quiet. */
+/** Maximum length of a quiet period, as a fraction of the run. */
 const QUIET_PART = 0.4
 /**
- * A longer quiet is cut to this. By then the dead are found, what they held is repaired, and all have
- * synced and trimmed; a longer quiet would only show that nothing happens any more.
+ * Longer quiet periods are shortened to this. By then failures are detected and repaired, and all nodes have
+ * synced and trimmed, so more time would show nothing new.
  */
 const QUIET_MAX_MS = 40_000
 
@@ -102,7 +102,7 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   }
 }
 
-/** Draws settings that `configure` allows. Waits are short, so that a run of minutes sees them end. */
+/** Generates valid settings with short delays, so that they elapse within a run of minutes. */
 function drawConfig(random: Random, replicas: number): Partial<Config> {
   const probeIntervalMs = 1_000 * (1 + pick(random, 2))
   return {
@@ -119,10 +119,9 @@ interface Burst {
   steps: Step[]
 }
 
-/** Adds the steps of one burst of faults, during which clients go on. */
+/** Adds the steps of one burst of faults, mixed with client operations. */
 export function drawBurst(random: Random, size: { nodes: number; replicas: number }, burst: Burst): void {
-  // Each burst has only a few kinds of faults, and many of them. That finds what all kinds at once, each
-  // seldom, do not.
+  // Swarm testing: each burst has many faults of a few kinds, which finds bugs that a uniform mix misses.
   const kinds = shuffle(random, Object.keys(FAULTS)).slice(0, 2 + pick(random, 5))
   const { endMs, steps } = burst
   let { atMs } = burst
@@ -152,7 +151,7 @@ function drawClient(random: Random, { nodes, replicas }: { nodes: number; replic
 
 const upTo = (random: Random, ms: number): number => 500 + pick(random, ms)
 
-/** Draws something that happens to one of the nodes. */
+/** Generates a step for a random node. */
 const toOne =
   (act: (node: number, random: Random) => Act): DrawAct =>
   (random, { nodes }) => [act(pick(random, nodes), random)]

@@ -4,7 +4,7 @@
  */
 import type { Scenario } from './scenario.ts'
 
-/** The most runs. Each costs as much as the failure itself. */
+/** Maximum number of runs. Each costs as much as the original failure. */
 const RUNS_MAX = 200
 
 export function shrink(

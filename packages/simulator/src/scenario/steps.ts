@@ -27,13 +27,13 @@ import {
 
 /** The longest time until a scrubber finds damage. */
 const SCRUB_MS = 240_000
-/** How long a leaving node waits between two looks whether all is handed over, ms, and how often it looks. */
+/** The interval, ms, and number of a leaving node's handoff checks. */
 const LEAVE_LOOK_MS = 250
 const LEAVE_LOOKS = 160
 
-/** Steps that clients take. They are not worth a line in the log. */
+/** Client operations, which are not logged. */
 const OF_CLIENTS: readonly Act['type'][] = ['put', 'put-again', 'read', 'end']
-/** Steps that a frozen node can't take. It can still be killed, cut off, or lose its disk. */
+/** Steps that a frozen node cannot take. It can still be killed, cut off, or lose its disk. */
 const OF_RUNNING: readonly Act['type'][] = [...OF_CLIENTS, 'leave', 'stall']
 
 export function act(world: World, step: Act): void {
@@ -41,15 +41,15 @@ export function act(world: World, step: Act): void {
     bring(world, step)
     return
   }
-  if (step.type === 'start' || step.type === 'join') return // it is there already
+  if (step.type === 'start' || step.type === 'join') return // already running
   if ('node' in step && OF_RUNNING.includes(step.type) && isHeld(world, step.node)) return
   if (!OF_CLIENTS.includes(step.type)) note(world, JSON.stringify(step))
-  // `ACTS` has for each type the function that takes it
+  // `ACTS` maps each step type to its function
   const perform = ACTS[step.type] as (world: World, step: Act) => void
   perform(world, step)
 }
 
-/** The steps that a node can take while it is down or takes no part: those that bring it in. */
+/** The only steps that apply to a node that is down or not a member: start and join. */
 function bring(world: World, { type, node }: Act & { node: number }): void {
   if (type === 'start' && !world.cluster.nodes[node]?.up) start(world, node)
   else if (type === 'join' && world.outside.delete(node)) join(world, node)
@@ -165,16 +165,14 @@ function rotSome(world: World, node: number, count: number): void {
   after(world, Math.floor(random() * SCRUB_MS), () => scrub(world, node))
 }
 
-/** Reads everything again and puts damaged copies aside. */
+/** Verifies all replicas and quarantines corrupt ones. */
 export function scrub(world: World, node: number): void {
   const { cluster } = world
   if (!isUp(world, node) || isHeld(world, node)) return
   for (const key of diskOf(cluster, node).rotten) quarantine(cluster, node, key, world.scenario.replicas)
 }
 
-/**
- * Hands everything over and leaves, if that is done in time. If not, it stays leaving until its next start.
- */
+/** Hands all blocks over and leaves. On timeout, the node stays `leaving` until its next start. */
 function leave(world: World, node: number): void {
   const { cluster, scenario } = world
   if (activeNodes(world).length <= scenario.replicas + 1) return
@@ -197,10 +195,7 @@ function leave(world: World, node: number): void {
   after(world, LEAVE_LOOK_MS, () => look(LEAVE_LOOKS))
 }
 
-/**
- * Checks a node that said that all is handed over: the others must have had every block that it leaves
- * behind, except those whose end it knew.
- */
+/** Checks a completed handoff: other nodes must have every block that it held, except unclaimed ones. */
 function judgeLeaving(world: World, node: number, held: readonly BlockKey[]): void {
   const keys = heldKeys(world)
   const ended = endedKeys(world, [...remaining(world), node])
@@ -230,7 +225,7 @@ export function endFaults(world: World): void {
     const disk = diskOf(cluster, node)
     Object.assign(disk, { syncMs: SYNC_MS, lieMs: 0 })
     if (world.left.has(node) || world.outside.has(node)) continue
-    // A node that could not finish leaving stays after all.
+    // A node that could not finish leaving is restarted as a normal member.
     if (!isUp(world, node) || cluster.cores[node]?.placed.state === 'leaving') start(world, node)
     else if (heldUntilMs > cluster.nowMs) thaw(cluster, node)
     setClock(cluster, node, { rate: 1 })
@@ -240,7 +235,7 @@ export function endFaults(world: World): void {
   note(world, `calm: ${activeNodes(world).length} of ${scenario.nodes}`)
 }
 
-/** Gives disks free space again, and lets their nodes say so. */
+/** Removes a disk's capacity limit and notifies its core. */
 function makeRoom({ cluster }: World, node: number): void {
   const disk = diskOf(cluster, node)
   if (disk.limit === Number.POSITIVE_INFINITY) return

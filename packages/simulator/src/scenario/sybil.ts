@@ -11,7 +11,7 @@ import { feed, kill, peerOf, restart, runTo, runUntil, setClock } from '../engin
 import { healWithinMs } from './invariants.ts'
 
 const SECOND_MS = 1_000
-/** So many make a loss that looks like a partition, if they count. */
+/** Enough members for their loss to open the circuit breaker, if they were counted. */
 const SWARM = 10
 const HONEST = 6
 const NODES = HONEST + SWARM
@@ -25,7 +25,7 @@ const COPIES = 3
 const honest = Array.from({ length: HONEST }, (_, node) => node)
 const swarm = Array.from({ length: SWARM }, (_, i) => HONEST + i)
 
-/** Plays one seed. Gives what went wrong, or undefined. */
+/** Runs one seed. Returns the violation, if any. */
 export function surviveSwarm(seed: number): string | undefined {
   const random = seeded(seed * 4_409 + 7)
   const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES })

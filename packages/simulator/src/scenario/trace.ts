@@ -6,10 +6,10 @@ import { CairnError } from '@cairn/core'
 import { LAN } from '../engine/network.ts'
 import { type Act, GATHER_MS, type Scenario, type Step } from './scenario.ts'
 
-/** The most lines of a trace, and the most nodes in it. */
+/** Limits on the lines and nodes of a trace. */
 const LINES_MAX = 100_000
 const NODES_MAX = 1_000
-/** The time at which the churn begins, after the blocks were put that are kept through it, ms. */
+/** When the churn begins, ms: after the test blocks have been written. */
 export const START_MS = GATHER_MS + 60_000
 /** The number of blocks that are put at the start, and their size. */
 const BLOCKS = 200
@@ -40,7 +40,7 @@ function stepOf(text: string, line: number): Step {
   return { type, node: id, atMs: START_MS + atS * 1_000 } as Step
 }
 
-/** @throws CairnError BAD_REQUEST naming the line that is wrong */
+/** @throws CairnError BAD_REQUEST naming the invalid line */
 export function readTrace(text: string): Step[] {
   const lines = text.split('\n')
   if (lines.length > LINES_MAX) throw bad(LINES_MAX, 'too many lines')
@@ -56,11 +56,11 @@ export interface TraceOptions {
   seed: number
   replicas: number
   nodes: number
-  /** How many minutes of the churn are played. Undefined means all. */
+  /** Minutes of the trace to replay. Undefined means all. */
   minutes: number | undefined
 }
 
-/** Makes the scenario. Nodes whose first event is a join are not there before. */
+/** Builds the scenario. A node whose first event is a join starts outside the network. */
 export function traceScenario(trace: readonly Step[], options: TraceOptions): Scenario {
   const { seed, replicas, minutes } = options
   const named = trace.map((step) => ('node' in step ? step.node + 1 : 0))

@@ -20,36 +20,36 @@ import type { Scenario } from './scenario.ts'
 export interface World {
   readonly scenario: Scenario
   readonly cluster: Cluster
-  /** Decides within a step, for instance which copies rot and who goes first. */
+  /** Randomness within a step, such as which replicas are corrupted. */
   readonly random: Random
   readonly puts: { record: Put; keys: readonly BlockKey[] }[]
-  /** Puts that are no longer wanted, with every put that asked for the end. */
+  /** Removed puts, each with the puts that wrote its tombstones. */
   readonly ends: Map<Put, Put[]>
-  /** Nodes that take no part yet, and those that left for good. */
+  /** Nodes that have not joined yet, and those that left for good. */
   readonly outside: Set<number>
   readonly left: Set<number>
-  /** When faults took a copy, by `node key`, or only a claim on it, by `node key claimant`. */
+  /** When faults destroyed a replica (`node key`) or only a claim on it (`node key claimant`). */
   readonly taken: Map<string, number[]>
-  /** When copies rotted, by `node key`. */
+  /** When replicas were corrupted, by `node key`. */
   readonly rotted: Map<string, number>
-  /** When damaged copies were found and quarantined, by `node key`. A later receipt is for another copy. */
+  /** When corrupt replicas were quarantined, by `node key`. A later receipt is for a new replica. */
   readonly found: Map<string, number[]>
-  /** For each put: who held its blocks when they last had N copies, and when that was. */
+  /** For each put: the holders of its blocks when they last had N replicas, and when that was. */
   readonly whole: Map<Put, Map<BlockKey, { nodes: readonly number[]; atMs: number }>>
   readonly backups: Map<number, SimulatedDisk>
-  /** The time from which on each node has its present disk, ms. */
+  /** When each node got its current disk, ms. */
   readonly diskSinceMs: number[]
-  /** Nodes whose power fails with the next receipt that they give. */
+  /** Nodes that lose power when they sign their next receipt. */
   readonly armed: Set<number>
-  /** What happened, for anyone who studies a failure. */
+  /** Event log for debugging a failure. */
   readonly log: string[]
-  /** What went wrong, as it was found. */
+  /** Violations found during steps. */
   readonly wrong: string[]
-  /** The time at which everything has arrived that was sent on slow links before a calm. */
+  /** When all data sent on slow links before the faults ended has arrived. */
   carriedMs: number
   /** Released replicas by key, with the numbers indexed and checked so far. */
   readonly letGo: { byKey: Map<BlockKey, LetGo[]>; seen: number; judged: number }
-  /** What the checks saw last: the disks, their versions, and how much clients had been told. */
+  /** The state at the last check: the disks, their versions, and a count of client results. */
   readonly looked: { disks: SimulatedDisk[]; versions: number[]; told: number }
 }
 
@@ -104,7 +104,7 @@ export function isUp({ cluster, left }: World, node: number): boolean {
   return cluster.nodes[node]?.up === true && !left.has(node)
 }
 
-/** Whether a node takes part, is up, and runs. */
+/** Whether a node is a member and is up. */
 export function isActive(world: World, node: number): boolean {
   return isUp(world, node) && !world.outside.has(node)
 }
@@ -121,7 +121,7 @@ export function join({ cluster, outside }: World, node: number): void {
   joinOthers(cluster, node, outside)
 }
 
-/** Ends the process. What was not synced is lost. */
+/** Kills the process. Unsynced writes are lost. */
 export function crash({ cluster }: World, node: number): void {
   kill(cluster, node)
   tear(diskOf(cluster, node))
@@ -154,10 +154,7 @@ function noteAt(times: Map<string, number[]>, id: string, atMs: number): void {
   times.set(id, [...(times.get(id) ?? []), atMs])
 }
 
-/**
- * Notes what a fault took of what a node had: the copies that its disk lacks now, and the claims that are
- * gone from others.
- */
+/** Records the replicas and claims that a fault destroyed on a node. */
 function noteTaken({ cluster, taken }: World, node: number, had: ReadonlyMap<BlockKey, HeldClaim[]>): void {
   const { blocks } = diskOf(cluster, node)
   for (const [key, claims] of had) {
@@ -173,14 +170,14 @@ function noteTaken({ cluster, taken }: World, node: number, had: ReadonlyMap<Blo
   }
 }
 
-/** Gives a node another disk: an empty one, or its own as it once was. */
+/** Replaces a node's disk with an empty one or with a backup. */
 export function exchangeDisk(world: World, node: number, backup: SimulatedDisk | undefined): void {
   const { cluster, puts, ends } = world
   crash(world, node)
   const before = diskOf(cluster, node)
   const next = backup === undefined ? createDisk(before.sha256) : copyOf(backup)
   const had = new Map([...before.blocks].map(([key, { claims }]) => [key, claims]))
-  // A receipt may be on its way, or be for a damaged copy that is being fetched again.
+  // A receipt may be in flight, or be for a corrupt replica that is being fetched again.
   for (const { claims } of [...puts.map(({ record }) => record), ...[...ends.values()].flat()]) {
     for (const [key, claim] of claims) had.set(key, [...(had.get(key) ?? []), claim])
   }
@@ -213,12 +210,12 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
     const signed = sinceMs.get(node) ?? Number.POSITIVE_INFINITY
     if (atMs < signed) continue
     sinceMs.delete(node)
-    // it released another copy, which it got later or had without that claim
+    // it released a different replica, which it got later or held without that claim
     if (isLost(world, { node, key, claimant }, signed, atMs)) continue
     for (const [other, ms] of keepingFor(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
   }
   const keeps = ([node, ms]: [number, number]): boolean => {
-    const isRotten = diskOf(world.cluster, node).rotten.has(key) // nobody knows yet that the copy rotted
+    const isRotten = diskOf(world.cluster, node).rotten.has(key) // the corruption is still undetected
     return !isRotten && !world.left.has(node) && !isLost(world, { node, key, claimant }, ms)
   }
   return [...sinceMs].filter(keeps).map(([node]) => node)
@@ -234,7 +231,7 @@ function keepingFor(all: readonly LetGo[], i: number): [number, number][] {
   })
 }
 
-/** Notes the present holders of a block that is back at N copies, since repair may have made all of them. */
+/** Records the holders of a block that is back at N replicas, because repair may have created all of them. */
 export function noteWhole(world: World, record: Put, key: BlockKey): void {
   const { cluster, scenario, whole } = world
   const claimant = record.claims.get(key)?.claimant
@@ -247,7 +244,7 @@ export function noteWhole(world: World, record: Put, key: BlockKey): void {
   whole.set(record, ofPut.set(key, { nodes, atMs: cluster.nowMs }))
 }
 
-/** Whether in that time a fault took a node's copy, or the claim on it, or the copy was found damaged. */
+/** Whether a node's replica or its claim was destroyed or quarantined within a time span. */
 function isLost(
   { taken, found }: World,
   { node, key, claimant }: { node: number; key: BlockKey; claimant: string | undefined },
@@ -277,7 +274,7 @@ export function remaining({ cluster, left }: World): number[] {
   return [...cluster.disks.keys()].filter((node) => !left.has(node))
 }
 
-/** For each block with a tombstone: all claims that these disks have on it together. */
+/** For each block with a tombstone: the merged claims of these nodes. */
 function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<BlockKey, HeldClaim[]> {
   const claims = new Map<BlockKey, HeldClaim[]>()
   const disks = among.map((node) => diskOf(cluster, node))
@@ -295,19 +292,19 @@ function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<Block
   return claims
 }
 
-/** Blocks that nobody wants any more, as far as these nodes together know. */
+/** Blocks that are unclaimed according to the merged claims of these nodes. */
 export function endedKeys(world: World, among = remaining(world)): Set<BlockKey> {
   const ended = [...claimsWithEnds(world, among)].filter(([, claims]) => isEnded(claims))
   return new Set(ended.map(([key]) => key))
 }
 
-/** Blocks that somebody has and nobody wants. */
+/** Unclaimed blocks that are still stored. */
 export function unwantedOf(world: World): BlockKey[] {
   const disks = remaining(world).map((node) => diskOf(world.cluster, node))
   return [...endedKeys(world)].filter((key) => disks.some(({ blocks }) => blocks.has(key)))
 }
 
-/** Blocks whose end was undone although no fault took the end from those that signed for it. */
+/** Resurrected blocks, whose acknowledged tombstone was undone without a fault destroying it. */
 export function undoneEnds(world: World): BlockKey[] {
   const all = claimsWithEnds(world, remaining(world))
   return [...world.ends].flatMap(([put, ends]) =>
@@ -319,7 +316,7 @@ export function undoneEnds(world: World): BlockKey[] {
   )
 }
 
-/** Blocks that somebody wants and some node has a good copy of, up or down. Those that left do not count. */
+/** Claimed blocks with an intact replica on any node, up or down, that has not left. */
 export function heldKeys(world: World): Set<BlockKey> {
   const keys = new Set<BlockKey>()
   for (const node of remaining(world)) {
@@ -329,7 +326,7 @@ export function heldKeys(world: World): Set<BlockKey> {
   return keys
 }
 
-/** Blocks of which these nodes have a good copy, but too few of them. */
+/** Claimed blocks that these nodes hold, but with too few intact replicas. */
 export function shortAmong(world: World, among: readonly number[]): BlockKey[] {
   const { cluster, scenario } = world
   const wanted = Math.min(scenario.replicas, among.length)
