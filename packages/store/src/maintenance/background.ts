@@ -62,13 +62,13 @@ export class Background {
   readonly #now = new Set<RateLimiter>()
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
   #lost = 0
-  #indexReadMs: number
+  /** Monotonic: the interval must not depend on corrections of the wall clock. */
+  #indexReadMs = performance.now()
   /** Pending calls of `compactNow`. They suspend the rate limit. */
   #hurried = 0
 
   constructor(context: BackgroundContext) {
     this.#context = context
-    this.#indexReadMs = context.nowMs()
     this.#watch = new SegmentMonitor(context)
     this.#compactPace = new RateLimiter(() =>
       this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
@@ -217,8 +217,8 @@ export class Background {
   async #scrub(): Promise<number> {
     const { segments, catalog, nowMs, writer } = this.#context
     if (this.#watch.gone !== undefined) return SCRUB_IDLE_MS
-    if (Math.abs(nowMs() - this.#indexReadMs) > INDEX_EVERY_MS) {
-      this.#indexReadMs = nowMs()
+    if (performance.now() - this.#indexReadMs > INDEX_EVERY_MS) {
+      this.#indexReadMs = performance.now()
       await verifyTables(catalog.directory)
     }
     const segment = scrubNext(segments, SCRUB_EVERY_MS, nowMs())
