@@ -231,8 +231,8 @@ page('a link opens a folder or one file in a browser that knows nothing, until i
       assert.is(await page.getByRole('button').count(), 1)
     })
     await looking(await linkTo('2024', 1), async ({ page }) => {
-      await page.getByText(/^this link ended on 20.* UTC$/).waitFor()
-      await page.getByText('ask who made it for a new one').waitFor()
+      await page.getByText(/^this link expired on 20.* UTC$/).waitFor()
+      await page.getByText('ask the sender for a new link').waitFor()
     })
   } finally {
     await files.close()

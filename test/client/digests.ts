@@ -214,9 +214,9 @@ digests(
   'MD5, SHA-1 and identity name no block: each is refused with a reason',
   withClient(async (cairn) => {
     const refused: [string, RegExp][] = [
-      ['bafk5kaiqtxkoiyjgrsadj5oikzhbkxdhuy', /md5: two contents with one MD5/],
-      ['bafkrcfar62wy5rjkfgckxkx5pq5vczidpboca4q', /sha1: two contents with one SHA-1/],
-      ['bafkqaaik', /identity: it carries the bytes themselves/]
+      ['bafk5kaiqtxkoiyjgrsadj5oikzhbkxdhuy', /md5: MD5 is not collision-resistant/],
+      ['bafkrcfar62wy5rjkfgckxkx5pq5vczidpboca4q', /sha1: SHA-1 is not collision-resistant/],
+      ['bafkqaaik', /identity: it embeds the bytes/]
     ]
     for (const [cid, message] of refused) {
       const calls = [
@@ -288,9 +288,9 @@ digests(
     assert.match(error.message, /^3 files/)
     assert.match(error.message, new RegExp(`a.txt: sha256 is ca978112.*, expected ${zeros}`))
     assert.match(error.message, /sub\/big: not listed/)
-    assert.match(error.message, /nowhere: listed, and not there/)
+    assert.match(error.message, /nowhere: listed, but missing/)
     const { code, message } = await expecting(cairn, node, `sha256:${zeros}`)
-    assert.equal([code, message], ['BAD_REQUEST', 'one digest is expected, and this is a directory'])
+    assert.equal([code, message], ['BAD_REQUEST', 'a single digest was given, but this is a directory'])
     assert.is((await expecting(cairn, node, { sums: 'nonsense' })).code, 'BAD_REQUEST')
     await cairn.putDir(FILES, { expect: { sums: good.slice(1).join('\n'), except: 'a.txt' } })
   })

@@ -31,7 +31,7 @@ encrypted(
       () => 'nothing',
       (error: Error) => error.message
     )
-    assert.match(said, /not the block/)
+    assert.match(said, /do not match the hash of block/)
   })
 )
 

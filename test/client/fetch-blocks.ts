@@ -15,7 +15,7 @@ const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[]
     name: 'a flipped bit',
     fault: () => ({ type: 'flip', at: 700_000, towards: 'client' }),
     code: 'BLOCK_CORRUPT',
-    says: /not the block/
+    says: /do not match the hash of block/
   },
   {
     name: 'a flipped bit in a CID',
@@ -23,18 +23,18 @@ const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[]
     code: 'BLOCK_CORRUPT',
     says: /./
   },
-  { name: 'a cut', fault: () => ({ type: 'cut', at: 500_000 }), code: 'UNREACHABLE', says: /broke off/ },
+  { name: 'a cut', fault: () => ({ type: 'cut', at: 500_000 }), code: 'UNREACHABLE', says: /lost the connection/ },
   {
     name: 'a cut before the first byte',
     fault: () => ({ type: 'cut', at: 0 }),
     code: 'UNREACHABLE',
-    says: /broke off|reached/
+    says: /lost the connection|reached/
   },
   {
     name: 'an end that looks whole',
     fault: () => ({ type: 'shorten', at: 500_000 }),
     code: 'BAD_CAR',
-    says: /cut short/
+    says: /truncated/
   },
   { name: 'silence', fault: () => ({ type: 'stall', at: 500_000 }), code: 'TIMEOUT', says: /no progress/ },
   {
@@ -44,7 +44,7 @@ const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[]
     says: /no progress/
   },
   { name: 'a drip', fault: () => ({ type: 'drip' }), code: 'TIMEOUT', says: /no progress/ },
-  { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', says: /not as a Cairn node/ }
+  { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', says: /not a Cairn response/ }
 ]
 
 /** Longer than a busy machine is silent: where it is not silence that is to be found out. */
@@ -125,7 +125,7 @@ fetching('a good block that is not the one asked for is refused, and so is one t
       }
     }).getBlock(a.cid)
   )
-  assert.match(wrong.message, /where .* was asked for/)
+  assert.match(wrong.message, /sent .* instead of /)
 })
 
 fetching(

@@ -37,7 +37,7 @@ strangers('a public network encrypts puts by default', async () => {
       (error) => error
     )
     assert.is(failure?.code, 'BAD_REQUEST')
-    assert.match(failure?.message, 'strangers could read this')
+    assert.match(failure?.message, 'anyone could read this')
     assert.ok(await client.put(text, { encrypt: false }))
     const secret = new Uint8Array(
       Buffer.from(await readFile(join(folder, 'home/keys/secret'), 'utf8'), 'hex')
@@ -65,7 +65,7 @@ strangers('uploads by URL, by S3 and to buckets are encrypted too', async () => 
         () => undefined,
         (error) => error
       )
-    assert.match(failure?.message, 'no key here opens it')
+    assert.match(failure?.message, 'no available key decrypts it')
   }, PUBLIC)
 })
 

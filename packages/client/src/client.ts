@@ -329,9 +329,13 @@ function pathOf(where: CID | string): string[] {
 
 function hasCopies({ byCopies, blocks, wanted }: DagStatus, replicas: number): boolean {
   if (replicas > wanted) {
-    throw new CairnError('BAD_REQUEST', `${replicas} copies will not come: ${wanted} are kept`, {
-      hint: 'put it again with more replicas'
-    })
+    throw new CairnError(
+      'BAD_REQUEST',
+      `cannot wait for ${replicas} copies: the replication factor is ${wanted}`,
+      {
+        hint: 'put it again with more replicas'
+      }
+    )
   }
   return blocks > 0 && byCopies.slice(0, replicas).every((count) => count === 0)
 }

@@ -33,8 +33,8 @@ export async function changeCopies(
 ): Promise<CopiesChanged> {
   const { network } = await client.node()
   if (network.open) {
-    throw new CairnError('BAD_REQUEST', 'nobody can say for an open network how many copies it keeps', {
-      hint: 'set the number of each name of your own'
+    throw new CairnError('BAD_REQUEST', 'the replication factor of an open network cannot be changed', {
+      hint: 'set the number of replicas on each of your own names'
     })
   }
   const text = `What is kept in this network wants ${replicas} copies of every block, unless it says more.\n`

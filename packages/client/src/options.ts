@@ -177,12 +177,12 @@ function checked(parts: object, calls: Calls<object>, name: string): object {
 function wrongOption(call: string, given: unknown, known: Takes[1]): TypeError | undefined {
   if (given === undefined) return undefined
   if (typeof given !== 'object' || given === null)
-    return new TypeError(`the options of ${call} are an object`)
+    return new TypeError(`the options of ${call} must be an object`)
   const names = Object.keys(known)
   const wrong = Object.entries(given).find(([key, value]) => value !== undefined && !names.includes(key))
   if (wrong === undefined) return undefined
   const near = nearest(wrong[0], names)
-  const hint = near === undefined ? `there are ${names.join(', ')}` : `is ${near} meant?`
+  const hint = near === undefined ? `known options are ${names.join(', ')}` : `did you mean ${near}?`
   return new TypeError(`${call} has no option ${wrong[0]}: ${hint}`)
 }
 

@@ -130,7 +130,7 @@ posting('a truncated response is an error', async () => {
         const failure = failureOf(ask(url))
         await until(() => (sockets[nth]?.bytesWritten ?? 0) > 0)
         sockets[nth]?.end()
-        assert.match((await failure).message, 'within its answer')
+        assert.match((await failure).message, 'during the response')
       }
     }
   )
@@ -221,7 +221,7 @@ posting('an answer that stops in its middle ends, whatever form it has', async (
       const silent = new AbortController()
       const answer = (await post?.(url, { headers: {}, body: '', signal: silent.signal })) as Posted
       const how = { url, silent, caller: undefined, onProgress: undefined, silenceMs: 20 }
-      assert.match((await failureOf(jsonOf(answer, how))).message, 'broke off: silent for 0.02 s')
+      assert.match((await failureOf(jsonOf(answer, how))).message, /lost the connection to .*: silent for 0.02 s/)
     }
   })
 })

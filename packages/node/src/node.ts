@@ -61,8 +61,8 @@ import type { Shell } from './shell/shell.ts'
 const EARLY_EVENTS_MAX = 1_000
 /** The note for a home that every user of the machine can read. */
 const NOT_PRIVATE =
-  "other users of this machine can read this node's keys, since its disk keeps no file modes (FAT, exFAT): " +
-  'mount it for yourself alone (umask=077), or choose a home on another disk'
+  "other users of this machine can read this node's keys, because its disk has no file modes (FAT, exFAT): " +
+  'mount it with umask=077, or put the data directory on another disk'
 
 /**
  * Starts a node. A home that already holds a network is restarted with it; a new one makes a network

@@ -108,7 +108,7 @@ function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Arra
 }
 
 export function noKey(): CairnError {
-  return new CairnError('WRONG_SECRET', 'this bucket is encrypted, and no key here opens it', {
+  return new CairnError('WRONG_SECRET', 'this bucket is encrypted, and no available key decrypts it', {
     hint: 'cairn key recover, with the phrase of its owner, on the machine that is to read it'
   })
 }

@@ -41,9 +41,9 @@ const BY_CODE = new Map<number, HashName>(
 )
 
 const REFUSED = new Map([
-  [0x00, 'identity: it carries the bytes themselves and so can never be wrong about them'],
-  [0x11, 'sha1: two contents with one SHA-1 can be made'],
-  [0xd5, 'md5: two contents with one MD5 can be made']
+  [0x00, 'identity: it embeds the bytes instead of hashing them'],
+  [0x11, 'sha1: SHA-1 is not collision-resistant'],
+  [0xd5, 'md5: MD5 is not collision-resistant']
 ])
 
 export interface CidOptions {
@@ -109,8 +109,8 @@ function fromText(given: string): CID {
 export function keyOf(cid: CID): BlockKey {
   const { code, digest } = cid.multihash
   if (!BY_CODE.has(code)) {
-    const reason = REFUSED.get(code) ?? `the hash 0x${code.toString(16)}, which Cairn does not know`
-    throw new CairnError('BAD_CID', `a block may not be named by ${reason}`, {
+    const reason = REFUSED.get(code) ?? `the unknown hash 0x${code.toString(16)}`
+    throw new CairnError('BAD_CID', `a block cannot be addressed by ${reason}`, {
       hint: 'add the data again with sha2-256, sha2-512 or blake3'
     })
   }
@@ -158,18 +158,22 @@ export function verifyBlock(name: CID | BlockKey, bytes: Uint8Array): void {
   const hash = hashOf(cid)
   checkBlockSize(bytes)
   if (equalBytes(digest(hash, bytes), cid.multihash.digest)) return
-  throw new CairnError('BLOCK_CORRUPT', `${bytes.length} bytes that are not the block ${String(name)}`, {
-    hint: 'ask another member; the one that sent this has a bad copy'
-  })
+  throw new CairnError(
+    'BLOCK_CORRUPT',
+    `the ${bytes.length} bytes do not match the hash of block ${String(name)}`,
+    {
+      hint: 'try another node; the sender has a corrupt copy'
+    }
+  )
 }
 
 export function checkBlockSize(bytes: Uint8Array): void {
   if (bytes.length <= BLOCK_BYTES_MAX) return
   throw new CairnError(
     'BLOCK_TOO_LARGE',
-    `a block of ${bytes.length} bytes; ${BLOCK_BYTES_MAX} are the limit`,
+    `a block of ${bytes.length} bytes exceeds the limit of ${BLOCK_BYTES_MAX}`,
     {
-      hint: 'put the bytes as a file, which is cut into blocks'
+      hint: 'put the bytes as a file, which is split into blocks'
     }
   )
 }

@@ -26,7 +26,7 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 export function badDag(what: string, cause?: unknown): never {
   throw new CairnError('BAD_DAG', what, {
     ...(cause === undefined ? {} : { cause }),
-    hint: 'the data was built wrongly; no other copy will differ'
+    hint: 'the data itself is malformed; every replica is the same'
   })
 }
 
@@ -152,7 +152,7 @@ export function linkLength(link: Link): number {
 /** @throws CairnError BAD_DAG */
 export function decodeNode(bytes: Uint8Array): PbNode {
   const { links, data } = decodePb(bytes)
-  return { links, data: data ?? badDag('a dag-pb block that is no UnixFS: it has no data') }
+  return { links, data: data ?? badDag('not UnixFS: the dag-pb block has no data field') }
 }
 
 /** The links alone, for blocks that may not be UnixFS. @throws CairnError BAD_DAG */
@@ -164,10 +164,10 @@ function decodePb(bytes: Uint8Array): { links: Link[]; data: Uint8Array | undefi
   const links: Link[] = []
   let data: Uint8Array | undefined
   eachField(bytes, (field, value) => {
-    if (typeof value === 'number') badDag('not dag-pb: a number where links or data belong')
+    if (typeof value === 'number') badDag('not dag-pb: expected links or data, found a number')
     if (field === 1 && data === undefined) data = value
     else if (field === 2) links.push(decodeLink(value))
-    else badDag(field === 1 ? 'not dag-pb: data twice' : `not dag-pb: field ${field}`)
+    else badDag(field === 1 ? 'not dag-pb: duplicate data field' : `not dag-pb: unknown field ${field}`)
   })
   return { links, data }
 }
@@ -181,7 +181,7 @@ function decodeLink(bytes: Uint8Array): Link {
     if (field === 1 && cid === undefined && typeof value !== 'number') cid = value
     else if (field === 2 && name === undefined && typeof value !== 'number') name = textOf(value)
     else if (field === 3 && size === undefined && typeof value === 'number') size = value
-    else badDag(`not dag-pb: field ${field} of a link`)
+    else badDag(`not dag-pb: unknown field ${field} in a link`)
   })
   if (cid === undefined || cid.length === 0) return badDag('not dag-pb: a link without a CID')
   return { name: name ?? '', cid, size: size ?? 0 }
@@ -192,7 +192,7 @@ function textOf(bytes: Uint8Array): string {
   try {
     return strictUtf8.decode(bytes)
   } catch (cause) {
-    return badDag('a name that is not UTF-8', cause)
+    return badDag('a link name is not valid UTF-8', cause)
   }
 }
 
@@ -212,10 +212,10 @@ export function eachField(
       take(key >>> 3, value)
     } else if ((key & 7) === 2) {
       const end = at.offset + value
-      if (end > bytes.length) badDag('not protobuf: cut short')
+      if (end > bytes.length) badDag('not protobuf: truncated')
       take(key >>> 3, bytes.subarray(at.offset, end))
       at.offset = end
-    } else badDag(`not protobuf of this kind: wire type ${key & 7}`)
+    } else badDag(`unsupported protobuf wire type ${key & 7}`)
   }
 }
 
@@ -225,7 +225,7 @@ export function readVarint(bytes: Uint8Array, at: { offset: number }): number {
   let scale = 1
   for (let i = 0; i < 8; i++) {
     const byte = bytes[at.offset++]
-    if (byte === undefined) badDag('not protobuf: cut short')
+    if (byte === undefined) badDag('not protobuf: truncated')
     value += (byte & 127) * scale
     if (byte < 128) return Number.isSafeInteger(value) ? value : badDag('a number above 2^53')
     scale *= 128

@@ -74,7 +74,7 @@ function pop<T, V>(stack: Stack<T, V>): Slot<T, V> | undefined {
 
 function push<T, V>(stack: Stack<T, V>, items: readonly T[]): void {
   if (stack.slots.length + items.length > PENDING_MAX)
-    badDag(`more than ${PENDING_MAX} links wait to be followed`)
+    badDag(`the DAG has more than ${PENDING_MAX} pending links`)
   for (let i = items.length - 1; i >= 0; i--) stack.slots.push({ item: items[i] as T, value: undefined })
 }
 

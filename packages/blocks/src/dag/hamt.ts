@@ -185,7 +185,7 @@ function sameHash(entries: readonly Hashed[]): CairnError {
   const names = entries.slice(0, 2).map(({ link }) => JSON.stringify(link.name))
   return new CairnError(
     'BAD_NAME',
-    `${names.join(' and ')} have one hash, so no large directory can hold both`,
+    `${names.join(' and ')} have the same hash, so a sharded directory cannot hold both`,
     {
       hint: 'rename one of them'
     }

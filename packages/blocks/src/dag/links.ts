@@ -45,7 +45,7 @@ function cidIn(bytes: Uint8Array): CID {
   try {
     return (bytes.length === DEFAULT_CID_BYTES ? defaultCid(bytes) : undefined) ?? CID.decode(bytes)
   } catch (cause) {
-    return badDag('a link to something that is not a CID', cause)
+    return badDag('a link is not a valid CID', cause)
   }
 }
 
@@ -62,9 +62,9 @@ function linksInCbor(bytes: Uint8Array): Linked[] {
   for (let at = 0; at < bytes.length; ) {
     const { major, value, next } = headAt(bytes, at)
     const end = major === BYTES || major === TEXT ? next + value : next
-    if (end > bytes.length) badDag('CBOR that is cut short')
+    if (end > bytes.length) badDag('truncated CBOR')
     if (isCid) {
-      if (major !== BYTES || bytes[next] !== 0) badDag('a link to something that is not a CID')
+      if (major !== BYTES || bytes[next] !== 0) badDag('a link is not a valid CID')
       links.push({ cid: cidIn(bytes.slice(next + 1, end)), size: undefined })
     }
     isCid = major === TAG && value === CID_TAG
@@ -80,7 +80,7 @@ function headAt(bytes: Uint8Array, at: number): { major: number; value: number; 
   if (short > 27) badDag('not CBOR')
   const next = at + 1 + 2 ** (short - 24)
   let value = 0
-  for (let i = at + 1; i < next; i++) value = value * 256 + (bytes[i] ?? badDag('CBOR that is cut short'))
+  for (let i = at + 1; i < next; i++) value = value * 256 + (bytes[i] ?? badDag('truncated CBOR'))
   return { major, value, next }
 }
 
@@ -110,6 +110,6 @@ function cidOfText(text: string): CID {
   try {
     return CID.parse(text)
   } catch (cause) {
-    return badDag('a link to something that is not a CID', cause)
+    return badDag('a link is not a valid CID', cause)
   }
 }

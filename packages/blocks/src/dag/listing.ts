@@ -98,7 +98,7 @@ function goodEntries(links: readonly Link[], leaveOut: LeaveOut): Entry[] {
   const twice = new Set<string>()
   for (const { name } of links) (names.has(name) ? twice : names).add(name)
   return links.flatMap((link) => {
-    const why = badName(link.name) ?? (twice.has(link.name) ? 'two entries have that name' : undefined)
+    const why = badName(link.name) ?? (twice.has(link.name) ? 'duplicate entry name' : undefined)
     const entry = why ?? entryOf(link)
     if (typeof entry !== 'string') return [entry]
     leaveOut(link.name, entry)
@@ -107,8 +107,8 @@ function goodEntries(links: readonly Link[], leaveOut: LeaveOut): Entry[] {
 }
 
 function checkShard({ depth, bits }: ShardPart, node: ShardNode): void {
-  if (bits !== undefined && bits !== node.bits) badDag('a sharded directory of two widths')
-  if (depth >= levelsOf(node.bits)) badDag('a sharded directory deeper than its hash')
+  if (bits !== undefined && bits !== node.bits) badDag('a sharded directory has inconsistent fanouts')
+  if (depth >= levelsOf(node.bits)) badDag('a sharded directory is deeper than its hash allows')
 }
 
 function shardOf({ depth, places }: ShardPart, { bits }: ShardNode, link: Link, place: number): ShardPart {
@@ -157,7 +157,7 @@ export async function lookUp(
     if (link?.name !== label) return link
     node = await getNode(cidOfLink(link), getBlock)
   }
-  if (bits !== undefined) badDag(`${cid} has a ${TYPE_NAMES[node.type]} where a shard belongs`)
+  if (bits !== undefined) badDag(`${cid} has a ${TYPE_NAMES[node.type]} where a shard is expected`)
   return undefined
 }
 

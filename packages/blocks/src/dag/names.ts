@@ -11,7 +11,7 @@ export type LeaveOut = (name: string, why: string) => void
 export function checkName(name: string, code: 'BAD_NAME' | 'UNSAFE_PATH'): void {
   const why = badName(name)
   if (why === undefined) return
-  throw new CairnError(code, `${JSON.stringify(name.slice(0, 100))} is no name for a file: ${why}`, {
+  throw new CairnError(code, `${JSON.stringify(name.slice(0, 100))} is not a valid file name: ${why}`, {
     hint: code === 'BAD_NAME' ? 'rename the file' : 'do not trust whoever made this directory'
   })
 }
@@ -19,9 +19,9 @@ export function checkName(name: string, code: 'BAD_NAME' | 'UNSAFE_PATH'): void 
 /** Why no directory may hold `name`; undefined if one may. */
 export function badName(name: string): string | undefined {
   if (name === '') return 'it is empty'
-  if (name === '.' || name === '..') return 'it means another directory'
-  if (name.includes('/')) return 'it holds a slash'
-  if (name.includes('\0')) return 'it holds a NUL'
-  if (!name.isWellFormed()) return 'it holds half a character'
+  if (name === '.' || name === '..') return 'it refers to another directory'
+  if (name.includes('/')) return 'it contains a slash'
+  if (name.includes('\0')) return 'it contains a NUL'
+  if (!name.isWellFormed()) return 'it contains an unpaired surrogate'
   return undefined
 }

@@ -57,7 +57,8 @@ export async function* readParts(
   getPart: GetPart,
   { offset = 0, length = Number.POSITIVE_INFINITY, readAhead, done }: ReadOptions = {}
 ): AsyncGenerator<{ start: number; bytes: Uint8Array; part: FilePart }, void> {
-  if (!(offset >= 0 && length >= 0)) throw new RangeError(`no byte range: ${offset}, ${length}`)
+  if (!(offset >= 0 && length >= 0))
+    throw new RangeError(`invalid byte range: offset ${offset}, length ${length}`)
   const end = offset + length
   const nodes = new Map<FilePart, FileNode>()
   const walk = depthFirst<FilePart, Uint8Array>(
@@ -87,7 +88,7 @@ function fileNodeOf(part: FilePart, bytes: Uint8Array): FileNode {
   const node = readNode(part.cid, bytes)
   if (node.type !== 'file') return badDag(`${part.cid} is a ${TYPE_NAMES[node.type]}, not a file`)
   if (part.size !== undefined && part.size !== node.size) {
-    badDag(`a file that claims ${part.size} bytes in a block with ${node.size}`)
+    badDag(`a file declares ${part.size} bytes for a block that has ${node.size}`)
   }
   return node
 }
@@ -99,7 +100,7 @@ function partsWithin(part: FilePart, node: FileNode, offset: number, end: number
     const size = node.sizes[i] as number
     // A part without bytes is never asked for, or a few blocks could keep a reader busy for ever.
     if (Math.min(start + size, end) > Math.max(start, offset)) {
-      if (part.depth === FILE_DEPTH_MAX) badDag(`a file of more than ${FILE_DEPTH_MAX} levels`)
+      if (part.depth === FILE_DEPTH_MAX) badDag(`a file is more than ${FILE_DEPTH_MAX} levels deep`)
       parts.push({ cid: cidOfLink(node.links[i] as Link), start, size, depth: part.depth + 1 })
     }
     start += size

@@ -113,7 +113,7 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
     case TYPES.symlink:
       return { type: 'symlink', target: message.data }
     default:
-      return badDag(`a UnixFS block of type ${message.type}, which is none that Cairn can read`)
+      return badDag(`unsupported UnixFS type ${message.type}`)
   }
 }
 
@@ -125,7 +125,7 @@ export function cidOfLink(link: Link): CID {
   try {
     cid = CID.decode(link.cid)
   } catch (cause) {
-    return badDag('a link to something that is not a CID', cause)
+    return badDag('a link is not a valid CID', cause)
   }
   return checkReadable(cid)
 }
@@ -195,15 +195,14 @@ function fileNode({ links }: PbNode, { data, blockSizes, fileSize }: Message): F
   let size = data.length
   for (const part of blockSizes) size += part
   if (!Number.isSafeInteger(size)) badDag('a file of more than 2^53 bytes')
-  if (fileSize !== undefined && fileSize !== size)
-    badDag(`a file that claims ${fileSize} bytes and has ${size}`)
+  if (fileSize !== undefined && fileSize !== size) badDag(`a file declares ${fileSize} bytes but has ${size}`)
   return { type: 'file', data, links, sizes: blockSizes, size }
 }
 
 function shardNode({ links }: PbNode, { data, hashType, fanout }: Message): ShardNode {
-  if (hashType !== HAMT_HASH) badDag(`a sharded directory with the hash ${hashType}`)
+  if (hashType !== HAMT_HASH) badDag(`a sharded directory uses the unsupported hash ${hashType}`)
   if (fanout === undefined || fanout < 2 || fanout > FANOUT_MAX || (fanout & (fanout - 1)) !== 0) {
-    badDag(`a sharded directory with the fanout ${fanout}`)
+    badDag(`a sharded directory has the unsupported fanout ${fanout}`)
   }
   if (links.length > fanout || data.length > fanout / 8 + 1)
     badDag('a shard with more entries than its fanout')
@@ -213,8 +212,8 @@ function shardNode({ links }: PbNode, { data, hashType, fanout }: Message): Shar
     const place = /^[0-9A-F]+$/.test(name.slice(0, width))
       ? Number.parseInt(name.slice(0, width), 16)
       : fanout
-    if (name.length < width || place >= fanout) badDag('a shard with an entry out of place')
-    if (seen.has(place) || !bitSet(data, place)) badDag('a shard whose entries and bitmap differ')
+    if (name.length < width || place >= fanout) badDag('a shard has a misplaced entry')
+    if (seen.has(place) || !bitSet(data, place)) badDag("a shard's entries do not match its bitmap")
     seen.add(place)
   }
   return { type: 'shard', links, bits: Math.log2(fanout) }

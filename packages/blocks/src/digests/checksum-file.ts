@@ -55,7 +55,7 @@ export function parseSums(text: string): Sum[] {
   }
   close()
   if (sums.length > 0) return sums
-  throw new CairnError('BAD_REQUEST', 'a file of checksums that holds none', {
+  throw new CairnError('BAD_REQUEST', 'the checksum file contains no checksums', {
     hint: 'make one with: sha256sum FILE… > SHA256SUMS'
   })
 }
@@ -102,8 +102,8 @@ function rowOf(line: string): Sum | undefined {
 /** @throws CairnError for a name that a table has cut off */
 function whole(path: string): string {
   if (!/(?:\.\.\.|…)$/.test(path)) return path
-  throw new CairnError('BAD_REQUEST', `PowerShell cut a name short: ${path}`, {
-    hint: 'Get-FileHash … | Export-Csv SUMS.csv keeps all of it'
+  throw new CairnError('BAD_REQUEST', `PowerShell truncated a name: ${path}`, {
+    hint: 'Get-FileHash … | Export-Csv SUMS.csv keeps the whole name'
   })
 }
 
@@ -116,6 +116,6 @@ function bareOf(line: string): Sum | undefined {
 function notOne(line: string, index?: number): never {
   const where = index === undefined ? 'this' : `line ${index + 1}`
   throw new CairnError('BAD_REQUEST', `${where} is not a checksum: ${JSON.stringify(line.slice(0, 60))}`, {
-    hint: 'as sha256sum writes it: 64 hexadecimal digits, two spaces, a name'
+    hint: 'use the format of sha256sum: 64 hexadecimal digits, two spaces, a name'
   })
 }

@@ -54,7 +54,7 @@ function unescaped(written: string): string | undefined {
 }
 
 function unknown(what: string): CairnError {
-  return new CairnError('BAD_REQUEST', `a checksum of a kind that Cairn does not compute: ${what}`, {
+  return new CairnError('BAD_REQUEST', `unsupported kind of checksum: ${what}`, {
     hint: 'MD5, SHA-1, SHA-256 and SHA-512 can be checked'
   })
 }

@@ -29,7 +29,7 @@ export interface Digester {
 
 /** On Node other threads do the hashing. Elsewhere it runs here, at some 20 MB/s for all four. */
 export function createDigester(names: readonly DigestName[]): Digester {
-  if (names.length === 0) throw new RangeError('a digester of nothing')
+  if (names.length === 0) throw new RangeError('a digester needs at least one algorithm')
   return openDigester(inOrder(names))
 }
 
@@ -92,7 +92,7 @@ export function parseDigestNames(text: string): DigestName[] {
       const name = digestNamed(word.trim())
       if (name !== undefined) return name
       throw new CairnError('BAD_REQUEST', `"${word}" is not a digest`, {
-        hint: `all, none, or some of ${DIGEST_NAMES.join(',')}`
+        hint: `use all, none, or some of ${DIGEST_NAMES.join(',')}`
       })
     })
   )

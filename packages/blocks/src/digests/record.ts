@@ -62,8 +62,7 @@ export async function* readRecord(
       open = { ...headOf(line), sums: [] }
     } else {
       const sum = parseSum(line)
-      if (open === undefined || sum === undefined)
-        return badDag('a digest record with a line that says nothing')
+      if (open === undefined || sum === undefined) return badDag('a digest record has an invalid line')
       open.sums.push(sum)
     }
   }
@@ -73,13 +72,14 @@ export async function* readRecord(
 
 function headOf(line: string): { cid: CID; size: number } {
   const [, cid = '', size = ''] = /^# (\w+) (\d{1,16})$/.exec(line) ?? []
-  if (cid === '') badDag('a digest record with a file that it does not name')
+  if (cid === '') badDag('a digest record has a file without a name')
   return { cid: parseCid(cid), size: Number(size) }
 }
 
 function digestedOf({ cid, size, sums }: { cid: CID; size: number; sums: readonly Sum[] }): Digested {
   const path = sums[0]?.path
-  if (path === undefined || sums.some((sum) => sum.path !== path)) badDag('a digest record that mixes files')
+  if (path === undefined || sums.some((sum) => sum.path !== path))
+    badDag('a digest record mixes the lines of different files')
   return { path, cid, size, digests: Object.fromEntries(sums.map(({ name, hex }) => [name, hex])) }
 }
 
@@ -89,16 +89,16 @@ async function* linesOf(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
   for await (const bytes of source) {
     const lines = (rest + decoded(decoder, bytes)).split('\n')
     rest = lines.pop() as string
-    if (rest.length > LINE_CHARS_MAX) badDag('a digest record with a line without end')
+    if (rest.length > LINE_CHARS_MAX) badDag('a digest record has a line that is too long')
     yield* lines
   }
-  if (rest !== '') badDag('a digest record that was cut short')
+  if (rest !== '') badDag('a digest record is truncated')
 }
 
 function decoded(decoder: TextDecoder, bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes, { stream: true })
   } catch {
-    return badDag('a digest record that is not UTF-8')
+    return badDag('a digest record is not valid UTF-8')
   }
 }

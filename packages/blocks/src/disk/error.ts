@@ -11,7 +11,11 @@ const MEANINGS: Readonly<Record<string, readonly [ErrorCode, string, string]>> =
   EPERM: ['FORBIDDEN', 'access is denied', 'check the permissions'],
   EROFS: ['READ_ONLY', 'the filesystem is read-only', 'choose another target'],
   ENOSPC: ['FULL', 'the disk is full', 'free some space and run the same command again: it resumes'],
-  EDQUOT: ['FULL', 'the quota is used up', 'free some space and run the same command again: it resumes'],
+  EDQUOT: [
+    'FULL',
+    'the disk quota is exceeded',
+    'free some space and run the same command again: it resumes'
+  ],
   EMFILE: ['TOO_MANY_FILES', 'too many files are open', 'raise the limit: ulimit -n 65536'],
   ENFILE: ['TOO_MANY_FILES', 'too many files are open', 'close some programs'],
   ENAMETOOLONG: ['BAD_NAME', 'the name is too long for this filesystem', 'choose a shorter target'],

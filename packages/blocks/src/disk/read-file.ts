@@ -83,7 +83,7 @@ async function checkEnd(
   const isSame = after.size === before.size && after.mtimeNs === before.mtimeNs
   if (isSame && beyond === 0) return
   if (isSame) {
-    throw new CairnError('BAD_NAME', `${path} holds more than its size says, as files of /proc do`, {
+    throw new CairnError('BAD_NAME', `${path} is longer than its reported size, like the files in /proc`, {
       hint: 'pipe its content instead: cat FILE | cairn put -'
     })
   }
@@ -177,6 +177,6 @@ async function readPiece(file: FileHandle, buffer: Buffer, offset: number): Prom
 
 function changed(path: string): CairnError {
   return new CairnError('FILE_CHANGED', `${path} changed while it was read`, {
-    hint: 'run the command again when nothing writes to it'
+    hint: 'run the command again when nothing is writing to the file'
   })
 }

@@ -94,7 +94,7 @@ async function checkStillThere(
   const after = await onDisk(root, () => stat(diskPath(root), { bigint: true }))
   if (after.dev === before.dev && after.ino === before.ino) return
   throw new CairnError('FILE_CHANGED', `${root} was replaced while it was read`, {
-    hint: 'is it still mounted? run the command again when it is'
+    hint: 'check that it is still mounted, and run the command again'
   })
 }
 

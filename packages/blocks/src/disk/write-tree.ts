@@ -185,11 +185,11 @@ const PART = /^\.cairn-[0-9a-f]{32}\.part$/i
 
 /** Why a name that UnixFS allows is not safe on `platform`; `undefined` if it is. */
 export function unsafeName(name: string, platform: string): string | undefined {
-  if (PART.test(name)) return 'the name is one that Cairn gives to unfinished files'
+  if (PART.test(name)) return "the name is reserved for Cairn's partial downloads"
   if (platform !== 'win32') return undefined
-  if (/[\\:]/.test(name)) return 'the name could lead out of its directory'
+  if (/[\\:]/.test(name)) return 'the name could escape its directory'
   if (/^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³])\s*(\.|$)/i.test(name))
-    return 'the name means a device'
+    return 'the name is reserved for a device'
   return /[ .]$/.test(name) ? 'Windows would change the name' : undefined
 }
 
@@ -198,8 +198,8 @@ async function checkClash(job: Job, place: string, other: string): Promise<void>
   await Promise.all(job.running)
   if ((await statOf(place)) === undefined) return
   if ((await onDisk(place, () => readdir(diskPath(dirname(place))))).includes(basename(place))) return
-  throw new CairnError('BAD_NAME', `${place} and ${other} are one name on this filesystem`, {
-    hint: 'choose a target on a filesystem that tells upper from lower case'
+  throw new CairnError('BAD_NAME', `${place} and ${other} are the same name on this filesystem`, {
+    hint: 'choose a target on a case-sensitive filesystem'
   })
 }
 
@@ -280,7 +280,7 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
     return
   }
   if (there !== undefined && job.options.overwrite !== true) {
-    throw new CairnError('FILE_EXISTS', `${path} exists and has other content`, {
+    throw new CairnError('FILE_EXISTS', `${path} exists and has different content`, {
       hint: 'move it away, choose another target (-o), or replace it with --force'
     })
   }
@@ -347,7 +347,7 @@ function keepLinkForLast(
   { target, attributes }: WalkEntry & { type: 'symlink' }
 ): void {
   if (target.length === 0 || target.includes(0)) {
-    throw new CairnError('UNSAFE_PATH', `${path}: a symlink to nothing, or with a NUL in its target`)
+    throw new CairnError('UNSAFE_PATH', `${path}: the symlink's target is empty or contains a NUL`)
   }
   // a copy, since a view would keep its whole block in memory
   keepForLast(job, { path, target: target.slice(), attributes })
@@ -360,7 +360,7 @@ async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<
   if (same !== true) {
     if (there?.isDirectory()) throw inTheWay('FILE_EXISTS', path, 'a directory')
     if (there !== undefined && job.options.overwrite !== true)
-      throw inTheWay('FILE_EXISTS', path, 'something else')
+      throw inTheWay('FILE_EXISTS', path, 'another file')
     await onDisk(path, async () => {
       if (there !== undefined) await unlink(diskPath(path))
       await symlink(Buffer.from(target), diskPath(path))

@@ -70,8 +70,8 @@ export async function sealBlock(
 ): Promise<{ block: Block; access: Uint8Array }> {
   const length = sealedLength(wanted) - OVERHEAD_BYTES
   if (length > SEALED_BYTES_MAX) {
-    throw new CairnError('BLOCK_TOO_LARGE', `a block of ${bytes.length} bytes can't be encrypted`, {
-      hint: 'put the bytes as a file, which is cut into blocks'
+    throw new CairnError('BLOCK_TOO_LARGE', `a block of ${bytes.length} bytes is too large to encrypt`, {
+      hint: 'put the bytes as a file, which is split into blocks'
     })
   }
   const text = writeText(scratch.text.subarray(0, length + TAIL_BYTES), { bytes, below })
@@ -98,11 +98,11 @@ export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Arra
 /** @throws CairnError BAD_DAG */
 export function readText(text: Uint8Array): Opened {
   const length = text.length - TAIL_BYTES
-  if (length < 0) return badDag('an encrypted block that is cut short')
+  if (length < 0) return badDag('an encrypted block is truncated')
   const view = new DataView(text.buffer, text.byteOffset + length)
   const end = view.getUint32(0)
   const belowEnd = end + view.getUint32(4) * ACCESS_BYTES
-  if (belowEnd > length) return badDag('an encrypted block that claims more than it has')
+  if (belowEnd > length) return badDag('an encrypted block declares more bytes than it has')
   return { bytes: text.subarray(0, end), below: text.subarray(end, belowEnd) }
 }
 
@@ -124,5 +124,5 @@ export interface Opened {
  */
 export async function openBlock(access: Uint8Array, sealed: Uint8Array, into: Uint8Array): Promise<Opened> {
   const text = await decryptKnown({ key: access.subarray(HASH_BYTES), nonce: NONCE }, sealed, into)
-  return text === undefined ? badDag('an encrypted block that is cut short') : readText(text)
+  return text === undefined ? badDag('an encrypted block is truncated') : readText(text)
 }

@@ -119,8 +119,8 @@ export function createOpener<Options>(
       if (opened.digests !== undefined) rememberPlace(opened.digests)
       return opened
     }
-    throw new CairnError('WRONG_SECRET', `${cid} is encrypted, and no key here opens it`, {
-      hint: 'its owner has a phrase for cairn key recover, and can make a link to it: cairn share'
+    throw new CairnError('WRONG_SECRET', `${cid} is encrypted, and no available key decrypts it`, {
+      hint: 'restore the key with cairn key recover, or ask the owner for a link: cairn share'
     })
   }
   return {
@@ -162,8 +162,8 @@ export async function openPart(
 
 function ended(endsMs: number): CairnError {
   const time = new Date(endsMs).toISOString().slice(0, 16).replace('T', ', ')
-  return new CairnError('NOT_FOUND', `this link ended on ${time} UTC`, {
-    hint: 'ask who made it for a new one'
+  return new CairnError('NOT_FOUND', `this link expired on ${time} UTC`, {
+    hint: 'ask the sender for a new link'
   })
 }
 

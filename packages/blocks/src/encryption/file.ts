@@ -42,7 +42,7 @@ function fileSealer(secret: Uint8Array): FileSealer {
   const take = (cid: Uint8Array): Open => {
     const id = idOf(cid)
     const found = open.get(id)
-    if (found === undefined) throw new RangeError('a link to a block that was not given before')
+    if (found === undefined) throw new RangeError('a block links to a block that was not supplied before it')
     if (--found.times === 0) open.delete(id)
     return found
   }

@@ -13,7 +13,7 @@ const TAG_BYTES = 16
 /** Derives the key for one purpose. It reveals neither the secret nor the other keys. */
 export function keyFor(secret: Uint8Array, use: string): Uint8Array {
   if (secret.length !== SECRET_BYTES)
-    throw new RangeError(`a secret has ${SECRET_BYTES} bytes, not ${secret.length}`)
+    throw new RangeError(`a secret must have ${SECRET_BYTES} bytes, not ${secret.length}`)
   return hkdf(sha256, secret, undefined, utf8.encode(`cairn encryption 1 ${use}`), SECRET_BYTES)
 }
 

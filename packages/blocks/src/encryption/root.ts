@@ -103,6 +103,6 @@ export function encryptedRoot(cid: CID, bytes: Uint8Array): EncryptedRoot | unde
     return undefined
   if (head.name === HEAD_NAME) return { head: cidOfLink(head), set: cidOfLink(set) }
   throw new CairnError('NEWER_VERSION', `${cid} was encrypted by a later version of Cairn`, {
-    hint: 'update this one'
+    hint: 'update Cairn on this machine'
   })
 }

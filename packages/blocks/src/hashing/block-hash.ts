@@ -68,7 +68,9 @@ export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Pr
   pools ??= createPools()
   const pool = isRead && pools.reads.waiting.length < READS_WAITING_MAX ? pools.reads : pools.others
   if (pool.waiting.length >= WAITING_MAX) {
-    throw new CairnError('BUSY', `${WAITING_MAX} blocks wait to be hashed`, { hint: 'send fewer at once' })
+    throw new CairnError('BUSY', `${WAITING_MAX} blocks are already waiting to be hashed`, {
+      hint: 'send fewer blocks at once'
+    })
   }
   return new Promise((resolve) => {
     pool.waiting.add({ name, bytes, resolve })

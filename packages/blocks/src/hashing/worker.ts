@@ -62,7 +62,7 @@ export class HashWorker {
   }
 
   #fail(cause?: unknown): void {
-    this.#failure ??= new CairnError('INTERNAL', 'a hashing thread has ended', { cause })
+    this.#failure ??= new CairnError('INTERNAL', 'a hashing worker exited', { cause })
     for (const { reject } of this.#jobs.splice(0)) reject(this.#failure)
   }
 }

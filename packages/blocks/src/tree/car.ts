@@ -98,7 +98,7 @@ export async function readCar(source: ByteSource, options: ReadCarOptions = {}):
     const size = view.getBigUint64(24, true)
     const skip = offset - BigInt(V2_PRAGMA_BYTES + V2_HEADER_BYTES)
     if (skip < 0n || size < 1n || offset + size > BigInt(Number.MAX_SAFE_INTEGER))
-      badCar('its header points nowhere')
+      badCar('its header has an invalid data offset')
     await input.skip(Number(skip))
     input.left = Number(size)
     return { version: 2, roots: decodeHeader(await input.header()), blocks: sections(input, verify) }
@@ -126,7 +126,8 @@ async function* sections(
 
 async function nextBlock(input: Input): Promise<Block> {
   const length = await input.varint()
-  if (length > SECTION_BYTES_MAX) badCar(`a section of ${length} bytes; ${SECTION_BYTES_MAX} are the limit`)
+  if (length > SECTION_BYTES_MAX)
+    badCar(`a section of ${length} bytes exceeds the limit of ${SECTION_BYTES_MAX}`)
   return await input.block(length)
 }
 
@@ -141,19 +142,19 @@ function blockIn(section: Uint8Array): Block {
   try {
     ;[cid, rest] = CID.decodeFirst(start)
   } catch (cause) {
-    return badCar('a section that begins with no CID', cause)
+    return badCar('a section does not start with a CID', cause)
   }
   const length = start.length - rest.length
   // The CID is written anew when it is parsed, so a length that differs means that it was not in its shortest
   // form.
-  if (cid.bytes.length !== length) badCar('a CID in a longer form than needed')
+  if (cid.bytes.length !== length) badCar('a CID is not minimally encoded')
   return { cid, bytes: section.subarray(length) }
 }
 
 function badCar(what: string, cause?: unknown): never {
   throw new CairnError('BAD_CAR', `not a usable CAR: ${what}`, {
     ...(cause === undefined ? {} : { cause }),
-    hint: 'the file is damaged or cut short: get it again'
+    hint: 'the file is damaged or truncated: download or export it again'
   })
 }
 
@@ -208,7 +209,7 @@ class Input {
   async ended(): Promise<boolean> {
     if (this.left === 0) return true
     if (await this.#more()) return false
-    return this.left === Number.POSITIVE_INFINITY || badCar('it is cut short')
+    return this.left === Number.POSITIVE_INFINITY || badCar('it is truncated')
   }
 
   /** Synchronous fast path for a small block that is completely buffered. */
@@ -235,7 +236,7 @@ class Input {
     const start = await this.take(Math.min(length, CID_BYTES_MAX))
     const { cid, bytes: begun } = blockIn(start)
     const bytes = this.#memoryFor(length - start.length + begun.length)
-    if (length - start.length > this.left) badCar('it is cut short')
+    if (length - start.length > this.left) badCar('it is truncated')
     this.left -= length - start.length
     bytes.set(begun)
     await this.#into(bytes, begun.length)
@@ -243,14 +244,14 @@ class Input {
   }
 
   async take(length: number): Promise<Uint8Array> {
-    if (length > this.left) badCar('it is cut short')
+    if (length > this.left) badCar('it is truncated')
     this.left -= length
     if (this.#reused) return this.#into(new Uint8Array(length))
     while (this.#piece.length < length && (await this.#join())) {}
     if (this.#piece.length >= length) return this.#cut(length)
     const parts: Uint8Array[] = []
     for (let missing = length; missing > 0; ) {
-      if (!(await this.#more())) badCar('it is cut short')
+      if (!(await this.#more())) badCar('it is truncated')
       const part = this.#cut(Math.min(missing, this.#piece.length))
       parts.push(part)
       missing -= part.length
@@ -264,7 +265,7 @@ class Input {
 
   async #into(whole: Uint8Array, from = 0): Promise<Uint8Array> {
     for (let at = from; at < whole.length; ) {
-      if (!(await this.#more())) badCar('it is cut short')
+      if (!(await this.#more())) badCar('it is truncated')
       const part = this.#cut(Math.min(whole.length - at, this.#piece.length))
       copyInto(whole, part, at)
       at += part.length
@@ -280,7 +281,7 @@ class Input {
 
   async skip(length: number): Promise<void> {
     for (let missing = length; missing > 0; ) {
-      if (!(await this.#more())) badCar('it is cut short')
+      if (!(await this.#more())) badCar('it is truncated')
       missing -= this.#cut(Math.min(missing, this.#piece.length)).length
     }
   }
@@ -297,7 +298,7 @@ class Input {
       if (byte < 128) return value
       scale *= 128
     }
-    return badCar('a length that no section has')
+    return badCar('invalid section length')
   }
 
   async header(): Promise<Uint8Array> {
@@ -336,24 +337,24 @@ function decodeHeader(header: Uint8Array): CID[] {
   const at = { offset: 0 }
   if (!startsWith(header, at, ROOTS)) badCar('its header is not {roots, version}')
   const count = readHead(header, at, 4)
-  if (count > CAR_ROOTS_MAX) badCar(`${count} roots; ${CAR_ROOTS_MAX} are the limit`)
+  if (count > CAR_ROOTS_MAX) badCar(`${count} roots exceed the limit of ${CAR_ROOTS_MAX}`)
   const roots: CID[] = []
   for (let i = 0; i < count; i++) roots.push(readRoot(header, at))
   if (!startsWith(header, at, VERSION_1) || at.offset !== header.length)
-    badCar('a version that is neither 1 nor 2')
+    badCar('its version is neither 1 nor 2')
   return roots
 }
 
 function readRoot(header: Uint8Array, at: { offset: number }): CID {
-  if (!startsWith(header, at, Uint8Array.of(...CID_TAG))) badCar('a root that is not a CID')
+  if (!startsWith(header, at, Uint8Array.of(...CID_TAG))) badCar('a root is not a CID')
   const length = readHead(header, at, 2)
   const bytes = header.subarray(at.offset, at.offset + length)
   at.offset += length
-  if (bytes.length !== length || bytes[0] !== 0) badCar('a root that is not a CID')
+  if (bytes.length !== length || bytes[0] !== 0) badCar('a root is not a CID')
   try {
     return CID.decode(bytes.slice(1))
   } catch (cause) {
-    return badCar('a root that is not a CID', cause)
+    return badCar('a root is not a CID', cause)
   }
 }
 
@@ -365,11 +366,11 @@ function startsWith(bytes: Uint8Array, at: { offset: number }, expected: Uint8Ar
 
 function readHead(bytes: Uint8Array, at: { offset: number }, major: number): number {
   const first = bytes[at.offset++] ?? 0
-  if (first >> 5 !== major) badCar('a header that is not DAG-CBOR')
+  if (first >> 5 !== major) badCar('its header is not DAG-CBOR')
   const short = first & 31
   if (short < 24) return short
   let value = 0
-  const width = short === 24 ? 1 : short === 25 ? 2 : badCar('a header that is not DAG-CBOR')
-  for (let i = 0; i < width; i++) value = value * 256 + (bytes[at.offset++] ?? badCar('it is cut short'))
+  const width = short === 24 ? 1 : short === 25 ? 2 : badCar('its header is not DAG-CBOR')
+  for (let i = 0; i < width; i++) value = value * 256 + (bytes[at.offset++] ?? badCar('it is truncated'))
   return value
 }

@@ -106,7 +106,7 @@ export async function* treeBlocks(
   for await (const entry of tree) {
     const { path } = entry
     if (path.length === 0 && entry.type !== 'directory') {
-      if (open.length > 0) throw new RangeError('a tree whose root is a file holds nothing else')
+      if (open.length > 0) throw new RangeError('a tree whose root is a file cannot have other entries')
       return yield* leafBlocks(entry, options)
     }
     const parents = entry.type === 'directory' ? path : path.slice(0, -1)
@@ -235,7 +235,7 @@ function setAttributes(directory: OpenDirectory, attributes: Attributes | undefi
 
 function openNext(open: OpenDirectory[], path: readonly string[], depth: number): void {
   if (depth > NESTING_MAX) {
-    throw new CairnError('BAD_NAME', `more than ${NESTING_MAX} directories inside one another`, {
+    throw new CairnError('BAD_NAME', `directories are nested more than ${NESTING_MAX} levels deep`, {
       hint: `flatten ${path.slice(0, 8).join('/')}/…`
     })
   }
@@ -261,7 +261,7 @@ function reserve(directory: OpenDirectory, name: string): void {
   checkName(name, 'BAD_NAME')
   if (directory.names.has(name)) {
     throw new CairnError('BAD_NAME', `two entries of one directory are named ${JSON.stringify(name)}`, {
-      hint: 'rename one of them; entries of one directory must come together'
+      hint: 'rename one of them; the entries of a directory must be consecutive'
     })
   }
   directory.names.add(name)

@@ -96,7 +96,7 @@ export async function resolvePath(
 }
 
 function notFound(cid: CID, names: readonly string[]): CairnError {
-  return new CairnError('NOT_FOUND', `${cid} holds no ${names.join('/')}`, {
-    hint: `list what there is: cairn ls ${cid}`
+  return new CairnError('NOT_FOUND', `${cid} does not contain ${names.join('/')}`, {
+    hint: `list its entries: cairn ls ${cid}`
   })
 }

@@ -106,7 +106,7 @@ export async function* walk(
       if (step.part.depth > 0) continue // a shard: its directory was given before
       if (++count > entriesMax) throw tooMany(cid, entriesMax)
       const { path, part } = step
-      if (node === 'no file') onLeftOut(path.join('/'), 'it is no file')
+      if (node === 'no file') onLeftOut(path.join('/'), 'it is not a file')
       else if (node?.type !== 'bucket') yield entryOf(step, node)
       else yield* walkFolder({ ...below, cid: part.cid, folder: { bucket: part.cid, prefix: '' }, path })
     }
@@ -168,15 +168,15 @@ async function entryOfObject(
 }
 
 function tooMany(cid: CID, entriesMax: number): CairnError {
-  return new CairnError('BAD_DAG', `${cid} holds more than ${entriesMax} files and directories`, {
-    hint: 'it may be built to exhaust whoever reads it; raise entriesMax if you trust it'
+  return new CairnError('BAD_DAG', `${cid} contains more than ${entriesMax} files and directories`, {
+    hint: 'it may be crafted to exhaust the reader; raise entriesMax if you trust it'
   })
 }
 
 function stepsBelow({ path, part }: Step, node: UnixfsNode, onLeftOut: LeaveOut): Step[] {
   const { entries, shards } = listing(part, node, (name, why) => onLeftOut([...path, name].join('/'), why))
   if (entries.length > 0 && path.length === NESTING_MAX)
-    badDag(`more than ${NESTING_MAX} directories in one another`)
+    badDag(`directories are nested more than ${NESTING_MAX} levels deep`)
   return [
     ...entries.map(({ name, cid, dagSize }) => ({
       path: [...path, name],
@@ -255,7 +255,7 @@ function seenAs({ code, multihash }: CID): string {
 
 /** @throws CairnError BAD_DAG if a block so far below the root links to others */
 export function checkDepth(depth: number): void {
-  if (depth === DAG_DEPTH_MAX) badDag(`a DAG of more than ${DAG_DEPTH_MAX} levels`)
+  if (depth === DAG_DEPTH_MAX) badDag(`the DAG is more than ${DAG_DEPTH_MAX} levels deep`)
 }
 
 function linksBelow({ cid, depth }: Below, bytes: Uint8Array): Below[] {

@@ -106,10 +106,10 @@ cid('what is no CID is refused with a hint', async () => {
 
 cid('md5, sha1, identity and unknown hashes may not name a block, and the error says why', async () => {
   const of = (code: number, length: number) => CID.createV1(0x55, Digest.create(code, new Uint8Array(length)))
-  await rejects(() => parseCid(String(of(0xd5, 16))), 'BAD_CID', /md5: two contents/)
-  await rejects(() => parseCid(String(of(0x11, 20))), 'BAD_CID', /sha1: two contents/)
-  await rejects(() => parseCid(String(of(0x00, 4))), 'BAD_CID', /identity: it carries the bytes/)
-  await rejects(() => parseCid(of(0x1b, 32)), 'BAD_CID', /0x1b, which Cairn does not know/)
+  await rejects(() => parseCid(String(of(0xd5, 16))), 'BAD_CID', /md5: MD5 is not/)
+  await rejects(() => parseCid(String(of(0x11, 20))), 'BAD_CID', /sha1: SHA-1 is not/)
+  await rejects(() => parseCid(String(of(0x00, 4))), 'BAD_CID', /identity: it embeds the bytes/)
+  await rejects(() => parseCid(of(0x1b, 32)), 'BAD_CID', /unknown hash 0x1b/)
 })
 
 cid('a digest cut short may not name a block', async () => {

@@ -104,7 +104,7 @@ const HOSTILE: [string, Uint8Array, RegExp][] = [
   ['fewer sizes than links', file((to) => to.varint(1, 2)), /1 links and 0 sizes/],
   ['more sizes than links', file((to) => to.varint(1, 2).varint(4, 1).varint(4, 1)), /more sizes/],
   ['a million packed sizes', file((to) => to.varint(1, 2).bytes(4, new Uint8Array(1_000_000))), /more sizes/],
-  ['a false total', file((to) => to.varint(1, 2).varint(3, 5).varint(4, 9)), /claims 5 bytes and has 9/],
+  ['a false total', file((to) => to.varint(1, 2).varint(3, 5).varint(4, 9)), /declares 5 bytes but has 9/],
   [
     '2^53 bytes',
     file(
@@ -147,9 +147,9 @@ const HOSTILE: [string, Uint8Array, RegExp][] = [
     /bitmap/
   ],
   ['a place twice', encodeShard([link('0Aa'), link('0Ab')], [10, 10], 256), /bitmap/],
-  ['a place in lower case', encodeShard([link('0aa')], [10], 256), /out of place/],
-  ['a label too short', encodeShard([link('0')], [0], 256), /out of place/],
-  ['a place beyond the fanout', encodeShard([link('9x')], [1], 8), /out of place/],
+  ['a place in lower case', encodeShard([link('0aa')], [10], 256), /misplaced entry/],
+  ['a label too short', encodeShard([link('0')], [0], 256), /misplaced entry/],
+  ['a place beyond the fanout', encodeShard([link('9x')], [1], 8), /misplaced entry/],
   [
     'a link without a CID',
     encodeNode(
@@ -163,8 +163,8 @@ const HOSTILE: [string, Uint8Array, RegExp][] = [
     Uint8Array.from({ length: 2_000_000 }, (_, i) => (i % 2 === 0 ? 0x12 : 0)),
     /without a CID/
   ],
-  ['a name that is not UTF-8', encodeNodeOf(Uint8Array.of(0xff, 0xfe)), /not UTF-8/],
-  ['an overlong name', encodeNodeOf(Uint8Array.of(0xc0, 0xaf)), /not UTF-8/]
+  ['a name that is not UTF-8', encodeNodeOf(Uint8Array.of(0xff, 0xfe)), /not valid UTF-8/],
+  ['an overlong name', encodeNodeOf(Uint8Array.of(0xc0, 0xaf)), /not valid UTF-8/]
 ]
 
 unixfs('each hostile node is refused, and the error says why', async () => {

@@ -60,7 +60,7 @@ Path      : C:\\Users\\ann\\a very long name that does not fit into the width of
   assert.equal(parseSums(certutil(spaced, 'file ') + certutil(a, '')), [sum('a.txt'), sum('a.txt')])
   assert.throws(
     () => parseSums(table.replace('a b.txt', 'a long na...')),
-    (error: unknown) => CairnError.is(error, 'BAD_REQUEST') && /cut a name short/.test(error.message)
+    (error: unknown) => CairnError.is(error, 'BAD_REQUEST') && /truncated a name/.test(error.message)
   )
 })
 

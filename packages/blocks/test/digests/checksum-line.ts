@@ -85,10 +85,10 @@ sums('comments, empty lines and CRLF are read as coreutils reads them', () => {
 sums('a line that is no checksum, another digest, an empty text: each is refused with a reason', () => {
   const refused: [string, RegExp][] = [
     [`${'0'.repeat(32)}  a\nnonsense\n`, /line 2 .*nonsense/],
-    [`${'0'.repeat(56)}  a\n`, /does not compute: 56 digits/],
-    [`SHA224 (a) = ${'0'.repeat(56)}\n`, /does not compute: SHA224/],
+    [`${'0'.repeat(56)}  a\n`, /unsupported kind of checksum: 56 digits/],
+    [`SHA224 (a) = ${'0'.repeat(56)}\n`, /unsupported kind of checksum: SHA224/],
     [`\\${'0'.repeat(32)}  bad\\escape\n`, /line 1/],
-    ['# nothing\n', /holds none/]
+    ['# nothing\n', /contains no checksums/]
   ]
   for (const [text, message] of refused) {
     assert.throws(

@@ -238,7 +238,7 @@ walk('a file whose size is not told is refused, not taken for an empty one', () 
       await rejects(
         async () => void (await collect(treeBlocks(walkPath('/proc/self/status', { atOnce })))),
         'BAD_NAME',
-        /more than its size says/
+        /longer than its reported size/
       )
     }
   })

@@ -181,7 +181,7 @@ bothWays('a file with other content is in the way, unless it may be replaced', (
     ]) {
       await writeTree(root.cid, blocks.get, dir.path, { overwrite: true })
       await spoil()
-      await rejects(() => writeTree(root.cid, blocks.get, dir.path), 'FILE_EXISTS', /other content/)
+      await rejects(() => writeTree(root.cid, blocks.get, dir.path), 'FILE_EXISTS', /different content/)
       await writeTree(root.cid, blocks.get, dir.path, { overwrite: true })
       assert.equal(await readFile(join(dir.path, 'a')), Buffer.from(noise(35)))
     }
@@ -289,8 +289,8 @@ bothWays('hostile names and bent trees never write outside', (writeTree) =>
       [holds(link('/evil', evil)), /slash/],
       [holds(link('', evil)), /empty/],
       [holds(link('a\0b', evil)), /NUL/],
-      [holds(link('x', away), link('x', inner)), /two entries/],
-      [holds(link(`.cairn-${'0'.repeat(32)}.part`, evil)), /unfinished/]
+      [holds(link('x', away), link('x', inner)), /duplicate entry name/],
+      [holds(link(`.cairn-${'0'.repeat(32)}.part`, evil)), /partial downloads/]
     ]
     for (const [i, [cid, why]] of bad.entries()) {
       const target = join(dir.path, `${i}`, 'a', 'b')

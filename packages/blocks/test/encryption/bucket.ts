@@ -129,9 +129,9 @@ test('without its key a bucket is neither read nor changed, and it takes no plai
   const { root, kept, get } = await emptyBucketIn(new Blocks())
   for (const secrets of [[], [new Uint8Array(32)]]) {
     const { fetch } = createOpener((cid: CID) => kept.get(cid), secrets, memory)
-    await rejects(() => pageOf(root, fetch, { limit: 1 }), 'WRONG_SECRET', /no key here/)
+    await rejects(() => pageOf(root, fetch, { limit: 1 }), 'WRONG_SECRET', /no available key/)
   }
-  await rejects(() => pageOf(root, kept.get, { limit: 1 }), 'WRONG_SECRET', /no key here/)
+  await rejects(() => pageOf(root, kept.get, { limit: 1 }), 'WRONG_SECRET', /no available key/)
   const plain = { cid: cidOf(textBytes('plain')), size: 5, etag: '0'.repeat(32), modifiedMs: 1 }
   const changed = await applyChanges(root, [{ key: 'a', object: plain }], get)
   await rejects(() => sealBucket(SECRET, changed), 'BAD_REQUEST', /"a" is not/)

@@ -163,13 +163,13 @@ car('version 2 is read by its inner file, whatever the index says', async () => 
   }
 })
 
-car('a version 2 whose header points nowhere is refused', async () => {
+car('a version 2 whose header invalid data offset is refused', async () => {
   const inner = await bytesOf(carOf(roots, some))
   const bad = version2(inner)
   bad[11 + 16] = 5 // data that begins inside the header
-  await rejects(() => read([bad]), 'BAD_CAR', /points nowhere/)
-  await rejects(() => read([version2(inner, { size: 0 })]), 'BAD_CAR', /points nowhere/)
-  await rejects(() => read([version2(inner, { size: inner.length - 1, index: 0 })]), 'BAD_CAR', /cut short/)
+  await rejects(() => read([bad]), 'BAD_CAR', /invalid data offset/)
+  await rejects(() => read([version2(inner, { size: 0 })]), 'BAD_CAR', /invalid data offset/)
+  await rejects(() => read([version2(inner, { size: inner.length - 1, index: 0 })]), 'BAD_CAR', /truncated/)
   await rejects(() => read([version2(inner, { size: inner.length + 100, index: 0 })]), 'BAD_CAR')
 })
 
@@ -216,10 +216,10 @@ car('hostile lengths are refused before anything is read for them', async () => 
   const header = await bytesOf(carOf([], []))
   const after = (...bytes: number[]) => concat([header, Uint8Array.from(bytes)])
   await rejects(() => read([after(...varintBytes(BLOCK_BYTES_MAX + 129))]), 'BAD_CAR', /limit/)
-  await rejects(() => read([after(0xff, 0xff, 0xff, 0xff, 0xff, 0xff)]), 'BAD_CAR', /no section has/)
-  await rejects(() => read([after(0)]), 'BAD_CAR', /no CID/)
+  await rejects(() => read([after(0xff, 0xff, 0xff, 0xff, 0xff, 0xff)]), 'BAD_CAR', /invalid section length/)
+  await rejects(() => read([after(0)]), 'BAD_CAR', /does not start with a CID/)
   await rejects(() => read([concat([varintBytes(64 * 1024 + 1)])]), 'BAD_CAR', /header of 65537/)
-  await rejects(() => read([]), 'BAD_CAR', /cut short/)
+  await rejects(() => read([]), 'BAD_CAR', /truncated/)
   const roots65536 = concat([Buffer.from('a265726f6f747399ffff', 'hex')])
   await rejects(() => read([concat([varintBytes(roots65536.length), roots65536])]), 'BAD_CAR', /65535 roots/)
   const large = blockOf(new Uint8Array(BLOCK_BYTES_MAX + 1))

@@ -170,7 +170,7 @@ directory('nesting has a limit', async () => {
   await rejects(
     () => collect(treeBlocks([{ type: 'directory', path: path(NESTING_MAX + 1) }])),
     'BAD_NAME',
-    /inside/
+    /nested/
   )
 })
 

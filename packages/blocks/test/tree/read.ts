@@ -129,12 +129,12 @@ read('a file whose sizes lie is refused', async () => {
   }
   assert.is((await bytesOf(readFile(over(10), blocks.get))).length, 10)
   for (const claim of [9, 11, 2 ** 50])
-    await rejects(() => bytesOf(readFile(over(claim), blocks.get)), 'BAD_DAG', /claims/)
+    await rejects(() => bytesOf(readFile(over(claim), blocks.get)), 'BAD_DAG', /declares/)
   const twice = { name: '', cid: over(10).bytes, size: 10 }
   await rejects(
     () => bytesOf(readFile(blocks.add(node(encodeFile([twice], [11]))), blocks.get)),
     'BAD_DAG',
-    /claims/
+    /declares/
   )
 })
 
@@ -227,7 +227,7 @@ read('entries of directories of every size are listed and found', async () => {
       assert.is(entry.type, 'file')
       assert.is(entry.dagSize, 8)
     }
-    await rejects(() => resolvePath(root.cid, 'missing', blocks.get), 'NOT_FOUND', /holds no missing/)
+    await rejects(() => resolvePath(root.cid, 'missing', blocks.get), 'NOT_FOUND', /does not contain missing/)
   }
 })
 
@@ -242,8 +242,8 @@ read('paths lead through directories, sharded or not, and say where they end', a
   )
   assert.ok((await resolvePath(root.cid, '', blocks.get)).equals(root.cid))
   assert.ok((await resolvePath(root.cid, '/a//many/77/', blocks.get)).equals(cidOf(noise(3, 77))))
-  await rejects(() => resolvePath(root.cid, 'a/many/x/y', blocks.get), 'NOT_FOUND', /holds no a\/many\/x$/)
-  await rejects(() => resolvePath(root.cid, 'a/z/y', blocks.get), 'NOT_FOUND', /holds no a\/z\/y$/)
+  await rejects(() => resolvePath(root.cid, 'a/many/x/y', blocks.get), 'NOT_FOUND', /does not contain a\/many\/x$/)
+  await rejects(() => resolvePath(root.cid, 'a/z/y', blocks.get), 'NOT_FOUND', /does not contain a\/z\/y$/)
   await rejects(() => resolvePath(root.cid, ['a', '..'], blocks.get), 'NOT_FOUND')
   const directory = await stat(await resolvePath(root.cid, 'a', blocks.get), blocks.get)
   assert.is(directory.type, 'directory')
@@ -273,7 +273,7 @@ read('shards without end, of two widths, or over a plain directory are refused',
   await rejects(() => listed(readDirectory(cid, blocks.get)), 'BAD_DAG', /deeper than its hash/)
   const narrow = blocks.add(node(encodeShard([], [], 8)))
   const mixed = blocks.add(node(encodeShard([{ name: '00', cid: narrow.bytes, size: 1 }], [0], 256)))
-  await rejects(() => listed(readDirectory(mixed, blocks.get)), 'BAD_DAG', /two widths/)
+  await rejects(() => listed(readDirectory(mixed, blocks.get)), 'BAD_DAG', /inconsistent fanouts/)
   const plain = blocks.add(node(encodeDirectory([])))
   const over = blocks.add(node(encodeShard([{ name: '00', cid: plain.bytes, size: 1 }], [0], 256)))
   await rejects(() => listed(readDirectory(over, blocks.get)), 'BAD_DAG', /not a shard/)
@@ -287,7 +287,7 @@ read('a link that is no CID, or one that may not name a block, is no entry', asy
   await rejects(
     () => listed(readDirectory(to(md5.bytes), blocks.get)),
     'UNSAFE_PATH',
-    /two contents with one MD5/
+    /MD5 is not collision-resistant/
   )
 })
 

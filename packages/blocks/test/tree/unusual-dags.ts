@@ -65,7 +65,7 @@ odd('each bad entry costs itself alone, and is named at the end', async () => {
   await rejects(
     () => listed(walk(root, blocks.get)),
     'UNSAFE_PATH',
-    /"document" \(.*0x71.*"kind" \(it is no file\)/
+    /"document" \(.*0x71.*"kind" \(it is not a file\)/
   )
   const names: string[] = []
   for await (const { name } of readDirectory(root, blocks.get, { onLeftOut: () => {} })) names.push(name)

@@ -128,7 +128,7 @@ walks('links by the million are refused before they fill memory', async () => {
     cid = blocks.add(node(encodeDirectory([{ name: 'x', cid: cid.bytes, size: 1 }, ...links])))
   }
   blocks.add({ cid: cidOf(noise(1)), bytes: noise(1) })
-  await rejects(() => listed(walk(cid, blocks.get)), 'BAD_DAG', /wait to be followed/)
+  await rejects(() => listed(walk(cid, blocks.get)), 'BAD_DAG', /pending links/)
 })
 
 walks('every block of a DAG comes once, itself first, each before what it links to', async () => {

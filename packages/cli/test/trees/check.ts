@@ -70,10 +70,10 @@ checks('put --expect accepts sha256sum output, and lists every mismatch with exi
     const before = (await cairn('pin', 'ls', '--json')).stdout
     const refused = await cairn('put', tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
     assert.equal([refused.exit, refused.stdout], [7, ''])
-    assert.match(refused.stderr, /3 files are not what was expected.*DIGEST_MISMATCH/)
+    assert.match(refused.stderr, /3 files do not match the expected digests.*DIGEST_MISMATCH/)
     for (const line of [
       /a\.txt: sha256 is \w+, expected ca978/,
-      /empty: listed, and not/,
+      /empty: listed, but missing/,
       /sub\/more: not listed/
     ]) {
       assert.match(refused.stderr, line)
@@ -196,9 +196,9 @@ checks('receipts are kept in a file, checked without a node, and forged ones are
 checks('MD5, SHA-1 and identity are refused as addresses by every command, with the reason', async () => {
   await inScope(async ({ folder, cairn }) => {
     const named: [string, RegExp][] = [
-      ['bafk5kaiqtxkoiyjgrsadj5oikzhbkxdhuy', /md5: two contents with one MD5/],
-      ['bafkrcfar62wy5rjkfgckxkx5pq5vczidpboca4q', /sha1: two contents with one SHA-1/],
-      ['bafkqaaik', /identity: it carries the bytes/]
+      ['bafk5kaiqtxkoiyjgrsadj5oikzhbkxdhuy', /md5: MD5 is not collision-resistant/],
+      ['bafkrcfar62wy5rjkfgckxkx5pq5vczidpboca4q', /sha1: SHA-1 is not collision-resistant/],
+      ['bafkqaaik', /identity: it embeds the bytes/]
     ]
     for (const [cid, reason] of named) {
       for (const args of [

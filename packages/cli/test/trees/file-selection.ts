@@ -36,7 +36,7 @@ taken('an unreadable file is skipped with exit code 10, or fails the put with --
       unread: { path: string; why: string }[]
     }
     assert.ok(
-      unread.some(({ path, why }) => path === join(UNREADABLE, 'boot_id') && /more than its size/.test(why))
+      unread.some(({ path, why }) => path === join(UNREADABLE, 'boot_id') && /its reported size/.test(why))
     )
     assert.match(
       (await cairn('put', UNREADABLE)).stderr,

@@ -22,7 +22,7 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
     if (!answer.ok) {
       await answer.body?.cancel()
       throw new CairnError('NO_PROVIDER', `${server} has no block ${cid} (${answer.status})`, {
-        hint: 'a link ends when it was made to, or is taken back: ask for a new one'
+        hint: 'the link may have expired or been revoked: ask for a new one'
       })
     }
     const bytes = new Uint8Array(await answer.arrayBuffer())

@@ -17,7 +17,9 @@ interface Failure {
 export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; stalled: boolean }): Failure {
   if (at.stalled) return { type: 'stalled', error: cause as CairnError }
   if (!CairnError.is(cause)) {
-    const error = new CairnError('UNREACHABLE', `${node.url} broke off: ${reasonOf(cause)}`, { cause })
+    const error = new CairnError('UNREACHABLE', `lost the connection to ${node.url}: ${reasonOf(cause)}`, {
+      cause
+    })
     return { type: 'torn', error }
   }
   if (!at.begun) {

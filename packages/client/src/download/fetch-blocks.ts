@@ -144,7 +144,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
       guard.progress()
       if (source !== undefined) source.blocks--
     })
-    if (got < wanted.length) throw new Error(`it ended after ${got} of ${wanted.length} blocks`)
+    if (got < wanted.length) throw new Error(`the response ended after ${got} of ${wanted.length} blocks`)
     if (source !== undefined) queue.direct?.noteGap(guard.gapMs)
   } catch (cause) {
     const left = wanted.slice(got)
@@ -201,10 +201,10 @@ function noteEnd(source: Source, { got, of, tookMs }: { got: number; of: number;
 
 function check(node: NodeAt, block: Block, wanted: PendingBlock | undefined): void {
   if (wanted !== undefined && block.cid.equals(wanted.cid)) return
-  const hint = 'ask another node; this one, or what lies between, does not do what it should'
+  const hint = 'try another node; this node or a proxy in front of it is faulty'
   if (wanted === undefined)
-    throw new CairnError('BAD_CAR', `${node.url} gave more than was asked for`, { hint })
-  throw new CairnError('BLOCK_CORRUPT', `${node.url} gave ${block.cid} where ${wanted.cid} was asked for`, {
+    throw new CairnError('BAD_CAR', `${node.url} sent more blocks than requested`, { hint })
+  throw new CairnError('BLOCK_CORRUPT', `${node.url} sent ${block.cid} instead of ${wanted.cid}`, {
     hint
   })
 }

@@ -93,7 +93,8 @@ export async function getFile(
 /** @throws RangeError */
 function checkRange({ start, end = start }: Range = { start: 0 }): void {
   const good = Number.isSafeInteger(start) && start >= 0 && Number.isSafeInteger(end)
-  if (!good) throw new RangeError(`a range is counted in whole bytes from 0, not from ${start} to ${end}`)
+  if (!good)
+    throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
 }
 
 function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, options: GetOptions): Got {
@@ -102,7 +103,7 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
   const length = Math.max(0, Math.min(size, (range?.end ?? size - 1) + 1) - (range?.start ?? 0))
   let read = false
   const once = (): AsyncGenerator<Uint8Array, void> => {
-    if (read) throw new TypeError('the bytes of a get can be read once')
+    if (read) throw new TypeError('the body of a get can be read only once')
     read = true
     return readRange(fetchBlock, cid, options)
   }

@@ -137,7 +137,7 @@ function drop(queue: Queue): void {
     const hopeless = wanted.failures.size === queue.nodes.all.length
     if (hopeless && !wanted.settled) {
       const failures = [...wanted.failures].map(([node, error]) => ({ node, error }))
-      fail(queue, wanted, allFailed(failures, `no node gave the block ${wanted.cid}`))
+      fail(queue, wanted, allFailed(failures, `no node could serve the block ${wanted.cid}`))
     }
     if (!wanted.settled) waiting[end++] = wanted
   }

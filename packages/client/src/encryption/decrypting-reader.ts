@@ -101,8 +101,8 @@ export function isStored(cid: CID): boolean {
 
 function checked(cid: CID): CID {
   if (isStored(cid)) return cid
-  throw new CairnError('BAD_REQUEST', 'a part of an encrypted tree is not kept by itself', {
-    hint: 'say the name or the CID of the whole tree, without a path'
+  throw new CairnError('BAD_REQUEST', 'a path inside an encrypted tree is not stored separately', {
+    hint: 'give the name or the CID of the whole tree, without a path'
   })
 }
 

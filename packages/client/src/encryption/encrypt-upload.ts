@@ -35,7 +35,7 @@ export async function* unreadBelow(
 ): AsyncGenerator<UploadBlock, void> {
   for (const { cid, size } of sealer.missing(node)) {
     const file = files.get(`${CID.decode(cid)}`)
-    if (file === undefined) throw new RangeError(`${CID.decode(cid)} is linked to, and was not put`)
+    if (file === undefined) throw new RangeError(`the linked block ${CID.decode(cid)} was not uploaded`)
     for await (const block of below({ sealer, ...how }, { cid: file, start: 0, bytes: size }))
       yield { ...block, fileBytes: 0 }
   }

@@ -20,15 +20,15 @@ export function secretFor(encryption: Encryption, asked = encryption.byDefault):
   if (asked === false) return async () => undefined
   if (asked === true && secret === undefined) {
     throw new CairnError('BAD_REQUEST', 'there is no secret to encrypt with', {
-      hint: 'give createClient one in `secrets`, and keep it: without it the data is lost'
+      hint: 'pass one to createClient in `secrets`, and keep it safe: without it the data is lost'
     })
   }
   if (asked === true) return async () => secret
   return async () => {
     if (!(await encryption.isAmongStrangers())) return undefined
     if (secret !== undefined) return secret
-    throw new CairnError('BAD_REQUEST', 'strangers could read this: there is no secret to encrypt it with', {
-      hint: 'give createClient one in `secrets`, and keep it; or say { encrypt: false }'
+    throw new CairnError('BAD_REQUEST', 'anyone could read this: there is no secret to encrypt it with', {
+      hint: 'pass one to createClient in `secrets`, and keep it safe; or pass { encrypt: false }'
     })
   }
 }

@@ -33,8 +33,8 @@ export function parseLink(text: string): Link | undefined {
   if (cid !== '' && secret !== undefined) {
     return { server: url.origin, cid, secret, path: names.filter((name) => name !== '').map(decoded) }
   }
-  throw new CairnError('BAD_REQUEST', 'this URL is no whole link as cairn share makes one', {
-    hint: 'it ends with # and a key: put it in quotes, and copy it to its end'
+  throw new CairnError('BAD_REQUEST', 'this URL is not a complete share link', {
+    hint: 'a link ends with # and a key: copy all of it, and put it in quotes'
   })
 }
 

@@ -28,7 +28,7 @@ export function secretOf(phrase: string): Uint8Array {
   try {
     return mnemonicToEntropy(words.join(' '), wordlist)
   } catch (cause) {
-    throw bad('these words are no recovery phrase: one of them is another, or two are swapped', cause)
+    throw bad('invalid recovery phrase: a word is wrong, or two are swapped', cause)
   }
 }
 
@@ -41,11 +41,11 @@ function wordOf(given: string): string | undefined {
 function unknown(word: string, i: number): never {
   const start = word.slice(0, TELLING_LETTERS - 1)
   const like = wordlist.filter((one) => one.startsWith(start)).slice(0, 8)
-  const meant = like.length === 0 ? '' : `; words that begin like it: ${like.join(', ')}`
-  throw bad(`word ${i + 1}, ${JSON.stringify(word)}, is in no recovery phrase${meant}`)
+  const meant = like.length === 0 ? '' : `; similar words: ${like.join(', ')}`
+  throw bad(`word ${i + 1}, ${JSON.stringify(word)}, is not in the recovery word list${meant}`)
 }
 
 function bad(what: string, cause?: unknown): CairnError {
-  const hint = 'cairn key phrase shows the phrase where the key is'
+  const hint = 'cairn key phrase shows the phrase on a machine that has the key'
   return new CairnError('BAD_REQUEST', what, { hint, ...(cause === undefined ? {} : { cause }) })
 }

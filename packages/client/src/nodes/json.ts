@@ -21,8 +21,8 @@ type Json = Record<string, unknown>
 
 function object(value: unknown): Json {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Json
-  throw new CairnError('BAD_MESSAGE', 'an answer that is not what a Cairn node says', {
-    hint: 'is its version older than this one?'
+  throw new CairnError('BAD_MESSAGE', 'the response is not in the format of a Cairn node', {
+    hint: 'check whether the node runs an older version than this client'
   })
 }
 

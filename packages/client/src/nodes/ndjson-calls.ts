@@ -60,8 +60,8 @@ export async function leave(
     if (left === true) return
     onProgress?.({ blocks, bytes })
   }
-  throw new CairnError('UNREACHABLE', `${node.url} ended before it had left`, {
-    hint: 'the other members repair what it held; `cairn status` shows how far they are'
+  throw new CairnError('UNREACHABLE', `${node.url} stopped before it had finished leaving`, {
+    hint: 'the other nodes repair its replicas; `cairn status` shows the progress'
   })
 }
 

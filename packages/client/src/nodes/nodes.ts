@@ -292,10 +292,7 @@ function watchOver(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () 
     if (stopped.signal.aborted) return
     if (failures >= WATCH_FAILURES_MAX) {
       gone.abort(
-        new CairnError(
-          'TIMEOUT',
-          `it has not answered, nor said that it lives, for ${(2 * WATCH_MS * failures) / 1_000} s`
-        )
+        new CairnError('TIMEOUT', `no response or heartbeat for ${(2 * WATCH_MS * failures) / 1_000} s`)
       )
     } else timer = setTimeout(look, WATCH_MS)
   }
@@ -321,8 +318,8 @@ function tokenOf(text: string | undefined): string | undefined {
   if (text === undefined) return undefined
   const token = `${text}`.replace(/\s+/g, '') // JavaScript may pass what `readFileSync` gives
   if (/^[!-~]*$/.test(token)) return token
-  throw new CairnError('BAD_CONFIG', 'the token has a character that no token has', {
-    hint: 'copy it again: it is letters, digits, - and _'
+  throw new CairnError('BAD_CONFIG', 'the token contains an invalid character', {
+    hint: 'copy it again: it consists of letters, digits, - and _'
   })
 }
 
@@ -330,7 +327,7 @@ function baseOf(url: string): string {
   const parsed = URL.parse(url)
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) {
     throw new CairnError('BAD_CONFIG', `not the url of a node: ${url}`, {
-      hint: 'as in http://127.0.0.1:7401'
+      hint: 'for example http://127.0.0.1:7401'
     })
   }
   return parsed.href.replace(/\/+$/, '')

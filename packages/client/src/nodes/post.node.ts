@@ -70,7 +70,8 @@ export const post: Post = async (url, { method = 'POST', headers, body, signal, 
 function headOf(what: string, headers: Record<string, string>, length: number): Uint8Array {
   const fields = { ...headers, 'content-length': `${length}` }
   const lines = Object.entries(fields).map(([name, value]) => `${name}: ${value}`)
-  if (lines.some((line) => !ONE_LINE.test(line))) throw new TypeError('a header is one line of text')
+  if (lines.some((line) => !ONE_LINE.test(line)))
+    throw new TypeError('a header must be a single line of text')
   return Buffer.from(`${what} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`, 'latin1')
 }
 
@@ -207,7 +208,7 @@ function textOf({ buffer, byteOffset, length }: Uint8Array): string {
 /** Has something in `rest`. @throws Error when nothing more comes */
 async function awaitMore(wire: Wire): Promise<void> {
   if (wire.rest.length === 0) wire.rest = await wire.read()
-  if (wire.rest.length === 0) throw new Error('it ended within its answer')
+  if (wire.rest.length === 0) throw new Error('the connection closed during the response')
 }
 
 async function readLine(wire: Wire, bytesMax: number): Promise<string> {
@@ -228,13 +229,14 @@ async function readHead(wire: Wire): Promise<{ status: number; headers: Fields }
     const before = head.length
     head += textOf(wire.rest.subarray(0, HEAD_BYTES_MAX))
     end = head.indexOf(HEAD_END, Math.max(0, before - HEAD_END.length))
-    if (end < 0 && head.length >= HEAD_BYTES_MAX) throw new Error(`more than ${HEAD_BYTES_MAX} bytes of head`)
+    if (end < 0 && head.length >= HEAD_BYTES_MAX)
+      throw new Error(`the response headers exceed ${HEAD_BYTES_MAX} bytes`)
     wire.rest = wire.rest.subarray(end < 0 ? wire.rest.length : end + HEAD_END.length - before)
     if (end >= 0) head = head.slice(0, end)
   }
   const [first = '', ...lines] = head.split('\r\n')
   const status = /^HTTP\/1\.[01] (\d{3})(?: |$)/.exec(first)?.[1]
-  if (status === undefined) throw new Error('an answer that is not HTTP/1.1')
+  if (status === undefined) throw new Error('the response is not HTTP/1.1')
   return { status: Number(status), headers: fieldsOf(lines) }
 }
 
@@ -243,7 +245,7 @@ function fieldsOf(lines: readonly string[]): Fields {
   const fields = new Map<string, string>()
   for (const line of lines) {
     const colon = line.indexOf(':')
-    if (colon < 1) throw new Error('a header that is none')
+    if (colon < 1) throw new Error('malformed response header')
     const name = line.slice(0, colon).toLowerCase()
     const value = line.slice(colon + 1).trim()
     const before = fields.get(name)
@@ -259,13 +261,13 @@ function lengthOf(headers: Fields): number | 'chunked' {
   if (coding === undefined && length === undefined) return Number.POSITIVE_INFINITY // until it is closed
   if (coding === 'chunked' && length === undefined) return 'chunked'
   if (coding !== undefined || length === undefined || !/^\d{1,15}$/.test(length))
-    throw new Error('a length that is none')
+    throw new Error('invalid Content-Length or Transfer-Encoding')
   return Number(length)
 }
 
 async function chunkLength(wire: Wire): Promise<number> {
   const [, digits] = /^([0-9a-f]{1,12})[ \t]*(?:;.*)?$/i.exec(await readLine(wire, LINE_BYTES_MAX)) ?? []
-  if (digits === undefined) throw new Error('a chunk without a length')
+  if (digits === undefined) throw new Error('invalid chunk size')
   return Number.parseInt(digits, 16)
 }
 
@@ -282,12 +284,12 @@ async function* bodyOf(
       while (left > 0) {
         const part = await take(wire, left)
         if (part.length === 0 && left === Number.POSITIVE_INFINITY) return
-        if (part.length === 0) throw new Error('it ended within its answer')
+        if (part.length === 0) throw new Error('the connection closed during the response')
         left -= part.length
         yield part
       }
       if (chunked && (await readLine(wire, LINE_BYTES_MAX)) !== '')
-        throw new Error('a chunk of another length')
+        throw new Error('a chunk does not match its declared size')
     }
     if (chunked) await skipTrailers(wire)
     whole = headers.get('connection')?.toLowerCase() !== 'close'
@@ -298,5 +300,5 @@ async function* bodyOf(
 
 async function skipTrailers(wire: Wire): Promise<void> {
   for (let i = 0; i < TRAILERS_MAX; i++) if ((await readLine(wire, LINE_BYTES_MAX)) === '') return
-  throw new Error(`more than ${TRAILERS_MAX} lines after the last chunk`)
+  throw new Error(`more than ${TRAILERS_MAX} trailer lines`)
 }

@@ -48,9 +48,13 @@ export async function errorOf(url: string, response: Response | Posted): Promise
   const body = await textOf(piecesIn(response), ERROR_BYTES_MAX).catch(() => '') // its status says enough
   const error = parseError(body)
   if (error === undefined) {
-    return new CairnError('BAD_MESSAGE', `${url} answers ${response.status}, and not as a Cairn node does`, {
-      hint: "is this the url of a node's HTTP API?"
-    })
+    return new CairnError(
+      'BAD_MESSAGE',
+      `${url} returned HTTP ${response.status}, which is not a Cairn response`,
+      {
+        hint: "is this the url of a node's HTTP API?"
+      }
+    )
   }
   noteWait(error, response.headers.get('retry-after'))
   return error
@@ -102,7 +106,7 @@ export async function* readLines(
       const [first = '', ...lines] = decoder.decode(bytes, { stream: true }).split('\n')
       parts.push(first)
       chars += first.length
-      if (chars > charsMax) throw new CairnError('BAD_MESSAGE', `${url} sent a line without end`)
+      if (chars > charsMax) throw new CairnError('BAD_MESSAGE', `${url} sent a line that is too long`)
       for (const line of lines) {
         yield parseJson(url, parts.join(''))
         parts = [line]
@@ -149,8 +153,8 @@ export async function resultIn<P>(
     else onSign(said as P)
   }
   if (result !== undefined) return result
-  throw new CairnError('UNREACHABLE', `${url} ended before it was done`, {
-    hint: 'start that node again, or ask another, and try again'
+  throw new CairnError('UNREACHABLE', `${url} closed the response before it was complete`, {
+    hint: 'restart that node or use another, and try again'
   })
 }
 
@@ -174,14 +178,14 @@ function parseJson(url: string, text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new CairnError('BAD_MESSAGE', `${url} gave an answer that is not JSON`, { cause })
+    throw new CairnError('BAD_MESSAGE', `${url} returned a response that is not JSON`, { cause })
   }
 }
 
 function brokenOff(url: string, cause: unknown, caller: AbortSignal | undefined): unknown {
   if (caller?.aborted === true) return caller.reason
   if (CairnError.is(cause)) return cause
-  return new CairnError('UNREACHABLE', `${url} broke off: ${reasonOf(cause)}`, { cause })
+  return new CairnError('UNREACHABLE', `lost the connection to ${url}: ${reasonOf(cause)}`, { cause })
 }
 
 async function textOf(pieces: AsyncIterable<Uint8Array>, bytesMax: number): Promise<string> {
@@ -190,7 +194,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, bytesMax: number): Prom
   let length = 0
   for await (const bytes of pieces) {
     length += bytes.length
-    if (length > bytesMax) throw new CairnError('BAD_MESSAGE', `an answer of more than ${bytesMax} bytes`)
+    if (length > bytesMax) throw new CairnError('BAD_MESSAGE', `the response exceeds ${bytesMax} bytes`)
     text += decoder.decode(bytes, { stream: true })
   }
   return text + decoder.decode()

@@ -26,8 +26,8 @@ export async function* blocksOfCar(
   const { roots, blocks } = await readCar(source, { verify: verifyInCar })
   const [root] = roots
   if (root === undefined || roots.length > 1) {
-    throw new CairnError('BAD_CAR', `a CAR of ${roots.length} roots can't become one pin`, {
-      hint: 'make one of one root'
+    throw new CairnError('BAD_CAR', `a CAR with ${roots.length} roots cannot be imported as one pin`, {
+      hint: 'export a CAR with a single root'
     })
   }
   keyOf(root)
@@ -58,7 +58,10 @@ export async function* blocksOfCar(
 function verifyInCar(cid: CID, bytes: Uint8Array): void {
   if (!isInlined(cid)) verifyBlock(cid, bytes)
   else if (!equalBytes(cid.multihash.digest, bytes))
-    throw new CairnError('BLOCK_CORRUPT', `${bytes.length} bytes that are not what ${cid} carries`)
+    throw new CairnError(
+      'BLOCK_CORRUPT',
+      `the ${bytes.length} bytes do not match the data embedded in ${cid}`
+    )
 }
 
 function lacking(whole: Completeness, cause: CairnError): CairnError {
@@ -67,10 +70,10 @@ function lacking(whole: Completeness, cause: CairnError): CairnError {
     missing.slice(0, MISSING_TOLD_MAX).join(', ') + (missing.length > MISSING_TOLD_MAX ? ', …' : '')
   return new CairnError(
     'BAD_CAR',
-    `the CAR lacks blocks that its root needs, and nobody here has them: ${told}`,
+    `the CAR lacks blocks that its root needs, and no node has them: ${told}`,
     {
       cause,
-      hint: 'nothing is kept; export it again, whole'
+      hint: 'nothing was pinned; export the complete DAG again'
     }
   )
 }

@@ -43,8 +43,8 @@ function ofOne(wanted: NamedDigest): Expectation {
     see: (file) => problems.push(...differences(file, [{ ...wanted, path: file.path }])),
     end(root) {
       if (root === 'directory') {
-        throw new CairnError('BAD_REQUEST', 'one digest is expected, and this is a directory', {
-          hint: 'expect a file of checksums: --expect @SHA256SUMS'
+        throw new CairnError('BAD_REQUEST', 'a single digest was given, but this is a directory', {
+          hint: 'give a checksum file: --expect @SHA256SUMS'
         })
       }
       refuse(problems)
@@ -76,7 +76,7 @@ function ofMany(sums: readonly Sum[], { name, pinnedAs, except }: Listing): Expe
       const missing = root === 'file' ? [] : [...list.sums.keys()].filter((path) => !seen.has(path))
       refuse([
         ...problems,
-        ...missing.map((path) => `${path || 'a digest without a name'}: listed, and not there`)
+        ...missing.map((path) => `${path || 'a digest without a name'}: listed, but missing`)
       ])
     }
   }
@@ -158,8 +158,8 @@ function refuse(problems: readonly string[]): void {
   if (problems.length === 0) return
   const more = problems.length - NAMED_MAX
   const named = [...problems.slice(0, NAMED_MAX), ...(more > 0 ? [`and ${more} more`] : [])]
-  const what = problems.length === 1 ? '' : `${problems.length} files are not what was expected:\n`
+  const what = problems.length === 1 ? '' : `${problems.length} files do not match the expected digests:\n`
   throw new CairnError('DIGEST_MISMATCH', what + named.join('\n'), {
-    hint: 'nothing was pinned; look at these files, or at what was expected of them'
+    hint: 'nothing was pinned; check these files and their expected digests'
   })
 }

@@ -46,7 +46,8 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
       leave(up, node)
       if (failures.size < up.nodes.all.length) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
-      if (performance.now() - lifeMs > patienceMs(up, all)) throw allFailed(all, 'no node takes the blocks')
+      if (performance.now() - lifeMs > patienceMs(up, all))
+        throw allFailed(all, 'no node accepted the blocks')
       failures.clear()
       busy = 0
       await wait(Math.min(ROUND_MS * 2 ** round++, ROUND_MS_MAX), up.signal)

@@ -43,9 +43,9 @@ export function checkCopies(
   const why = short[0] === undefined ? '' : `: ${short[0].reason}`
   throw new CairnError(
     'TOO_FEW_REPLICAS',
-    `${replicas} of ${counted(wanted, 'copy', 'copies')} can be kept${why}`,
+    `only ${replicas} of ${counted(wanted, 'copy', 'copies')} could be stored${why}`,
     {
-      hint: 'put it again once more members are there, or without { ack: strict }'
+      hint: 'put it again when more nodes are online, or without { ack: strict }'
     }
   )
 }

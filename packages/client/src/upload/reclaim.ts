@@ -25,7 +25,7 @@ export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
 function countLost(up: Upload, cids: readonly CID[], replicas: number): void {
   const { tally } = up
   tally.replicas = Math.min(tally.replicas, replicas)
-  const reason = 'a node was lost during the put; the others repair it'
+  const reason = 'a node was lost during the put; the others restore its replicas'
   addShort(
     tally,
     cids.map((cid) => ({ cid, replicas, reason }))
@@ -39,9 +39,9 @@ async function sendAgain(up: Upload, node: NodeAt, cids: readonly CID[]): Promis
   for (const cid of cids) {
     const bytes = await up.fetchBlock(cid, { signal: up.signal }).catch((cause) => {
       up.signal.throwIfAborted()
-      throw new CairnError('TOO_FEW_REPLICAS', `a node was lost, and the block ${cid} with it`, {
+      throw new CairnError('TOO_FEW_REPLICAS', `the block ${cid} was lost with a node during the put`, {
         cause,
-        hint: 'run the same put again: it sends what is missing'
+        hint: 'run the same put again: it sends only what is missing'
       })
     })
     addBlock(batch, { cid, bytes })

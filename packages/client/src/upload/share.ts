@@ -44,16 +44,16 @@ export async function share(
   { lifetimeMs = SHARED_MS, name = 'link', signal }: ShareOptions
 ): Promise<Shared> {
   if (!(lifetimeMs > 0)) {
-    throw new CairnError('BAD_REQUEST', 'such a link would have ended before anybody opened it', {
-      hint: 'say how long it is to work, as --expires 7d'
+    throw new CairnError('BAD_REQUEST', 'the link would expire before anyone could open it', {
+      hint: 'give a longer lifetime, such as --expires 7d'
     })
   }
   const { reading, encryption } = means
   const [owner] = encryption.secrets
   const cid = await reading.inside(where, signal)
   if (owner === undefined || cid === undefined) {
-    throw new CairnError('BAD_REQUEST', 'this is not encrypted: whoever has its CID can read it', {
-      hint: 'each node that serves files has it at /ipfs/CID; for a link with a key, put it with --encrypt'
+    throw new CairnError('BAD_REQUEST', 'this is not encrypted: anyone with its CID can read it', {
+      hint: 'any file gateway serves it at /ipfs/CID; for a link with a key, put it with --encrypt'
     })
   }
   const secret = crypto.getRandomValues(new Uint8Array(owner.length))

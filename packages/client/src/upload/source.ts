@@ -114,8 +114,8 @@ function toEntry(entry: DirEntry): TreeEntry {
   }
   const path = entry.path.split('/').filter((name) => name !== '' && name !== '.')
   if (path.length === 0) {
-    throw new CairnError('BAD_NAME', `not the path of a file in a directory: ${JSON.stringify(entry.path)}`, {
-      hint: 'as in a/b.txt'
+    throw new CairnError('BAD_NAME', `invalid path of a file in a directory: ${JSON.stringify(entry.path)}`, {
+      hint: 'use a relative path such as a/b.txt'
     })
   }
   const { pieces, total } = bytesOf(entry.content)

@@ -56,7 +56,7 @@ test('a link round-trips, and an incomplete link is rejected', () => {
   assert.equal(parseLink(`  ${text}\n`), link)
   assert.is(parseLink('photos/2024'), undefined)
   for (const part of [text.slice(0, 60), text.split('#')[0] ?? '', 'https://example.org/'])
-    assert.throws(() => parseLink(part), /no whole link/)
+    assert.throws(() => parseLink(part), /not a complete share link/)
 })
 
 test.run()

@@ -53,7 +53,7 @@ expect('listed names match across path conventions', async () => {
     assert.match(await check(`${b}  ${first}\n${b}  ${second}\n`, files), /café\.txt: sha256 is/, how)
   }
   assert.match(await check(`${a}  sub/café.txt\n`, files), /b\.txt: not listed/)
-  assert.match(await check(`${a}  sub/café.txt\n${b}  b.txt\n${b}  c\n`, files), /c: listed, and not there/)
+  assert.match(await check(`${a}  sub/café.txt\n${b}  b.txt\n${b}  c\n`, files), /c: listed, but missing/)
 })
 
 expect('an exact name takes precedence over a normalized one', async () => {

@@ -136,7 +136,7 @@ export async function answerHello(state: State, stream: Stream, connection: Conn
   const { greetings } = state
   try {
     if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
-    greetings.set(connection, Promise.reject(new Error('not this side')))
+    greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
     greetings.get(connection)?.catch(() => {}) // only marks that there was a hello
     const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? answerStranger : hearHello
     await hear(stream, helloFacts(state, connection), (result) => admit(state, connection, result))

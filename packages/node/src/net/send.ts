@@ -24,9 +24,9 @@ export function createSend(by: {
   const say = (message: Message, cause: unknown): void => {
     leftOut++
     if (by.nowMs() < saidMs + SAY_EVERY_MS) return
-    const what = `messages that can't be encoded were left out: ${leftOut}, the last a "${message.type}"`
+    const what = `dropped messages that cannot be encoded: ${leftOut}, the last of type "${message.type}"`
     const why = asCairnError(cause).message
-    by.log('error', `${what} (${why}). This is a defect of Cairn: please report it`)
+    by.log('error', `${what} (${why}). This is a bug in Cairn: please report it`)
     saidMs = by.nowMs()
     leftOut = 0
   }
@@ -34,7 +34,7 @@ export function createSend(by: {
     try {
       const bytes = encodeMessage(message)
       if (bytes.length <= MESSAGE_BYTES_MAX) return bytes
-      throw new RangeError(`${bytes.length} bytes where ${MESSAGE_BYTES_MAX} are the limit`)
+      throw new RangeError(`${bytes.length} bytes exceed the limit of ${MESSAGE_BYTES_MAX}`)
     } catch (cause) {
       say(message, cause)
       return undefined

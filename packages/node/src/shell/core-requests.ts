@@ -28,7 +28,7 @@ export function ask(shell: Shell, event: Question): Promise<Answered> {
 /** Which members hold these blocks, at most `INQUIRY_KEYS`. Silent members are asked again. */
 export async function inquire(shell: Shell, keys: BlockKey[]): Promise<Answered & { type: 'inquired' }> {
   const answer = await askAgain(shell, { type: 'inquire', keys })
-  if (answer.type !== 'inquired') throw new TypeError('an inquiry answered as something else')
+  if (answer.type !== 'inquired') throw new TypeError('unexpected result type for an inquiry')
   return answer
 }
 
@@ -39,7 +39,7 @@ export async function survey(
 ): Promise<Answered & { type: 'surveyed' }> {
   shell.hasten()
   const answer = await askAgain(shell, { type: 'survey', ...(without === undefined ? {} : { without }) })
-  if (answer.type !== 'surveyed') throw new TypeError('a survey answered as an inquiry')
+  if (answer.type !== 'surveyed') throw new TypeError('unexpected result type for a survey')
   return answer
 }
 

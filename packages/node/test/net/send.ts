@@ -29,8 +29,8 @@ tells("a message that can't be encoded is left out, with one line a minute, and 
     tell(ONE, { ...BAD })
   }
   assert.is(lines.length, 2)
-  assert.match(lines[0] as string, /left out: 1, the last a "ask-scrub" \(expected 16 digits, got 9\)/)
-  assert.match(lines[1] as string, /left out: 3,/)
+  assert.match(lines[0] as string, /encoded: 1, the last of type "ask-scrub" \(expected 16 digits, got 9\)/)
+  assert.match(lines[1] as string, /encoded: 3,/)
   assert.is(sent.length, 2)
 })
 
