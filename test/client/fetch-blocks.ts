@@ -23,7 +23,12 @@ const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[]
     code: 'BLOCK_CORRUPT',
     says: /./
   },
-  { name: 'a cut', fault: () => ({ type: 'cut', at: 500_000 }), code: 'UNREACHABLE', says: /lost the connection/ },
+  {
+    name: 'a cut',
+    fault: () => ({ type: 'cut', at: 500_000 }),
+    code: 'UNREACHABLE',
+    says: /lost the connection/
+  },
   {
     name: 'a cut before the first byte',
     fault: () => ({ type: 'cut', at: 0 }),

@@ -221,7 +221,10 @@ posting('an answer that stops in its middle ends, whatever form it has', async (
       const silent = new AbortController()
       const answer = (await post?.(url, { headers: {}, body: '', signal: silent.signal })) as Posted
       const how = { url, silent, caller: undefined, onProgress: undefined, silenceMs: 20 }
-      assert.match((await failureOf(jsonOf(answer, how))).message, /lost the connection to .*: silent for 0.02 s/)
+      assert.match(
+        (await failureOf(jsonOf(answer, how))).message,
+        /lost the connection to .*: silent for 0.02 s/
+      )
     }
   })
 })

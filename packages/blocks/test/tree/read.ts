@@ -242,7 +242,11 @@ read('paths lead through directories, sharded or not, and say where they end', a
   )
   assert.ok((await resolvePath(root.cid, '', blocks.get)).equals(root.cid))
   assert.ok((await resolvePath(root.cid, '/a//many/77/', blocks.get)).equals(cidOf(noise(3, 77))))
-  await rejects(() => resolvePath(root.cid, 'a/many/x/y', blocks.get), 'NOT_FOUND', /does not contain a\/many\/x$/)
+  await rejects(
+    () => resolvePath(root.cid, 'a/many/x/y', blocks.get),
+    'NOT_FOUND',
+    /does not contain a\/many\/x$/
+  )
   await rejects(() => resolvePath(root.cid, 'a/z/y', blocks.get), 'NOT_FOUND', /does not contain a\/z\/y$/)
   await rejects(() => resolvePath(root.cid, ['a', '..'], blocks.get), 'NOT_FOUND')
   const directory = await stat(await resolvePath(root.cid, 'a', blocks.get), blocks.get)

@@ -93,8 +93,7 @@ export async function getFile(
 /** @throws RangeError */
 function checkRange({ start, end = start }: Range = { start: 0 }): void {
   const good = Number.isSafeInteger(start) && start >= 0 && Number.isSafeInteger(end)
-  if (!good)
-    throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
+  if (!good) throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
 }
 
 function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, options: GetOptions): Got {
