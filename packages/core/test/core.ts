@@ -10,7 +10,7 @@ import { keyIn, member, peer } from './support/data.ts'
 
 const core = suite('core')
 
-core('alone it keeps a put itself', () => {
+core('a single node stores a put locally', () => {
   const one = newCore()
   const actions = coreStep(
     one,
@@ -27,7 +27,7 @@ core('alone it keeps a put itself', () => {
   )
 })
 
-core('after a tick the next one is later, from the first on and at any start', () => {
+core('the deadline advances after every tick, from any start time', () => {
   for (const startMs of [0, 86_400_000, 1e12]) {
     const one = newCore(startMs)
     let nowMs = startMs
@@ -38,11 +38,11 @@ core('after a tick the next one is later, from the first on and at any start', (
       assert.ok(coreDeadline(one) > nowMs, `tick ${i} of ${startMs}`)
       nowMs = Math.max(nowMs + 1, coreDeadline(one))
     }
-    assert.is(one.stalledMs, 0, 'and none of them was late')
+    assert.is(one.stalledMs, 0, 'no tick was late')
   }
 })
 
-core('a stall of its own costs what waits nothing', () => {
+core('a local stall does not time out pending work', () => {
   const one = newCore()
   for (let n = 1; n < 5; n++) meet(one, n)
   coreStep(one, { type: 'tick' }, 0)
@@ -58,7 +58,7 @@ core('a stall of its own costs what waits nothing', () => {
   assert.ok(before > 3_500_000)
 })
 
-core('a member that dies takes its share of everything with it', () => {
+core('discards the transfers and anti-entropy state of a dead member', () => {
   const one = newCore()
   meet(one, 1)
   coreStep(one, { type: 'tick' }, 0)
@@ -74,7 +74,7 @@ core('a member that dies takes its share of everything with it', () => {
   assert.is(one.reconciler.peers.size, 0)
 })
 
-core('a block that is stored ends what waited for it', () => {
+core('storing a block completes its pending read', () => {
   const one = newCore()
   meet(one, 1)
   coreStep(one, { type: 'want', keys: [keyIn(9)], replicas: 3 }, 0)
@@ -82,7 +82,7 @@ core('a block that is stored ends what waited for it', () => {
   assert.ok(actions.some((action) => action.type === 'read-over' && action.found))
 })
 
-core('its own fullness and leaving change who holds', () => {
+core('becoming full or leaving updates placement', () => {
   const one = newCore()
   meet(one, 1)
   coreStep(one, { type: 'describe', facts: { full: true } }, 0)
@@ -94,7 +94,7 @@ core('its own fullness and leaving change who holds', () => {
   assert.equal(leftToHandOver(one), { blocks: 2, bytes: 20 })
 })
 
-core('the same events give the same actions', () => {
+core('is deterministic', () => {
   const run = () => {
     const one = newCore()
     const log: string[] = []
@@ -110,14 +110,14 @@ core('the same events give the same actions', () => {
   assert.equal(run(), run())
 })
 
-core('who gave bytes that are not the block is told so, and looks at its copy', () => {
+core('reports corrupt bytes to their sender, which verifies its replica', () => {
   const one = newCore()
   meet(one, 1)
   const wanted = coreStep(one, { type: 'want', keys: [keyIn(9)], replicas: 3 }, 0)
   const fetch = wanted.find(({ type }) => type === 'fetch-blocks')
   assert.ok(fetch?.type === 'fetch-blocks')
   const fetched = { type: 'fetched', transfer: fetch.transfer, key: keyIn(9) } as const
-  const reason = '€'.repeat(500) // longer than fits, at three bytes each
+  const reason = '€'.repeat(500) // exceeds the limit, at three bytes per character
   const actions = coreStep(one, { ...fetched, outcome: 'corrupt', reason }, 1)
   const told = actions.find((action) => action.type === 'send' && action.message.type === 'bad-copy')
   assert.ok(told?.type === 'send' && told.to === peer(1))
@@ -131,10 +131,10 @@ core('who gave bytes that are not the block is told so, and looks at its copy', 
   assert.equal(hear(one, 2, bad, 10_000), [], 'not a member')
   let checks = 0
   for (let i = 0; i < 1_000; i++) checks += hear(one, 1, bad, 20_000).length
-  assert.is(checks, DATA_LIMITS.questionsPerSecond, 'nobody keeps the disk busy')
+  assert.is(checks, DATA_LIMITS.questionsPerSecond, 'checks are rate-limited')
 })
 
-core('a member whose connection closed, or that has another incarnation, is asked again what it has', () => {
+core('discards handoff confirmations after a disconnect or a new incarnation', () => {
   const one = newCore()
   meet(one, 1)
   const summary = { slot: 1, replicas: 1, fingerprint: 'ab'.repeat(16), blocks: 2, bytes: 20 }
@@ -153,7 +153,7 @@ core('a member whose connection closed, or that has another incarnation, is aske
   assert.is(leftToHandOver(one).blocks, 2)
 })
 
-core('says for how long repair is braked after a mass loss', () => {
+core('reports how long repair is paused after a mass failure', () => {
   const one = newCore()
   for (let n = 1; n <= 14; n++) meet(one, n)
   assert.is(repairPausedFor(one), undefined)
@@ -164,7 +164,7 @@ core('says for how long repair is braked after a mass loss', () => {
   assert.equal(repairPausedFor(one), { members: 10, ms: 600_000 })
 })
 
-core('a store that could not be read answers nobody', () => {
+core('sends no listing when the store is unreadable', () => {
   const one = newCore()
   meet(one, 1)
   const actions = hear(one, 1, {

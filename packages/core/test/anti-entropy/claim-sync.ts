@@ -23,7 +23,7 @@ import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 const CLAIM: Register = { claimant: 'aa'.repeat(33), sequence: 1, live: true }
 const DIGEST = 'ff'.repeat(8)
 
-/** Member 0 of three, which hold all at N = 3. */
+/** Member 0 of three, each of which holds every slot at N = 3. */
 function scene() {
   const holders = holdersOf(3)
   const reconciler = createReconciler(peer(0), CONFIG, sha256, 0)
@@ -38,7 +38,7 @@ const outcome = (n: number, said: TakeOutcome) => new Map([[keyIn(n), { outcome:
 
 const claiming = suite('claiming')
 
-claiming('claims are asked of each member that has others, one request at a time', () => {
+claiming('fetches differing claims with one request in flight per member', () => {
   const { state, around } = scene()
   const many = Array.from({ length: LIMITS.claimsKeys + 1 }, (_, i) => claimed(i))
   claimsDiffer(state, peer(1), many)
@@ -51,7 +51,7 @@ claiming('claims are asked of each member that has others, one request at a time
   assert.is(claimSyncTick(state).length, 1)
 })
 
-claiming('what several members have alike is asked of one; of another once that one gave nothing', () => {
+claiming('fetches claims that several members report from one, and from another if that fails', () => {
   const { state, around } = scene()
   for (const from of [1, 2]) claimsDiffer(state, peer(from), [claimed(1)])
   assert.equal(
@@ -67,7 +67,7 @@ claiming('what several members have alike is asked of one; of another once that 
   assert.is(claimSyncTick(state).length, 1)
 })
 
-claiming('claims that were taken are known to be, others are asked for again', () => {
+claiming('records claims as merged only after a complete transfer', () => {
   for (const [said, taken] of [
     ['taken', true],
     ['partly', undefined],
@@ -82,7 +82,7 @@ claiming('claims that were taken are known to be, others are asked for again', (
   }
 })
 
-claiming('a block that was collected and is claimed again is fetched', () => {
+claiming('fetches a collected block that has a live claim again', () => {
   const { state, around } = scene()
   claimsDiffer(state, peer(1), [claimed(1)])
   claimSyncTick(state)
@@ -90,7 +90,7 @@ claiming('a block that was collected and is claimed again is fetched', () => {
   assert.equal([...(around.fetches.wants.byKey.get(keyIn(1))?.sources ?? [])], [peer(1)])
 })
 
-claiming('told of more claims, it asks for those on blocks that it knows', () => {
+claiming('on a notice, fetches only unmerged claims on known blocks', () => {
   const { state, around } = scene()
   const own = { held: true, replicas: 3, claims: [CLAIM] }
   const blocks = [claimed(1), claimed(2), claimed(3, claimsDigest([CLAIM], sha256)), claimed(4)]
@@ -104,14 +104,14 @@ claiming('told of more claims, it asks for those on blocks that it knows', () =>
   assert.equal(claimSyncTick(state), [])
 })
 
-claiming('it says what it knows by what that comes to', () => {
+claiming('a notice carries the digest of the local claims', () => {
   const [said] = notifyNewerClaims(peer(1), [{ key: keyIn(1), claims: [CLAIM] }], sha256)
   const blocks = [claimed(1, claimsDigest([CLAIM], sha256))]
   assert.equal(said, { type: 'send', to: peer(1), message: { type: 'more-claims', blocks } })
   assert.equal(notifyNewerClaims(peer(1), [], sha256), [])
 })
 
-claiming('nobody makes it remember without end', () => {
+claiming('bounds queued fetches and pending notices', () => {
   const { state } = scene()
   for (let i = 0; i < 100_000; i += 1_000) {
     claimsDiffer(

@@ -9,7 +9,7 @@ import { become, keyIn } from '../support/data.ts'
 
 const offering = suite('offering')
 
-offering('what is held besides is offered until the holders have it, then no more', () => {
+offering('offers a surplus replica until its holders confirm it', () => {
   const four = group(4)
   const [holder] = actingHolders(first(four).holders, 8, 1)
   const stray = four.find(({ id }) => id !== holder) as Node
@@ -21,7 +21,7 @@ offering('what is held besides is offered until the holders have it, then no mor
   assert.not.ok(traffic.messages.some(({ type }) => type === 'offer'))
 })
 
-offering('what a holder said that it has is offered again once it may have begun a new life', () => {
+offering('offers a confirmed replica again when the holder may have restarted', () => {
   for (const isKnown of [true, false]) {
     const four = group(4)
     const [id] = actingHolders(first(four).holders, 8, 1)
@@ -30,14 +30,14 @@ offering('what a holder said that it has is offered again once it may have begun
     keep(stray, [{ key: keyIn(8), replicas: 1 }])
     const { nowMs } = compareFor(four, 20_000)
     assert.ok(holder.store.has(keyIn(8)))
-    drop(holder, keyIn(8)) // its disk was replaced while it was away, too short a time to be found dead
+    drop(holder, keyIn(8)) // its disk was replaced during an outage too short to be detected
     if (isKnown) reconcileRestart(stray.state, holder.id)
     compareFor(four, isKnown ? 20_000 : 320_000, { fromMs: nowMs })
-    assert.ok(holder.store.has(keyIn(8)), isKnown ? 'at once' : 'and else in some minutes')
+    assert.ok(holder.store.has(keyIn(8)), isKnown ? 'at once' : 'otherwise within minutes')
   }
 })
 
-offering('a holder never says "settled" of what it has not seen', () => {
+offering('a holder never confirms blocks that it lacks or has not listed', () => {
   const four = group(4)
   const [id] = actingHolders(first(four).holders, 8, 1)
   const holder = four.find((one) => one.id === id) as Node
@@ -47,7 +47,7 @@ offering('a holder never says "settled" of what it has not seen', () => {
   assert.ok(traffic.missing.length > 0)
   assert.is(stray.state.strays.get(65_536 + 8)?.settled.size, 0, 'it lacks the block')
   keep(holder, [{ key: keyIn(8), replicas: 1 }])
-  // Between two pages the slot changes: what was added to the first is not seen by who reads the second.
+  // The slot changes between two pages, so the reader misses a key that was added to the first.
   for (let i = 0; i < DATA_LIMITS.pageKeys; i++) keep(stray, [{ key: keyIn(8, 10 + 2 * i), replicas: 1 }])
   for (const [key, kept] of stray.store) store(holder, key, kept)
   let added = false
@@ -62,30 +62,27 @@ offering('a holder never says "settled" of what it has not seen', () => {
       return false
     }
   })
-  assert.ok(added, 'a page was asked for in between')
+  assert.ok(added, 'a second page was requested')
   assert.is(stray.state.strays.get(65_536 + 8)?.settled.size, 0)
 })
 
-offering(
-  'a holder that can take nothing is not offered anything; one that does not is offered ever less',
-  () => {
-    const four = group(4)
-    const [holder] = actingHolders(first(four).holders, 8, 1)
-    const stray = four.find(({ id }) => id !== holder) as Node
-    keep(stray, [{ key: keyIn(8), replicas: 1 }])
-    const { traffic, nowMs } = compareFor(four, 60_000, { fetch: false })
-    const offers = (said: CompareMessage[]) => said.filter(({ type }) => type === 'offer').length
-    assert.ok(offers(traffic.messages) > 0 && offers(traffic.messages) < 20)
-    for (const one of four) become(one.holders, Number(holder?.slice(5)), { full: true })
-    keep(stray, [{ key: keyIn(9), replicas: 1 }])
-    const later = compareFor(four, 20_000, { fetch: false, fromMs: nowMs })
-    const told = later.traffic.messages
-      .filter((said) => said.type === 'offer')
-      .flatMap(({ summaries }) => summaries)
-    assert.not.ok(
-      told.some(({ slot }) => slot === 8 && !actingHolders(stray.holders, 8, 1).some((id) => id !== holder))
-    )
-  }
-)
+offering('backs off from a holder that ignores offers, and offers nothing to a full one', () => {
+  const four = group(4)
+  const [holder] = actingHolders(first(four).holders, 8, 1)
+  const stray = four.find(({ id }) => id !== holder) as Node
+  keep(stray, [{ key: keyIn(8), replicas: 1 }])
+  const { traffic, nowMs } = compareFor(four, 60_000, { fetch: false })
+  const offers = (said: CompareMessage[]) => said.filter(({ type }) => type === 'offer').length
+  assert.ok(offers(traffic.messages) > 0 && offers(traffic.messages) < 20)
+  for (const one of four) become(one.holders, Number(holder?.slice(5)), { full: true })
+  keep(stray, [{ key: keyIn(9), replicas: 1 }])
+  const later = compareFor(four, 20_000, { fetch: false, fromMs: nowMs })
+  const told = later.traffic.messages
+    .filter((said) => said.type === 'offer')
+    .flatMap(({ summaries }) => summaries)
+  assert.not.ok(
+    told.some(({ slot }) => slot === 8 && !actingHolders(stray.holders, 8, 1).some((id) => id !== holder))
+  )
+})
 
 offering.run()

@@ -27,19 +27,19 @@ function held(places: readonly { slot: number; replicas?: number; mark?: number 
   return all
 }
 
-/** What member 0 tells member 1. */
+/** The digests that member 0 sends to member 1. */
 function digestsOf(all: ReturnType<typeof held>, known = createPeer(peer(1)), hash = sha256) {
   return digestsWith({ ...all, self: peer(0), sha256: hash, peers: new Map([[known.id, known]]) }, TWO, known)
 }
 
 const shared = suite('shared')
 
-shared('the same holdings have the same hashes, whatever the order in which they came', () => {
+shared('hashes do not depend on insertion order', () => {
   const places = [{ slot: 5 }, { slot: 300 }, { slot: 5, replicas: 2 }, { slot: 65_535 }]
   assert.equal(digestsOf(held(places)), digestsOf(held([...places].reverse())))
 })
 
-shared('another fingerprint, N or slot changes the root and its group alone', () => {
+shared('a different fingerprint, N or slot changes only the root and its group', () => {
   const { root, digests } = digestsOf(held([{ slot: 5 }, { slot: 300 }]))
   for (const other of [{ slot: 5, mark: 2 }, { slot: 5, replicas: 4 }, { slot: 6 }]) {
     const changed = digestsOf(held([other, { slot: 300 }]))
@@ -49,7 +49,7 @@ shared('another fingerprint, N or slot changes the root and its group alone', ()
   }
 })
 
-shared('hashes are computed again only where a group is out of date', () => {
+shared('recomputes only stale groups', () => {
   const all = held([{ slot: 5 }, { slot: 300 }])
   const known = createPeer(peer(1))
   let hashes = 0
@@ -64,7 +64,7 @@ shared('hashes are computed again only where a group is out of date', () => {
   assert.is(hashes, 0)
   known.outdated.add(1)
   assert.is(look(), before)
-  assert.is(hashes, 1, 'the group, and no root while that is as it was')
+  assert.is(hashes, 1, 'only the group, because its digest is unchanged')
   hashes = 0
   for (const value of held([{ slot: 300, mark: 2 }]).mine.values()) hold(all, value)
   known.outdated.add(1)
@@ -72,17 +72,17 @@ shared('hashes are computed again only where a group is out of date', () => {
   assert.is(hashes, 2, 'the group and the root')
 })
 
-shared('each place is read once for all members', () => {
+shared('reads each place once for all peers', () => {
   const three = holdersOf(3)
   const [one, other] = [createPeer(peer(1)), createPeer(peer(2))]
   const all = held(Array.from({ length: 500 }, (_, slot) => ({ slot })))
   const state = { ...all, self: peer(0), sha256, peers: new Map([one, other].map((each) => [each.id, each])) }
   const { root } = digestsWith(state, three, one)
-  assert.is(digestsWith(state, three, other).root, root, 'with three copies on three all share the same')
+  assert.is(digestsWith(state, three, other).root, root, 'at N = 3, three members share every slot')
   assert.is(state.placesRead, 500)
 })
 
-shared('what a group no longer has is in no hash any more', () => {
+shared('a removed place no longer affects the hashes', () => {
   const all = held([{ slot: 5 }, { slot: 300 }])
   const known = createPeer(peer(1))
   const look = () => digestsOf(all, known).root
@@ -93,12 +93,12 @@ shared('what a group no longer has is in no hash any more', () => {
   assert.is(look(), digestsOf(held([{ slot: 5 }])).root)
 })
 
-shared('only what both act for is shared', () => {
+shared('a place is shared only if both members are acting holders', () => {
   const all = held(Array.from({ length: 256 }, (_, slot) => ({ slot, replicas: 1 })))
   assert.equal(sharedIn(all, TWO, { self: peer(0), peer: peer(1), group: 0 }), [])
 })
 
-shared('differences are looked into group after group, from the cursor on and round', () => {
+shared('visits all differing groups, starting at the cursor and wrapping around', () => {
   const mine = new Uint8Array(2_048)
   const theirs = new Uint8Array(2_048).fill(1)
   let cursor = 0
@@ -116,7 +116,7 @@ shared('differences are looked into group after group, from the cursor on and ro
   assert.is(rounds, 256 / DATA_LIMITS.groupsPerRound)
 })
 
-shared('a group left in the middle is taken up there', () => {
+shared('resumes a partly examined group at the cursor', () => {
   const mine = new Uint8Array(2_048)
   const theirs = new Uint8Array(2_048)
   theirs[8] = 1
@@ -124,7 +124,7 @@ shared('a group left in the middle is taken up there', () => {
   assert.equal(differingSpans(mine, theirs, 600), { spans: [{ from: 256, to: 511 }], round: true })
 })
 
-shared('a message is cut at the end of a slot, and says where', () => {
+shared('truncates a message at a slot boundary and reports the covered spans', () => {
   const places = Array.from({ length: 512 * 17 }, (_, i) => ({
     slot: i % 512,
     replicas: 2 + Math.floor(i / 512)
@@ -146,7 +146,7 @@ shared('a message is cut at the end of a slot, and says where', () => {
   assert.equal([rest.summaries.length, rest.all], [17 * (512 - cut), true])
 })
 
-shared('spans that no honest member writes are unsound', () => {
+shared('rejects malformed spans', () => {
   assert.ok(areValidSpans([]))
   assert.ok(areValidSpans([{ from: 0, to: 255 }]))
   assert.not.ok(areValidSpans([{ from: 0, to: 256 }]), 'over two groups')
@@ -160,7 +160,7 @@ shared('spans that no honest member writes are unsound', () => {
   assert.not.ok(areValidSpans([first, { from: 15, to: 20 }]), 'a slot twice')
 })
 
-shared('of a group, the parts that differ are found, and neighbours are one span', () => {
+shared('finds the differing parts of a group and merges adjacent ones', () => {
   const digests = (places: Parameters<typeof held>[0]) =>
     partDigests(held(places), TWO, { self: peer(0), peer: peer(1), group: 1, sha256 })
   const mine = digests([{ slot: 256 }, { slot: 300 }, { slot: 511 }])
@@ -175,7 +175,7 @@ shared('of a group, the parts that differ are found, and neighbours are one span
   assert.equal(all, [{ from: 256, to: 511 }])
 })
 
-shared('fingerprints that share a mark are told apart in another round', () => {
+shared('fingerprints with colliding marks differ in another round', () => {
   const [one, two] = ['ab'.repeat(16), `${'ab'.repeat(15)}cd`]
   const rounds = Array.from({ length: 13 }, (_, round) => markOf(one, round) === markOf(two, round))
   assert.is(rounds.filter((same) => !same).length, 1)

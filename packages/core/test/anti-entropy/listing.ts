@@ -28,7 +28,7 @@ const NOW = { mayAsk: true, nowMs: 0 }
 
 const entry = (i: number, slot = 9) => ({ key: keyIn(slot, i), size: 1, claims: CLAIMS })
 
-/** What a node knows, with these listings. */
+/** A node's state with these listings. */
 function sceneOf(listings = createListings(), others: readonly Peer[] = []) {
   return { ...createHeld(), listings, peers: new Map(others.map((other) => [other.id, other])) }
 }
@@ -38,7 +38,7 @@ function page(said: Partial<Page> = {}): Page {
   return { slot: 9, replicas: 3, fingerprint: PRINT, ...none, ...said }
 }
 
-/** One that has asked for the first page of slot 9. */
+/** A node that has requested the first page of slot 9. */
 function asking(offered = false) {
   const listings = createListings()
   const other = createPeer(peer(1))
@@ -58,7 +58,7 @@ function asking(offered = false) {
 
 const listing = suite('listing')
 
-listing('what is not here is missing, and what is here under other claims differs', () => {
+listing('reports absent blocks as missing, and blocks with other claims as differing', () => {
   const one = asking()
   one.hear(page({ entries: [entry(1), entry(2), entry(3)] }))
   const [missing, differing] = one.lookedUp([
@@ -75,21 +75,21 @@ listing('what is not here is missing, and what is here under other claims differ
   assert.is(one.other.listing.size, 0)
 })
 
-listing('what is being fetched is not listed again for a while, unless the peer has something else', () => {
+listing('does not list a slot again while its blocks are fetched, unless it changed', () => {
   const one = asking()
   one.hear(page())
   one.lookedUp([], 100)
   const isListed = (fingerprint: string, nowMs: number) => wasListed(one.other, PLACE, fingerprint, nowMs)
   assert.ok(isListed(PRINT, 5_099))
-  assert.not.ok(isListed(PRINT, 5_100), 'what repair forgot is found again')
+  assert.not.ok(isListed(PRINT, 5_100), 'blocks that repair dropped are found again')
   assert.not.ok(isListed('cd'.repeat(16), 200))
   const whole = asking()
   whole.hear(page())
   whole.lookedUp([1, 2].map((i) => [keyIn(9, i), CLAIMS]))
-  assert.not.ok(wasListed(whole.other, PLACE, PRINT, 0), 'nothing of it is under way')
+  assert.not.ok(wasListed(whole.other, PLACE, PRINT, 0), 'no fetch is in progress')
 })
 
-listing('pages follow one another, each asked for once', () => {
+listing('requests pages in order, each once', () => {
   const one = asking()
   assert.is(one.hear(page({ next: keyIn(9, 2) })).length, 1)
   assert.equal(one.hear(page({ next: keyIn(9, 2) })), [], 'the same page again')
@@ -102,7 +102,7 @@ listing('pages follow one another, each asked for once', () => {
   assert.is(one.other.listing.size, 0)
 })
 
-listing('a page out of order, of another slot, or that leads nowhere is passed over', () => {
+listing('ignores a page that is unsorted, unsolicited or has an invalid cursor', () => {
   const bad = [
     page({ entries: [entry(2), entry(1)] }),
     page({ entries: [entry(1), entry(1)] }),
@@ -115,7 +115,7 @@ listing('a page out of order, of another slot, or that leads nowhere is passed o
   for (const [i, said] of bad.entries()) assert.equal(asking().hear(said), [], `page ${i}`)
 })
 
-listing('a listing ends: so many pages and no more', () => {
+listing('stops a listing at the page limit', () => {
   const one = asking()
   let after: BlockKey | undefined
   let pages = 0
@@ -127,10 +127,10 @@ listing('a listing ends: so many pages and no more', () => {
     assert.ok(pages <= DATA_LIMITS.pagesPerListing)
   }
   assert.is(pages, DATA_LIMITS.pagesPerListing)
-  assert.is(one.other.covered.size, 0, 'and what was cut off is not covered')
+  assert.is(one.other.covered.size, 0, 'a truncated listing does not count as covered')
 })
 
-listing('"settled" only when all pages were of one fingerprint and nothing was missing', () => {
+listing('confirms an offer only if all pages had one fingerprint and nothing was missing', () => {
   const all: [BlockKey, string][] = [1, 2, 3].map((i) => [keyIn(9, i), CLAIMS])
   const good = asking(true)
   good.hear(page())
@@ -148,7 +148,7 @@ listing('"settled" only when all pages were of one fingerprint and nothing was m
   assert.is(mixed.other.covered.size, 0)
 })
 
-listing('an offer that comes while the slot is being listed is answered too', () => {
+listing('confirms an offer that arrives during a listing of the slot', () => {
   const one = asking(false)
   assert.not.ok(queueList(one.other, { place: PLACE, blocks: 2 }, true))
   one.hear(page())
@@ -156,24 +156,24 @@ listing('an offer that comes while the slot is being listed is answered too', ()
   assert.ok(answers.some((action) => action.type === 'send' && action.message.type === 'settled'))
 })
 
-listing('a page that never comes is given up, and its look-up with it', () => {
+listing('expires a listing together with its lookup', () => {
   const one = asking()
   one.hear(page(), 100)
   assert.is(listingDeadline(one.other), 5_100)
   askListings(sceneOf(one.listings), one.other, { mayAsk: true, nowMs: 5_100 })
   assert.is(one.other.listing.size, 0)
   assert.is(listingDeadline(one.other), Number.POSITIVE_INFINITY)
-  assert.equal(one.lookedUp([]), [], 'a late answer of the store means nothing')
+  assert.equal(one.lookedUp([]), [], 'a late reply from the store is ignored')
 })
 
-listing('a member that dies leaves no look-up behind', () => {
+listing('discards the lookups of a dead member', () => {
   const one = asking()
   one.hear(page())
   forgetListings(one.listings, one.other)
   assert.is(one.listings.lookups.size, 0)
 })
 
-listing('so many slots of a member at a time, none while repair has no room, and a bounded queue', () => {
+listing('bounds queued and running listings, and starts none while the repair queue is full', () => {
   const other = createPeer(peer(1))
   for (let slot = 0; slot < 2 * DATA_LIMITS.listQueue; slot++) {
     queueList(other, { place: 3 * 65_536 + slot, blocks: 1 }, false)
@@ -186,7 +186,7 @@ listing('so many slots of a member at a time, none while repair has no room, and
   assert.equal(askListings(sceneOf(), other, NOW), [])
 })
 
-listing('few slots a message where many keys are to be expected', () => {
+listing('requests fewer slots per message when they have many keys', () => {
   const other = createPeer(peer(1))
   for (const [i, blocks] of [5, DATA_LIMITS.keysExpected, 1e9, 1, 1].entries()) {
     queueList(other, { place: PLACE + i, blocks }, false)
@@ -205,7 +205,7 @@ const ask = (slot: number): MessageOf<'list'> => {
   return { type: 'list', nonce: 0, slots: [{ slot, replicas: 3, after: undefined, have: undefined }] }
 }
 
-listing('questions of others are bounded, for all and for each', () => {
+listing('bounds served list requests, in total and per member', () => {
   const listings = createListings()
   const held = createHeld()
   const from = (n: number) => serveList(listings, held, peer(n), ask(1))
@@ -225,7 +225,7 @@ function pagesOf(actions: ReturnType<typeof onListed>): Page[][] {
   })
 }
 
-listing('a page has the blocks of its N, and the key to go on from whatever its N', () => {
+listing('a page lists only the requested N, but its cursor covers every N', () => {
   const listings = createListings()
   const held = createHeld()
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 300, bytes: 300 }
@@ -241,10 +241,10 @@ listing('a page has the blocks of its N, and the key to go on from whatever its 
   )
   assert.is(sent?.entries.length, DATA_LIMITS.pageKeys / 2)
   assert.is(sent?.next, entries.at(-1)?.key)
-  assert.is(sent?.fingerprint, PRINT, 'of when it was begun: what came since may not be in it')
+  assert.is(sent?.fingerprint, PRINT, 'the fingerprint is from before the read, which may miss later blocks')
 })
 
-listing('pages share messages as far as these hold, and what is too much is left out', () => {
+listing('packs pages into messages and omits those beyond the key limit', () => {
   const listings = createListings()
   const slots = Array.from({ length: 256 }, (_, slot) => ({
     ...{ slot, replicas: 3, after: undefined, have: undefined }
@@ -265,7 +265,7 @@ listing('pages share messages as far as these hold, and what is too much is left
   assert.ok(cut.every((pages) => pages.length === 2))
 })
 
-listing('a store that lists nothing where there is something is not believed', () => {
+listing('sends no page if the store lists nothing for a non-empty slot', () => {
   const listings = createListings()
   const held = createHeld()
   held.mine.set(PLACE, { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 1, bytes: 1 })
@@ -274,11 +274,11 @@ listing('a store that lists nothing where there is something is not believed', (
   assert.equal(
     onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [[]] }),
     [],
-    'nor a token that is not under way'
+    'an unknown token is ignored'
   )
 })
 
-listing('who has most of a slot tells which keys, and is told the others alone', () => {
+listing('a member with most of a slot sends key marks and receives only the other keys', () => {
   const [one, other] = [createPeer(peer(0)), createPeer(peer(1))]
   const asker = sceneOf(createListings(), [other])
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 5, bytes: 5 }
@@ -306,11 +306,11 @@ listing('who has most of a slot tells which keys, and is told the others alone',
   assert.equal(
     [one.covered.get(PLACE), one.toList.size],
     [PRINT, 0],
-    'the asker has nothing that is not here'
+    'the requester has no keys that the responder lacks'
   )
 })
 
-listing('other claims make another mark, and another nonce tells apart what shares one', () => {
+listing('marks depend on claims, and another nonce resolves a collision', () => {
   const one = { key: `1220${'ab'.repeat(32)}` as BlockKey, claims: CLAIMS }
   const like = { key: `1220${'ab'.repeat(31)}cd` as BlockKey, claims: CLAIMS }
   const same = (nonce: number, other: typeof one) =>

@@ -6,7 +6,7 @@ import { fromPlace, placeOf } from '../../src/placement/place.ts'
 
 const compare = suite('compare')
 
-compare('a place is one number and back', () => {
+compare('a place round-trips through its number', () => {
   const slot = fc.integer({ min: 0, max: 65_535 })
   fc.assert(
     fc.property(slot, fc.integer({ min: 1, max: 32 }), (slot, replicas) => {
@@ -15,7 +15,7 @@ compare('a place is one number and back', () => {
   )
 })
 
-compare('every slot is in one group of as many', () => {
+compare('groups partition the slots equally', () => {
   const counts = new Array<number>(GROUPS).fill(0)
   for (let slot = 0; slot < 65_536; slot++) counts[groupOf(slot)] = (counts[groupOf(slot)] ?? 0) + 1
   assert.ok(counts.every((count) => count === GROUP_SLOTS))

@@ -32,7 +32,7 @@ function say(to: Node, from: number, message: CompareMessage, nowMs = 0) {
   return onCompareMessage(to.state, to.holders, { from: peer(from), mayAsk: true }, message, nowMs)
 }
 
-/** What a hostile or mad peer can make a node remember. */
+/** The number of entries that a faulty or hostile peer can make a node hold. */
 function memoryOf(state: Reconciler): number {
   let sum = state.listings.served.size + state.listings.lookups.size + state.peers.size
   for (const peer of state.peers.values()) {
@@ -44,7 +44,7 @@ function memoryOf(state: Reconciler): number {
 
 const comparing = suite('comparing')
 
-comparing('two that hold the same agree for under 200 bytes a round', () => {
+comparing('members in sync exchange under 200 bytes per round', () => {
   const two = group(2)
   for (const one of two)
     keep(
@@ -57,13 +57,13 @@ comparing('two that hold the same agree for under 200 bytes a round', () => {
   assert.equal(
     [...new Set(traffic.messages.map(({ type }) => type))].sort(),
     ['agree', 'compare'],
-    'nothing else is said'
+    'no other message is sent'
   )
   assert.ok(traffic.bytes / rounds < 200, `${traffic.bytes / rounds} bytes a round`)
   for (const { state } of two) for (const known of state.peers.values()) assert.is(known.differing.size, 0)
 })
 
-comparing('each learns exactly what it lacks, at the cost of the difference', () => {
+comparing('each member learns exactly what it lacks, at a cost proportional to the difference', () => {
   const two = group(2)
   const shared = Array.from({ length: 5_000 }, (_, i) => ({ key: keyIn(i * 13) }))
   for (const one of two) keep(one, shared)
@@ -78,7 +78,7 @@ comparing('each learns exactly what it lacks, at the cost of the difference', ()
   assert.ok(traffic.bytes < 40_000, `${traffic.bytes} bytes`)
 })
 
-comparing('a slot of many pages arrives whole', () => {
+comparing('transfers a slot of several pages completely', () => {
   const two = group(2)
   keep(
     first(two),
@@ -88,7 +88,7 @@ comparing('a slot of many pages arrives whole', () => {
   assert.is(second(two).store.size, first(two).store.size)
 })
 
-comparing('blocks of one slot with other Ns are listed apart', () => {
+comparing('lists each replication factor of a slot separately', () => {
   const two = group(2)
   const blocks = [1, 2, 3, 4].flatMap((replicas) =>
     [0, 1].map((i) => ({ key: keyIn(9, 10 * replicas + i), replicas }))
@@ -98,12 +98,12 @@ comparing('blocks of one slot with other Ns are listed apart', () => {
   for (const { replicas, entries } of traffic.missing) {
     for (const { key } of entries) assert.is(replicas, first(two).store.get(key)?.replicas)
   }
-  // At N = 1 one of the two is the holder: the other has it besides, and lacks nothing.
+  // At N = 1 only one of the two is a holder, so the other does not fetch those blocks.
   const ours = actingHolders(second(two).holders, 9, 1).includes(peer(1))
   assert.is(second(two).store.size, ours ? 8 : 6)
 })
 
-comparing('more places in a group than one message holds: all are looked into in the end', () => {
+comparing('eventually covers a group with more places than fit one message', () => {
   const two = group(2)
   const all = Array.from({ length: 256 * 12 }, (_, i) => {
     return { key: keyIn(i % 256, Math.floor(i / 256)), replicas: 3 + Math.floor(i / 256) }
@@ -114,7 +114,7 @@ comparing('more places in a group than one message holds: all are looked into in
   assert.ok(traffic.messages.some((said) => said.type === 'slots' && said.summaries.length > 1_000))
 })
 
-comparing('while something differs a round follows a round, without waiting for the idle time', () => {
+comparing('runs rounds back to back while differences remain', () => {
   const two = group(2)
   keep(
     first(two),
@@ -124,9 +124,9 @@ comparing('while something differs a round follows a round, without waiting for 
   assert.is(second(two).store.size, 64, `${traffic.messages.length} messages`)
 })
 
-comparing('what can not be settled in the first groups does not keep the rest waiting', () => {
+comparing('unresolved differences in early groups do not starve later ones', () => {
   const two = group(2)
-  // The second has blocks that the first will not fetch, in more groups than one round looks into.
+  // The second has blocks that the first will not fetch, in more groups than one round examines.
   keep(
     second(two),
     Array.from({ length: 40 }, (_, i) => ({ key: keyIn(i * 256) }))
@@ -140,7 +140,7 @@ comparing('what can not be settled in the first groups does not keep the rest wa
   assert.is(found.size, 10)
 })
 
-comparing('a difference that leads to nothing is looked at less and less often', () => {
+comparing('backs off from a difference that leads to no transfer', () => {
   const two = group(2)
   for (const one of two) become(one.holders, 1, { full: true })
   keep(
@@ -153,11 +153,11 @@ comparing('a difference that leads to nothing is looked at less and less often',
   assert.ok(rounds <= 2 * (60_000 / CONFIG.compareIdleMs + 1), `${rounds} rounds in a minute`)
   assert.not.ok(
     traffic.messages.some(({ type }) => type === 'list'),
-    'the full one pulls nothing'
+    'the full member lists nothing'
   )
 })
 
-comparing('who has more lists nothing twice', () => {
+comparing('the member with more blocks does not list a slot twice', () => {
   const two = group(2)
   keep(
     first(two),
@@ -176,13 +176,13 @@ comparing('who has more lists nothing twice', () => {
   const before = compareFor(two, 20_000, { fetch: false })
   const after = compareFor(two, 60_000, { fetch: false, fromMs: before.nowMs })
   const bySecond = after.traffic.missing.length
-  assert.is(lists(after.traffic.messages), bySecond, 'only the one that lacks them goes on')
+  assert.is(lists(after.traffic.messages), bySecond, 'only the member that lacks blocks keeps listing')
   invalidateCoverage(first(two).state, 3 * 65_536)
   const again = compareFor(two, 10_000, { fetch: false, fromMs: after.nowMs })
-  assert.ok(lists(again.traffic.messages) > again.traffic.missing.length, 'until it may have lost one')
+  assert.ok(lists(again.traffic.messages) > again.traffic.missing.length, 'until it may have lost a block')
 })
 
-comparing('what is lost here is found again where it was seen before', () => {
+comparing('finds a lost block again in a slot that was already covered', () => {
   const two = group(2)
   for (const one of two) become(one.holders, 1, { full: true }) // so that nothing changes there
   keep(first(two), [{ key: keyIn(5, 1) }, { key: keyIn(5, 2) }])
@@ -194,7 +194,7 @@ comparing('what is lost here is found again where it was seen before', () => {
   assert.ok(first(two).store.has(keyIn(5, 1)))
 })
 
-comparing('claims that a full holder will never take are asked for once, and it is told of ours', () => {
+comparing('fetches the differing claims of a full holder once, and notifies it of ours', () => {
   const two = group(2)
   keep(first(two), [{ key: keyIn(5), claims: 'aa'.repeat(8) }])
   keep(second(two), [{ key: keyIn(5), claims: 'bb'.repeat(8) }])
@@ -210,7 +210,7 @@ comparing('claims that a full holder will never take are asked for once, and it 
   }
   compareFor(two, 5_000, { fetch: false, traffic })
   assert.ok(traffic.differing.length > 0)
-  // Taken once: what is here now is both, which the other's digest will never equal.
+  // After the merge we have the union, whose digest will never equal the peer's.
   const taken = peerOf(second(two).state, peer(0)).claims.get(keyIn(5))
   assert.ok(taken !== undefined)
   if (taken !== undefined) taken.taken = true
@@ -222,7 +222,7 @@ comparing('claims that a full holder will never take are asked for once, and it 
   assert.equal(traffic.missing, [], 'and no block moves')
 })
 
-comparing('a change since the round began is not taken for agreed', () => {
+comparing('a change during a round is not counted as agreed', () => {
   const two = group(2)
   for (const one of two) keep(one, [{ key: keyIn(5) }])
   const [begun] = reconcileTick(first(two).state, first(two).holders, () => true, 0)
@@ -232,10 +232,10 @@ comparing('a change since the round began is not taken for agreed', () => {
   say(first(two), 1, { type: 'agree', round, still: false })
   const known = peerOf(first(two).state, peer(1))
   assert.is.not(known.agreedVersion, first(two).state.version)
-  assert.ok(known.changed.size + known.differing.size > 0, 'the new block is nowhere confirmed')
+  assert.ok(known.changed.size + known.differing.size > 0, 'the new block is unconfirmed')
 })
 
-comparing('members that see other members come to rest, and agree when their views do', () => {
+comparing('members with different views become quiescent, and agree once their views do', () => {
   const two = [node(0, holdersOf(5)), node(1, holdersOf(2))]
   keep(
     first(two),
@@ -251,7 +251,7 @@ comparing('members that see other members come to rest, and agree when their vie
   assert.is(differing.size, 0)
 })
 
-comparing('lost messages delay and never stop it', () => {
+comparing('converges despite message loss', () => {
   for (let seed = 1; seed <= 6; seed++) {
     const random = seeded(seed)
     const two = group(2)
@@ -268,7 +268,7 @@ comparing('lost messages delay and never stop it', () => {
   }
 })
 
-comparing('answers to nothing that was asked cost nothing and change nothing', () => {
+comparing('ignores unsolicited replies', () => {
   const two = group(2)
   keep(
     first(two),
@@ -304,7 +304,7 @@ comparing('answers to nothing that was asked cost nothing and change nothing', (
   assert.is(memoryOf(first(two).state), before)
 })
 
-comparing('an answer counts once: a peer can not make one question into many', () => {
+comparing('ignores duplicate replies, so a peer cannot amplify a request', () => {
   const two = group(2)
   keep(first(two), [{ key: keyIn(5) }])
   const begun = reconcileTick(first(two).state, first(two).holders, () => true, 0)[0]
@@ -326,7 +326,7 @@ comparing('an answer counts once: a peer can not make one question into many', (
   assert.is(say(first(two), 1, slots).length, 0)
 })
 
-comparing('a peer that offers and lists without end is bounded, and forgotten when it dies', () => {
+comparing('bounds the state of a peer that floods offers, and discards it when the peer dies', () => {
   const [one] = group(2) as [Node]
   for (let nowMs = 0; nowMs < 120_000; nowMs += 1_000) {
     for (let n = 1; n <= 32; n += 8) {
@@ -346,7 +346,7 @@ comparing('a peer that offers and lists without end is bounded, and forgotten wh
   assert.is(memoryOf(one.state), 0)
 })
 
-comparing('a listing that never comes is given up, also of one that takes no part any more', () => {
+comparing('expires an unanswered listing, even from a leaving member', () => {
   const [one] = group(2) as [Node]
   become(one.holders, 1, { state: 'leaving' })
   const value = { slot: 5, replicas: 3, fingerprint: 'ab'.repeat(16), blocks: 1, bytes: 1 }
@@ -359,7 +359,7 @@ comparing('a listing that never comes is given up, also of one that takes no par
   assert.is(peerOf(one.state, peer(1)).listing.size, 0)
 })
 
-comparing('two come to hold the same from any start, and then rest', () => {
+comparing('two members converge from any initial state and become quiescent', () => {
   const blocks = fc.array(
     fc.record({ slot: fc.nat(2_000), i: fc.nat(3), n: fc.integer({ min: 2, max: 5 }) }),
     {
@@ -387,22 +387,19 @@ comparing('two come to hold the same from any start, and then rest', () => {
   )
 })
 
-comparing(
-  'a difference of more slots than a message holds, and that nothing comes of, is looked at ever less',
-  () => {
-    const three = [0, 1, 2].map((n) => node(n, holdersOf(3))) as [Node, Node, Node]
-    for (const { holders } of three) become(holders, 1, { full: true })
-    const keys = Array.from({ length: 2 * DATA_LIMITS.slotsPerMessage }, (_, i) => ({ key: keyIn(i) }))
-    keep(three[0], keys)
-    keep(three[2], keys)
-    const { nowMs } = compareFor(three, 20_000, { fetch: false })
-    const { traffic } = compareFor(three, 60_000, { fetch: false, fromMs: nowMs })
-    const rounds = traffic.messages.filter(({ type }) => type === 'compare').length
-    assert.ok(rounds < 150, `${rounds} rounds of three pairs in a minute`)
-  }
-)
+comparing('backs off from an unresolvable difference larger than one message', () => {
+  const three = [0, 1, 2].map((n) => node(n, holdersOf(3))) as [Node, Node, Node]
+  for (const { holders } of three) become(holders, 1, { full: true })
+  const keys = Array.from({ length: 2 * DATA_LIMITS.slotsPerMessage }, (_, i) => ({ key: keyIn(i) }))
+  keep(three[0], keys)
+  keep(three[2], keys)
+  const { nowMs } = compareFor(three, 20_000, { fetch: false })
+  const { traffic } = compareFor(three, 60_000, { fetch: false, fromMs: nowMs })
+  const rounds = traffic.messages.filter(({ type }) => type === 'compare').length
+  assert.ok(rounds < 150, `${rounds} rounds of three pairs in a minute`)
+})
 
-comparing('who has become what another said it has knows so without asking', () => {
+comparing('clears a difference without a round on reaching the fingerprint that the peer reported', () => {
   const three = [0, 1, 2].map((n) => node(n, holdersOf(3))) as [Node, Node, Node]
   for (const one of three) keep(one, [{ key: keyIn(5) }])
   compareFor(three, 20_000)

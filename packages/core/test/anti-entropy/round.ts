@@ -8,7 +8,7 @@ import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 const first = (nodes: readonly Node[]) => nodes[0] as Node
 const second = (nodes: readonly Node[]) => nodes[1] as Node
 
-/** Two that hold the same blocks of 1,024 slots, but for some that only the first has. */
+/** Two members with the same blocks in 1,024 slots, except that the second lacks some. */
 function two(lacking: readonly number[]): Node[] {
   const nodes = [node(0, holdersOf(2)), node(1, holdersOf(2))]
   const slots = Array.from({ length: 1_024 }, (_, i) => i * 64)
@@ -27,7 +27,7 @@ const types = (messages: readonly CompareMessage[]) => messages.map(({ type }) =
 
 const rounds = suite('rounds')
 
-rounds('a difference costs some hundred bytes, whatever else there is', () => {
+rounds('each difference costs a few hundred bytes, regardless of the data size', () => {
   const one = compareFor(two([1_600]), 3_000)
   const four = compareFor(two([1_600, 9_600, 30_400, 60_800]), 3_000)
   const each = (four.traffic.bytes - one.traffic.bytes) / 3
@@ -35,16 +35,16 @@ rounds('a difference costs some hundred bytes, whatever else there is', () => {
   assert.ok(four.traffic.bytes < 12_000, `${four.traffic.bytes} bytes`)
 })
 
-rounds('while neither changes, what differs is reported once', () => {
+rounds('reports a difference once while neither member changes', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   const { traffic } = compareFor(nodes, 20_000, { fromMs: 2_000, fetch: false })
   const told = types(traffic.messages).filter((type) => type !== 'compare' && type !== 'agree')
-  assert.equal([...new Set(told)].sort(), ['list', 'listing'], 'but asked for again')
+  assert.equal([...new Set(told)].sort(), ['list', 'listing'], 'but the slot is listed again')
   assert.ok(traffic.missing.length > 1)
 })
 
-rounds('both learn of all differences and of no others, at whichever slot they begin to look', () => {
+rounds('both members learn exactly the differences, from any cursor', () => {
   const lacking = Array.from({ length: 128 }, (_, i) => i * 512)
   for (const cursor of [0, 60_000, 65_300]) {
     const nodes = two(lacking)
@@ -55,7 +55,7 @@ rounds('both learn of all differences and of no others, at whichever slot they b
   }
 })
 
-rounds('what one loses of what was told, or the other gets, is told anew', () => {
+rounds('reports differences again after a local loss or a write on the peer', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   invalidateCoverage(second(nodes).state, 0)
@@ -67,7 +67,7 @@ rounds('what one loses of what was told, or the other gets, is told anew', () =>
   assert.is(second(nodes).store.size, first(nodes).store.size)
 })
 
-rounds('what is known of a member is asked anew after a while', () => {
+rounds('periodically refreshes the known differences', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   const { traffic } = compareFor(nodes, 60_000, { fromMs: 2_000, fetch: false })

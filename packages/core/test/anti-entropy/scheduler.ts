@@ -6,7 +6,7 @@ import { CONFIG, peer } from '../support/data.ts'
 
 const STATE = { config: CONFIG, version: 5 }
 
-/** Members 0 …, compared with so long before `NOW_MS` each. */
+/** The current time. `waited` builds peers whose last round was the given times before it. */
 const NOW_MS = 100_000
 const waited = (...ms: number[]): Peer[] =>
   ms.map((each, n) => ({ ...createPeer(peer(n)), comparedMs: NOW_MS - each, offerDueMs: Infinity }))
@@ -15,33 +15,30 @@ const next = (peers: readonly Peer[]) => nextPeer(STATE, peers, NOW_MS)?.id
 
 const turns = suite('turns')
 
-turns(
-  'whom a last copy waits for goes first, then who waited longest; who differs need not wait as long',
-  () => {
-    const all = waited(5_000, 8_000, 2_500, 300)
-    assert.is(next(all), peer(1))
-    differs(all[2])
-    assert.is(next(all), peer(2))
-    differs(all[3])
-    assert.is(next(all), peer(2), 'no difference keeps others waiting for ever')
-    Object.assign(all[3] as Peer, { isLastHope: true })
-    assert.is(next(all), peer(3))
-  }
-)
+turns('prioritises a last replica, then the longest wait, weighted for differing peers', () => {
+  const all = waited(5_000, 8_000, 2_500, 300)
+  assert.is(next(all), peer(1))
+  differs(all[2])
+  assert.is(next(all), peer(2))
+  differs(all[3])
+  assert.is(next(all), peer(2), 'a differing peer does not starve the others')
+  Object.assign(all[3] as Peer, { isLastHope: true })
+  assert.is(next(all), peer(3))
+})
 
-turns('who was compared with a moment ago has no turn, whatever waits for it', () => {
+turns('respects the minimum interval even for a last replica', () => {
   const [one] = waited(100) as [Peer]
   differs(one)
   one.isLastHope = true
   assert.is(next([one]), undefined)
 })
 
-turns('among few a turn comes as soon as changes call for it, among many later', () => {
+turns('the wait for a round grows with the number of peers', () => {
   assert.is(turnMs(CONFIG, 4), CONFIG.compareChangedMs)
   assert.is(turnMs(CONFIG, 400), 25_000)
 })
 
-turns('who has read much rests before the next turn, who has little to read does not notice', () => {
+turns('pauses in proportion to the places read', () => {
   const state = { nextTurnMs: 250, lastTurnMs: 0 }
   assert.is(turnAt({ ...state, placesRead: 1_000 }), 250)
   const rest = turnAt({ ...state, placesRead: 100_000 })

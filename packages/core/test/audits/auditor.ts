@@ -26,7 +26,7 @@ const NETWORK = 'ab'.repeat(16)
 const SLOTS = 200
 const nonce = new Uint8Array(16).fill(4)
 
-/** Member 0 of three, all of which hold all of some slots, one block each. */
+/** Member 0, with one block in each of the first 200 slots that it is a holder of. */
 function scene(members = 3) {
   const holders = holdersOf(members)
   const held = createHeld()
@@ -48,7 +48,7 @@ type Scene = ReturnType<typeof scene>
 const messagesIn = (actions: readonly AuditAction[]) =>
   actions.flatMap((action) => (action.type === 'send' ? [{ to: action.to, message: action.message }] : []))
 
-/** Plays an audit as far as the question which blocks the other holds. */
+/** Runs an audit up to the `ask-hold` request. */
 function asked({ audits, held, holders }: Scene, atMs = 2_000) {
   const [list] = auditsTick(audits, held, holders, atMs)
   assert.ok(list?.type === 'list-slots')
@@ -60,7 +60,7 @@ function asked({ audits, held, holders }: Scene, atMs = 2_000) {
   return { to: sent.to, token, keys }
 }
 
-/** Plays an audit as far as the challenge. The other says that it holds all blocks, or some. */
+/** Runs an audit up to the challenge. The prover attests all blocks, or the subset `some`. */
 function challenged(one: Scene, atMs = 2_000, some = (keys: BlockKey[]) => keys) {
   const { to, token, keys } = asked(one, atMs)
   const hold = { network: NETWORK, holder: to, auditor: peer(0), life: 1, upMs: 0, keys: some(keys) }
@@ -69,7 +69,11 @@ function challenged(one: Scene, atMs = 2_000, some = (keys: BlockKey[]) => keys)
   const make = actions.find(({ type }) => type === 'make-challenge')
   assert.ok(make?.type === 'make-challenge' && make.holder === to)
   const items = make.items.map(({ key }) => ({ key, offset: 1, length: 2, digest: sha256(nonce) }))
-  assert.equal(onChallengeMade(one.audits, { token, nonce, items }, atMs), [], 'witnesses hear of it first')
+  assert.equal(
+    onChallengeMade(one.audits, { token, nonce, items }, atMs),
+    [],
+    'the witnesses are notified first'
+  )
   const [sent] = messagesIn(auditsTick(one.audits, one.held, one.holders, atMs + 500))
   assert.ok(sent?.message.type === 'challenge' && sent.to === to)
   const ranges = sent.message.items
@@ -86,7 +90,7 @@ const recordOf = ({ records }: Audits, id: Parameters<Audits['records']['get']>[
 
 const auditing = suite('audit')
 
-auditing('each member is audited once in a cycle, over blocks that both must hold', () => {
+auditing('audits each member once per cycle, on shared blocks', () => {
   const one = scene(6)
   const seen: string[] = []
   for (let i = 0; i < 5; i++) {
@@ -103,7 +107,7 @@ auditing('each member is audited once in a cycle, over blocks that both must hol
   assert.is(one.audits.cycle, 1)
 })
 
-auditing('right answers are counted, and what the other says it lacks is told apart', () => {
+auditing('counts correct proofs and absent blocks separately', () => {
   const one = scene()
   const { answer, to, ranges } = challenged(one)
   assert.equal(
@@ -115,7 +119,7 @@ auditing('right answers are counted, and what the other says it lacks is told ap
   assert.is(one.audits.round, undefined)
 })
 
-auditing('a wrong answer under its signature is evidence; under none, it is nothing', () => {
+auditing('a wrong proof is evidence only if the prover signed it', () => {
   const one = scene()
   const { answer, to } = challenged(one)
   assert.throws(() => answer(() => new Uint8Array(32), peer(2)), /invalid signature/)
@@ -124,7 +128,7 @@ auditing('a wrong answer under its signature is evidence; under none, it is noth
   assert.is(recordOf(one.audits, to)?.wrong, 1)
 })
 
-auditing('an answer to another question is no answer', () => {
+auditing('ignores a proof for a different challenge', () => {
   const one = scene()
   const { to, ranges } = challenged(one)
   const token = one.audits.round?.token ?? 0
@@ -141,7 +145,7 @@ auditing('an answer to another question is no answer', () => {
   }
 })
 
-auditing('silence is counted and is evidence of nothing', () => {
+auditing('counts a timeout as silence, not as a fault', () => {
   const one = scene()
   const { to } = challenged(one)
   const actions = auditsTick(one.audits, one.held, one.holders, 100_000)
@@ -150,7 +154,7 @@ auditing('silence is counted and is evidence of nothing', () => {
   assert.is(recordOf(one.audits, to)?.wrong, 0)
 })
 
-auditing('only what the other says it holds is asked for, and its other holders hear of that', () => {
+auditing('challenges only attested blocks, and notifies their other holders', () => {
   const one = scene()
   const { ranges, actions, to } = challenged(one, 2_000, (keys) => keys.slice(0, 2))
   assert.is(ranges.length, 2)
@@ -161,7 +165,7 @@ auditing('only what the other says it holds is asked for, and its other holders 
   )
 })
 
-auditing('what is not good here is not asked for: our own copy comes first', () => {
+auditing('does not challenge blocks without an intact local replica', () => {
   const one = scene()
   const { to, token, keys } = asked(one)
   const hold = { network: NETWORK, holder: to, auditor: peer(0), life: 1, upMs: 0, keys }
@@ -173,7 +177,7 @@ auditing('what is not good here is not asked for: our own copy comes first', () 
   assert.is(recordOf(one.audits, to), undefined)
 })
 
-auditing('a caller has its answers, or is told of silence and of a member that died', () => {
+auditing('gives a caller the results, or silence on timeout, death or overload', () => {
   const one = scene()
   const items = [{ key: keyIn(1), offset: 0, length: 1, digest: sha256(nonce) }]
   const ask = (request: number) => startChallenge(one.audits, { to: peer(1), nonce, items, request }, 0)

@@ -17,7 +17,7 @@ function coreOf(): Core {
   const { addresses, capacity, zone, name, full, http, version } = member(0)
   const facts = { addresses, capacity, zone, name, full, http, version }
   const crypto = sealed(peer(0))
-  // Nobody is probed, and so nobody dies, for as long as a judgement takes.
+  // Disable probing, so that no member dies before the judgement.
   const config = { probeIntervalMs: 1e6, suspicionMinMs: 2e6 }
   const core = createCore(
     { id: peer(0), life: 'a', facts, incarnation: 0, config, random: seeded(1), crypto },
@@ -34,7 +34,7 @@ const on = (core: Core, event: CoreEvent, nowMs = 0): CoreAction[] => coreStep(c
 const hear = (core: Core, message: Message, nowMs = 0) =>
   on(core, { type: 'message', from: peer(1), message }, nowMs)
 
-/** Asks the core to sign for a block that its store has; what it signed for. */
+/** Asks the core to attest a stored block. Returns the number of attested blocks. */
 function signsFor(core: Core, nowMs = 0): number {
   const look = hear(core, { type: 'ask-hold', token: 1, keys: [KEY] }, nowMs).find(
     ({ type }) => type === 'look-up'
@@ -55,7 +55,7 @@ function signsFor(core: Core, nowMs = 0): number {
 
 const audits = suite('auditing')
 
-audits('what was lost or let go of is not signed for until it is stored', () => {
+audits('does not attest a lost or released block', () => {
   const events: CoreEvent[] = [
     { type: 'lost', key: KEY, replicas: 3 },
     { type: 'gone', keys: [KEY] }
@@ -69,7 +69,7 @@ audits('what was lost or let go of is not signed for until it is stored', () => 
   assert.is(signsFor(coreOf()), 1)
 })
 
-audits('a fetch of what was signed for goes out after the word that takes it back', () => {
+audits('sends the retraction before fetching an attested block', () => {
   const core = coreOf()
   signsFor(core)
   const actions = on(core, { type: 'want', keys: [KEY], replicas: 3 })
@@ -78,7 +78,7 @@ audits('a fetch of what was signed for goes out after the word that takes it bac
   assert.ok(retract >= 0 && retract < fetch, kinds.join(' '))
 })
 
-audits('a statement that nobody signed changes nothing', () => {
+audits('ignores an unsigned statement', () => {
   const core = coreOf()
   for (const type of ['witness', 'accuse'] as const) {
     assert.equal(hear(core, { type, signed: new Uint8Array(100) }), [])
@@ -86,7 +86,7 @@ audits('a statement that nobody signed changes nothing', () => {
   assert.not.ok(isWatched(core.auditing.faults, peer(1), KEY))
 })
 
-audits('a request is judged when its time has come, and the deadline says when', () => {
+audits('judges a request for an attested block at its deadline', () => {
   const core = coreOf()
   const { faults } = core.auditing
   hear(core, { type: 'retract', token: 1, life: 7, upMs: 0, keys: [] })
@@ -101,7 +101,7 @@ audits('a request is judged when its time has come, and the deadline says when',
     nowMs < 70_000 && found === undefined;
     nowMs = Math.max(nowMs + 1, coreDeadline(core))
   ) {
-    // it lives and talks, or nothing would be concluded
+    // the member must keep sending, or it is not judged
     const told = hear(core, { type: 'retracted', token: 1 }, nowMs)
     found = [...told, ...on(core, { type: 'tick' }, nowMs)].find(({ type }) => type === 'fault')
   }

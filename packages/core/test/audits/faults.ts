@@ -50,7 +50,7 @@ function tells(faults: Faults, upMs: number, more: Parameters<typeof said>[1] = 
 const found = (actions: readonly AuditAction[]) =>
   actions.flatMap((action) => (action.type === 'fault' ? [action.peer] : []))
 
-/** All that is concluded of a request at 100, when the member is heard from until the judgement. */
+/** Judges a request made at 100 ms, with the member heard from just before the judgement. */
 function judged({ faults, view }: ReturnType<typeof scene>): AuditAction[] {
   const atMs = 100 + JUDGE_AFTER_MS
   faultsHeard(faults, D, atMs - 1)
@@ -59,7 +59,7 @@ function judged({ faults, view }: ReturnType<typeof scene>): AuditAction[] {
 
 const judging = suite('faults')
 
-judging('who asks for what it signed for, and takes nothing back, is found, after a while', () => {
+judging('convicts a member that requests an attested block without a retraction', () => {
   const one = scene()
   tells(one.faults, 0)
   assert.ok(isWatched(one.faults, D, KEY) && !isWatched(one.faults, D, keyIn(8)))
@@ -75,7 +75,7 @@ judging('who asks for what it signed for, and takes nothing back, is found, afte
   assert.equal(judged(one), [], 'once')
 })
 
-judging('a block that is released by word, before the request or after it, is no fault', () => {
+judging('accepts a retraction before or after the request', () => {
   for (const first of [true, false]) {
     const one = scene()
     tells(one.faults, 0)
@@ -87,16 +87,16 @@ judging('a block that is released by word, before the request or after it, is no
   }
 })
 
-judging('a statement that comes late counts for nothing when it was taken back before', () => {
+judging('ignores a delayed statement that was already retracted', () => {
   const one = scene()
   onRetract(one.faults, D, { keys: [KEY], life: 1, upMs: 50 }, 50)
   onWitness(one.faults, said(40, { auditor: peer(2) }).signed, 60)
   assert.not.ok(isWatched(one.faults, D, KEY))
   onWitness(one.faults, said(51, { auditor: peer(2) }).signed, 60)
-  assert.ok(isWatched(one.faults, D, KEY), 'one made after does')
+  assert.ok(isWatched(one.faults, D, KEY), 'a later statement counts')
 })
 
-judging('silence is no evidence: who is not heard from after its request is not judged', () => {
+judging('does not judge a member that is silent after its request', () => {
   const { faults, view } = scene()
   tells(faults, 0)
   onRequested(faults, D, KEY, 100)
@@ -104,7 +104,7 @@ judging('silence is no evidence: who is not heard from after its request is not 
   assert.is(faultsDeadline(faults), Number.POSITIVE_INFINITY)
 })
 
-judging('nor is one that died, or that was started anew', () => {
+judging('does not judge a member that died or restarted', () => {
   const dead = scene()
   tells(dead.faults, 0)
   onRequested(dead.faults, D, KEY, 100)
@@ -122,14 +122,14 @@ judging('nor is one that died, or that was started anew', () => {
   assert.equal(judged(reborn), [])
 })
 
-judging('a statement is held against its maker for a while only', () => {
+judging('a statement expires', () => {
   const { faults } = scene()
   tells(faults, 0)
   onRequested(faults, D, KEY, WATCH_MS)
   assert.equal(faults.cases, [])
 })
 
-judging('what another passes on counts only when it is of now, by its own word to us', () => {
+judging('accepts a forwarded statement only if it is current by the uptime of its signer', () => {
   const { faults } = scene()
   const passed = (upMs: number, nowMs: number, life = 1) => {
     onWitness(faults, said(upMs, { auditor: peer(2), life }).signed, nowMs)
@@ -137,15 +137,15 @@ judging('what another passes on counts only when it is of now, by its own word t
     faults.watched.clear()
     return yes
   }
-  assert.not.ok(passed(0, 0), 'it never told us of its time')
+  assert.not.ok(passed(0, 0), 'its uptime is unknown')
   tells(faults, 1_000_000, { keys: [] })
   assert.ok(passed(1_030_000, 1_030_000))
   assert.not.ok(passed(900_000, 1_030_000), 'old')
   assert.not.ok(passed(1_200_000, 1_030_000), 'not yet')
-  assert.not.ok(passed(1_030_000, 1_030_000, 2), 'of another life')
+  assert.not.ok(passed(1_030_000, 1_030_000, 2), 'from another run')
 })
 
-judging('a true accusation by another is believed once the block was looked at', () => {
+judging('accepts an accusation only after verifying it against the block', () => {
   const { faults, view, holders } = scene()
   const proof = { key: KEY, offset: 0, length: 4, digest: new Uint8Array(32).fill(1) }
   const nonce = new Uint8Array(16)
@@ -163,12 +163,12 @@ judging('a true accusation by another is believed once the block was looked at',
   assert.equal(
     onStoreAnswer(faults.checks, { token: ask(), digests: [undefined] }, view(0)),
     [],
-    'nobody gave the block'
+    'the block is unavailable'
   )
   assert.equal(
     onStoreAnswer(faults.checks, { token: ask(), digests: [proof.digest] }, view(0)),
     [],
-    'it was right'
+    'the proof was correct'
   )
   assert.not.ok(isDistrusted(holders, D))
   const actions = onStoreAnswer(faults.checks, { token: ask(), digests: [new Uint8Array(32)] }, view(0))
@@ -176,7 +176,7 @@ judging('a true accusation by another is believed once the block was looked at',
   assert.equal(onAccuse(faults, signed, view(0)), [], 'known')
 })
 
-judging("another's word is believed about a few, and only over what the accused signed", () => {
+judging('accepts a limited number of unproven accusations, and only with a signed statement', () => {
   const { faults, view, holders } = scene()
   const crypto = sealed(peer(5))
   const accuse = (n: number, key = KEY, by = peer(n)) => {
@@ -193,7 +193,7 @@ judging("another's word is believed about a few, and only over what the accused 
   assert.equal(actingHolders(holders, 7, 3).filter((id) => !isDistrusted(holders, id)).length, 2)
 })
 
-judging('among strangers a ring of accusers has nobody distrusted', () => {
+judging('colluding accusers cannot convict a member in a public network', () => {
   const { faults, view, holders } = scene()
   const members = new Map([...holders.standing.keys()].map((id) => [id, { id, weight: 1, zone: undefined }]))
   holders.seating = { members, elders: new Set(), newcomers: new Map() }
@@ -206,7 +206,7 @@ judging('among strangers a ring of accusers has nobody distrusted', () => {
   assert.not.ok(isDistrusted(holders, D))
 })
 
-judging('a newcomer is told what is known; after a day it is forgotten', () => {
+judging('resends known faults to a new member, and forgets them after a day', () => {
   const { faults, view, holders } = scene()
   const evidence = said(0).signed
   convict(faults, view(0), { accused: D, kind: 'asked-for-it', key: KEY, evidence })

@@ -29,7 +29,7 @@ const LARGEST: AuditMessage[] = [
 
 const messages = suite('audit messages')
 
-messages('each is read as it was written, at its largest too', () => {
+messages('every message round-trips at its maximum size', () => {
   assert.equal(LARGEST.map(({ type }) => type).sort(), Object.keys(AUDIT_MESSAGES).sort())
   for (const message of LARGEST) {
     const bytes = encodeMessage(message)
@@ -40,7 +40,7 @@ messages('each is read as it was written, at its largest too', () => {
   }
 })
 
-messages('more keys than one statement names are refused', () => {
+messages('rejects more keys than a statement may have', () => {
   const keys = [...KEYS, keyIn(999)]
   assert.throws(
     () => encodeMessage({ type: 'ask-hold', token: 1, keys }),

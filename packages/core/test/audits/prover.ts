@@ -22,7 +22,7 @@ import { holdersOf, keyIn, peer, sealed } from '../support/data.ts'
 
 const NETWORK = 'ab'.repeat(16)
 const KEYS = [keyIn(1), keyIn(2), keyIn(3)]
-/** Long after the start, when nobody can remember an earlier life. */
+/** Long enough after the start that no peer remembers an earlier run. */
 const LATER_MS = STATED_MS + 1
 
 function holdingOf(seed = 1): Prover {
@@ -32,7 +32,7 @@ function holdingOf(seed = 1): Prover {
 
 const viewAt = (nowMs: number) => ({ holders: holdersOf(2), lives: () => true, nowMs })
 
-/** Signs for what is found of the keys asked. */
+/** Requests a statement while the store holds `found`. Returns the attested keys. */
 function signs(holding: Prover, nowMs: number, found: readonly BlockKey[] = KEYS): BlockKey[] {
   const [look] = onAskHold(holding, peer(0), { type: 'ask-hold', token: 5, keys: KEYS })
   assert.ok(look?.type === 'look-up')
@@ -56,20 +56,20 @@ const asks = (holding: Prover, keys: readonly BlockKey[], nowMs: number, from = 
 
 const holds = suite('holding')
 
-holds('it signs for what the store has, and for nothing else', () => {
+holds('attests exactly the stored blocks', () => {
   const holding = holdingOf()
   assert.equal(signs(holding, 0, [KEYS[0] as BlockKey, KEYS[2] as BlockKey]), [KEYS[0], KEYS[2]])
   assert.equal(signs(holding, 1), KEYS)
 })
 
-holds('it signs for nothing that it asked for of late', () => {
+holds('does not attest a recently requested block', () => {
   const holding = holdingOf()
   noteAsked(holding, { from: peer(2), keys: [KEYS[1] as BlockKey] }, 0)
   assert.equal(signs(holding, ASKED_MS - 1), [KEYS[0], KEYS[2]])
   assert.equal(signs(holding, ASKED_MS), KEYS)
 })
 
-holds('it signs for nothing that was lost or let go of until it is stored again', () => {
+holds('does not attest a lost or released block until it is stored again', () => {
   const holding = holdingOf()
   noteGone(holding, [KEYS[0] as BlockKey], 0)
   assert.equal(signs(holding, 1), [KEYS[1], KEYS[2]])
@@ -77,14 +77,14 @@ holds('it signs for nothing that was lost or let go of until it is stored again'
   assert.equal(signs(holding, 2), KEYS)
 })
 
-holds('after more requests than it remembers it signs for nothing for a while', () => {
+holds('attests nothing for a while after its request log overflows', () => {
   const holding = holdingOf()
   noteAsked(holding, { from: peer(2), keys: Array.from({ length: 16_385 }, (_, i) => keyIn(i + 10)) }, 0)
   assert.equal(signs(holding, ASKED_MS - 1), [])
   assert.equal(signs(holding, ASKED_MS), KEYS)
 })
 
-holds('before it asks for what it signed for it takes its word back, until that is heard', () => {
+holds('retracts before requesting an attested block, and resends until acknowledged', () => {
   const holding = holdingOf()
   signs(holding, LATER_MS)
   const [first, more] = asks(holding, [KEYS[0] as BlockKey, keyIn(99)], LATER_MS + 10)
@@ -97,14 +97,14 @@ holds('before it asks for what it signed for it takes its word back, until that 
   assert.is(
     messages(proverTick(holding, LATER_MS + 4_010), 'retract').length,
     1,
-    'another cannot hear for it'
+    'another member cannot acknowledge it'
   )
   const token = [...holding.sent.keys()][0] as number
   onRetracted(holding, peer(2), token)
   assert.equal(proverTick(holding, LATER_MS + 6_010), [])
 })
 
-holds('each member that is asked is told, however often the block was asked for before', () => {
+holds('sends a retraction to every member that it asks', () => {
   const holding = holdingOf()
   signs(holding, LATER_MS)
   for (const n of [2, 3, 4]) {
@@ -113,14 +113,14 @@ holds('each member that is asked is told, however often the block was asked for 
   }
 })
 
-holds('what it never signed for needs no word', () => {
+holds('needs no retraction for a block without a valid statement', () => {
   const holding = holdingOf()
   signs(holding, LATER_MS)
   assert.equal(asks(holding, [keyIn(99)], LATER_MS + 1), [])
-  assert.equal(asks(holding, KEYS, 2 * LATER_MS + ASKED_MS, peer(3)), [], 'nobody remembers it any more')
+  assert.equal(asks(holding, KEYS, 2 * LATER_MS + ASKED_MS, peer(3)), [], 'the statement has expired')
 })
 
-holds('after a start whoever is asked is told of the new life, once it has heard no more', () => {
+holds('announces a new run to each member that it asks, until acknowledged', () => {
   const holding = holdingOf(2)
   const [told] = asks(holding, [keyIn(99)], 10)
   assert.equal([told?.keys, told?.life], [[], holding.life])
@@ -129,7 +129,7 @@ holds('after a start whoever is asked is told of the new life, once it has heard
   assert.is.not(holding.life, holdingOf(3).life)
 })
 
-holds('a challenge is answered with what the disk proved, signed, in its order', () => {
+holds('answers a challenge with the signed digests from the store, in order', () => {
   const holding = holdingOf()
   const nonce = new Uint8Array(16).fill(9)
   const items = KEYS.map((key) => ({ key, offset: 1, length: 2 }))
@@ -148,7 +148,7 @@ holds('a challenge is answered with what the disk proved, signed, in its order',
   assert.equal(onStoreAnswer(holding.questions, { token: action.token, digests }, viewAt(0)), [], 'once')
 })
 
-holds('more questions than it answers at a time are not answered', () => {
+holds('drops requests beyond its concurrency limit', () => {
   const holding = holdingOf()
   const ask = () => onAskHold(holding, peer(0), { type: 'ask-hold', token: 5, keys: KEYS }).length
   let answered = 0

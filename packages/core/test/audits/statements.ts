@@ -36,7 +36,7 @@ function refused(read: () => unknown): void {
 
 const possession = suite('possession')
 
-possession('what is signed is read again by whom it names', () => {
+possession('signed statements round-trip', () => {
   const crypto = sealed(peer(1))
   assert.equal(readHold(signHold(hold, crypto), NETWORK, crypto), { version: 1, ...hold })
   assert.equal(readProof(signProof(proof, crypto), NETWORK, crypto), { version: 1, ...proof })
@@ -49,7 +49,7 @@ possession('what is signed is read again by whom it names', () => {
   })
 })
 
-possession('a changed bit, another signer, another network or another kind of statement is refused', () => {
+possession('rejects a flipped bit, or a wrong signer, network or kind', () => {
   const crypto = sealed(peer(1))
   const good = signHold(hold, crypto)
   for (const at of [1, 20, good.length - 70, good.length - 1]) {
@@ -80,7 +80,7 @@ possession('the largest statements fit their limits', () => {
   assert.ok(accusation.length <= ACCUSATION_BYTES_MAX)
 })
 
-possession('a range lies within its block, wherever it begins', () => {
+possession('a range always lies within its block', () => {
   for (const size of [0, 1, 1_000, RANGE_BYTES_MAX, RANGE_BYTES_MAX + 1, 2 ** 21]) {
     for (const at of [0, 0.5, 0.999_999_999]) {
       const { offset, length } = rangeOf(KEY, size, at)
@@ -91,7 +91,7 @@ possession('a range lies within its block, wherever it begins', () => {
   assert.is(rangeOf(KEY, 2 ** 21, 0.999_999_999).offset, 2 ** 21 - RANGE_BYTES_MAX)
 })
 
-possession('a proof is of these bytes, this range, this nonce and this holder alone', () => {
+possession('a proof depends on the bytes, range, key, nonce and holder', () => {
   const block = Uint8Array.from({ length: 100 }, (_, i) => i)
   const asked = { nonce, holder: peer(1), key: KEY, offset: 10, length: 20 }
   const right = `${proveRange(asked, block, sha256)}`
@@ -109,7 +109,7 @@ possession('a proof is of these bytes, this range, this nonce and this holder al
   for (const other of others) assert.is.not(`${other}`, right)
 })
 
-possession('a range that a block does not have is proved by nothing', () => {
+possession('an invalid range has no proof', () => {
   const asked = { nonce, holder: peer(1), key: KEY, offset: 90, length: 11 }
   assert.is(proveRange(asked, new Uint8Array(100), sha256), undefined)
   const vast = { ...asked, offset: 0, length: RANGE_BYTES_MAX + 1 }

@@ -18,7 +18,7 @@ const digest = (length: number) => fc.uint8Array({ minLength: length, maxLength:
 
 const block = suite('block')
 
-block('a key is its multihash, in hexadecimal, and travels as it is', () => {
+block('a key is its multihash in hex, and is encoded unchanged', () => {
   for (const [hash, length] of Object.entries(BLOCK_HASHES)) {
     fc.assert(
       fc.property(digest(length), (value) => {
@@ -41,7 +41,7 @@ block('the slot is the first 16 bits of the digest', () => {
   assert.equal([slotOf(key(0, 0)), slotOf(key(0x12, 0x34)), slotOf(key(255, 255))], [0, 0x1234, SLOTS - 1])
 })
 
-block('other hashes, forgeable ones above all, and cut digests name no block', () => {
+block('rejects unsupported hash functions and truncated digests', () => {
   const bad: number[][] = [
     [],
     [0x12],
@@ -68,7 +68,7 @@ block('other hashes, forgeable ones above all, and cut digests name no block', (
   }
 })
 
-block('the largest block is 2 MiB: what Bitswap carries', () => {
+block('the maximum block size is 2 MiB, as in Bitswap', () => {
   assert.is(BLOCK_BYTES_MAX, 2_097_152)
 })
 

@@ -5,7 +5,7 @@ import { concat, equalBytes, fromHex, fromUtf8, toHex, toUtf8 } from '../../src/
 
 const bytes = suite('bytes')
 
-bytes('hexadecimal is what everybody else writes, and back', () => {
+bytes('hex matches Buffer and round-trips', () => {
   fc.assert(
     fc.property(fc.uint8Array(), (value) => {
       assert.is(toHex(value), Buffer.from(value).toString('hex'))
@@ -20,7 +20,7 @@ bytes('hexadecimal is what everybody else writes, and back', () => {
   }
 })
 
-bytes('text becomes the UTF-8 that TextEncoder writes, lone surrogates too', () => {
+bytes('UTF-8 encoding matches TextEncoder, including lone surrogates', () => {
   const unit = fc.nat(0x10ffff).map((code) => String.fromCodePoint(code))
   fc.assert(
     fc.property(fc.string({ unit }), (text) => {
@@ -30,7 +30,7 @@ bytes('text becomes the UTF-8 that TextEncoder writes, lone surrogates too', () 
   assert.equal([...toUtf8('\ud800x')], [0xef, 0xbf, 0xbd, 0x78])
 })
 
-bytes('bytes are text exactly when a strict decoder says so', () => {
+bytes('UTF-8 decoding matches a strict TextDecoder', () => {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
   const strict = (value: Uint8Array): string | undefined => {
     try {
@@ -50,7 +50,7 @@ bytes('bytes are text exactly when a strict decoder says so', () => {
   }
 })
 
-bytes('joined parts are all of them in order', () => {
+bytes('concat joins all parts in order', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array()), (parts) => {
       assert.ok(equalBytes(concat(parts), Uint8Array.from(parts.flatMap((part) => [...part]))))
@@ -58,7 +58,7 @@ bytes('joined parts are all of them in order', () => {
   )
 })
 
-bytes('equal means as long and alike', () => {
+bytes('equalBytes compares length and content', () => {
   assert.ok(equalBytes(Uint8Array.of(), Uint8Array.of()))
   assert.not.ok(equalBytes(Uint8Array.of(1), Uint8Array.of(1, 2)))
   assert.not.ok(equalBytes(Uint8Array.of(1, 2), Uint8Array.of(1, 3)))

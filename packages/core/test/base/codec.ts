@@ -36,7 +36,7 @@ function isRangeError(error: unknown): boolean {
 
 const codec = suite('codec')
 
-codec('bytes on the wire are fixed', () => {
+codec('encodings match the test vectors', () => {
   const table: [Uint8Array, readonly number[]][] = [
     [encode(u8, 255), [255]],
     [encode(u16, 0x0102), [1, 2]],
@@ -58,7 +58,7 @@ codec('bytes on the wire are fixed', () => {
   for (const [written, expected] of table) assert.equal([...written], expected)
 })
 
-codec('what was written is read back', () => {
+codec('values round-trip', () => {
   const all = struct({
     ...{ a: u8, b: u16, c: u32, d: varint, e: bool, f: bytes(64), g: text(256), h: list(varint, 32) },
     i: optional(hex(4))
@@ -80,7 +80,7 @@ codec('what was written is read back', () => {
   fc.assert(fc.property(value, (some) => assert.equal(decode(all, encode(all, some)), some)))
 })
 
-codec('there is one way to write a value: every other is refused', () => {
+codec('rejects non-canonical and malformed encodings', () => {
   refused(varint, [0x80, 0x00])
   refused(varint, [0xac, 0x82, 0x00])
   refused(varint, [255, 255, 255, 255, 255, 255, 255, 16])
@@ -95,7 +95,7 @@ codec('there is one way to write a value: every other is refused', () => {
   refused(fixed(3), [1, 2])
 })
 
-codec('a length or count over its limit, or over what is there, is refused before room is made', () => {
+codec('rejects a length beyond its limit or the input before allocating', () => {
   refused(bytes(4), [5, 1, 2, 3, 4, 5])
   refused(text(2), [3, 65, 65, 65])
   refused(list(u8, 2), [3, 1, 2, 3])
@@ -103,7 +103,7 @@ codec('a length or count over its limit, or over what is there, is refused befor
   refused(bytes(2 ** 40), [0xff, 0xff, 0xff, 0xff, 0x0f, 1])
 })
 
-codec('a value that its own codec may not write is a bug of the caller', () => {
+codec('throws RangeError when encoding an invalid value', () => {
   const bad: (() => Uint8Array)[] = [
     () => encode(varint, -1),
     () => encode(varint, 1.5),
@@ -117,7 +117,7 @@ codec('a value that its own codec may not write is a bug of the caller', () => {
   assert.throws(() => union({ x: struct({}), y: struct({}) }, { x: 1, y: 1 }), isRangeError)
 })
 
-codec('what was read does not change with the buffer that it came in', () => {
+codec('decoded bytes do not alias the input buffer', () => {
   const buffer = Uint8Array.of(2, 7, 8)
   const value = decode(bytes(9), buffer)
   buffer.fill(0)

@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert'
 
 const config = suite('config')
 
-config('defaults work together', () => {
+config('the defaults are valid', () => {
   assert.equal(configure(), DEFAULTS)
   assert.is(configure({ replicas: 2 }).replicas, 2)
 })
 
-config('what cannot work is refused', () => {
+config('rejects invalid settings', () => {
   const bad: Partial<Config>[] = [
     { probeTimeoutMs: 500 },
     { probeTimeoutMs: 0 },

@@ -5,7 +5,7 @@ import { CairnError, type ErrorCode, errorsOf, isError } from '../../src/base/er
 
 const errors = suite('errors')
 
-errors('an error carries its code, its hint, its cause, and what HTTP and a shell make of it', () => {
+errors('an error carries its code, hint, cause, HTTP status and exit code', () => {
   const cause = new Error('below')
   const error = new CairnError('NOT_FOUND', 'no such block', { hint: 'look elsewhere', cause })
   assert.ok(error instanceof Error)
@@ -14,12 +14,12 @@ errors('an error carries its code, its hint, its cause, and what HTTP and a shel
   assert.equal([error.status, error.exit, error.retryable], [404, 4, false])
 })
 
-errors('without a cause there is none, not an undefined one', () => {
+errors('an error without a cause has no cause property', () => {
   assert.not.ok('cause' in new CairnError('FULL', 'x'))
   assert.is(new CairnError('FULL', 'x').hint, undefined)
 })
 
-errors('the exit codes and statuses that others rely on stay', () => {
+errors('public exit codes and statuses are stable', () => {
   const fixed: [ErrorCode, number, number, boolean][] = [
     ['BAD_REQUEST', 400, 2, false],
     ['UNAUTHORIZED', 401, 8, false],
@@ -37,7 +37,7 @@ errors('the exit codes and statuses that others rely on stay', () => {
   }
 })
 
-errors('an error of another realm is one, and what only looks like it is none', () => {
+errors('recognises errors from other realms, but not lookalikes', () => {
   for (const made of ['new Error("x")', 'new RangeError("x")', 'new AggregateError([1])']) {
     const error: unknown = runInNewContext(made)
     assert.not.instance(error, Error)

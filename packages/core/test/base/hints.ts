@@ -5,7 +5,7 @@ import { hintAsCall } from '../../src/base/hints.ts'
 
 const hints = suite('hints')
 
-hints('a command is told to a program as the call that does the same', () => {
+hints('translates CLI commands to library calls', () => {
   const told = [
     ['is the node running? `cairn start` starts one', 'is the node running? createNode({ home }) starts one'],
     [
@@ -20,7 +20,7 @@ hints('a command is told to a program as the call that does the same', () => {
   for (const [hint, call] of told) assert.match(hintAsCall(hint), call)
 })
 
-hints('an error has both, and what crosses HTTP is the command, also when it is told on', () => {
+hints('an error has both hints, and its JSON carries the CLI one', () => {
   const error = new CairnError('NOT_FOUND', 'x', { hint: 'cairn peers shows them' })
   assert.equal([error.hint, error.shellHint], ['client.peers() shows them', 'cairn peers shows them'])
   const again = CairnError.from(JSON.parse(JSON.stringify(error)))

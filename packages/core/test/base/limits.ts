@@ -12,7 +12,7 @@ limits('every default and limit is a positive whole number', () => {
   }
 })
 
-limits('waits are in the order in which they must come', () => {
+limits('timeouts are consistently ordered', () => {
   const { hedgeAfterMs, standInLeastMs, standInAfterMs, putTimeoutMs } = DATA_DEFAULTS
   const { readTimeoutMs, fetchTimeoutMs } = DATA_DEFAULTS
   const { compareIntervalMs, compareChangedMs, compareIdleMs, retryMs, retryMaxMs } = DATA_DEFAULTS
@@ -22,22 +22,22 @@ limits('waits are in the order in which they must come', () => {
   assert.ok(retryMs < retryMaxMs)
 })
 
-limits('all second tries of a put fall within it, and after them the dead are known', () => {
+limits('the retries of a put fit its timeout and outlast failure detection', () => {
   const { resendAfterMs, putTimeoutMs } = DATA_DEFAULTS
   const allMs = resendAfterMs * (2 ** DATA_LIMITS.resends - 1)
   assert.ok(allMs < putTimeoutMs && allMs >= 15_000)
 })
 
-limits('what one member can have us fetch at once is bounded in bytes', () => {
+limits('the bytes in flight from one member are bounded', () => {
   const bytes = (DATA_LIMITS.fetchWindow + 1) * BLOCK_BYTES_MAX + DATA_LIMITS.repairWindowBytes
   assert.ok(bytes <= 192 * 1024 * 1024)
 })
 
-limits('an inquiry is answered in whole bytes', () => {
+limits('the reply to an inquiry fills whole bytes', () => {
   assert.is(DATA_LIMITS.inquiryKeys % 8, 0)
 })
 
-limits('they are part of the configuration', () => {
+limits('data defaults are part of the configuration', () => {
   assert.is(configure({ retryMs: 7 }).retryMs, 7)
   assert.is(configure().settleMs, DATA_DEFAULTS.settleMs)
 })

@@ -14,7 +14,7 @@ lru('evicts the least recently used entry; get counts as a use and peek does not
   assert.equal(['a', 'b', 'c'].map(cache.peek), [1, undefined, 3])
 })
 
-lru('bounds the total weight, and counts replaced and deleted values no longer', () => {
+lru('bounds the total weight, excluding replaced and deleted values', () => {
   const cache = createLru<string, number>({ max: 10, weigh: (value) => value })
   cache.set('a', 6)
   cache.set('a', 4)

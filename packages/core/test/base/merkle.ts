@@ -7,7 +7,7 @@ import { sha256 } from '../support/data.ts'
 
 const leavesOf = (count: number) => Array.from({ length: count }, (_, i) => toUtf8(`leaf ${i}`))
 
-/** RFC 6962 section 2.1, word for word. */
+/** A literal implementation of RFC 6962 section 2.1. */
 function naive(leaves: readonly Uint8Array[]): Buffer {
   const hash = (...parts: (Uint8Array | number)[]) => {
     const all = createHash('sha256')
@@ -36,7 +36,7 @@ merkle('roots are those of RFC 6962', () => {
   )
 })
 
-merkle('every leaf is proved at its place and at no other, by its own path alone', () => {
+merkle('a leaf verifies only at its own index and with its own path', () => {
   for (let count = 1; count <= SIZES_MAX; count++) {
     const leaves = leavesOf(count)
     const tree = merkleTree(leaves, sha256)
@@ -57,7 +57,7 @@ merkle('every leaf is proved at its place and at no other, by its own path alone
   }
 })
 
-merkle('what is known of a tree saves hashes and changes no answer', () => {
+merkle('the node cache saves hashes without changing results', () => {
   for (let count = 1; count <= SIZES_MAX; count++) {
     const leaves = leavesOf(count)
     const tree = merkleTree(leaves, sha256)
@@ -84,13 +84,13 @@ merkle('what is known of a tree saves hashes and changes no answer', () => {
         }
         hashes = 0
         assert.ok(merkleVerify(good, counted, known), `${index} of ${count}`)
-        if (round === 1) assert.is(hashes, 1, 'its own')
+        if (round === 1) assert.is(hashes, 1, 'only the leaf hash')
       }
     }
   }
 })
 
-merkle('a node can not be passed off as a leaf', () => {
+merkle('an inner node cannot pose as a leaf', () => {
   const leaves = leavesOf(4)
   const tree = merkleTree(leaves, sha256)
   const [left, right] = tree[1] as [Uint8Array, Uint8Array]
@@ -104,7 +104,7 @@ merkle('a node can not be passed off as a leaf', () => {
   assert.not.ok(merkleVerify(forged, sha256))
 })
 
-merkle('a tree is not taken for a larger one', () => {
+merkle('a proof fails for a larger leaf count', () => {
   const leaves = leavesOf(2)
   const tree = merkleTree(leaves, sha256)
   const proof = { leaf: leaves[0] as Uint8Array, index: 0, path: merklePath(tree, 0), root: merkleRoot(tree) }
@@ -114,7 +114,7 @@ merkle('a tree is not taken for a larger one', () => {
   }
 })
 
-merkle("no number of a peer's makes it throw or go on for ever", () => {
+merkle('rejects extreme indexes, counts and paths without throwing or hanging', () => {
   const root = sha256(Uint8Array.of(1))
   const leaf = Uint8Array.of(1)
   for (const count of [0, 1, 2 ** 20, 2 ** 31, 2 ** 32, 2 ** 53 - 1]) {

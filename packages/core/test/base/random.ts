@@ -11,10 +11,10 @@ random('a seed replays the same numbers, on every engine', () => {
   const again = seeded(42)
   for (const value of drawn) assert.is(Math.floor(again() * 2 ** 32), value)
 })
-/** The first numbers of seed 42. They must never change, or a seed would replay another run. */
+/** The first outputs of seed 42. They must never change, or saved seeds would replay differently. */
 const GOLDEN: number[] = [1518397874, 271658881, 2061353271, 1466074086]
 
-random('neighbouring seeds have nothing in common', () => {
+random('adjacent seeds are uncorrelated', () => {
   for (let seed = -5; seed < 50; seed++) {
     const [a, b] = [seeded(seed), seeded(seed + 1)]
     let alike = 0
@@ -35,13 +35,13 @@ random('numbers are spread evenly over [0, 1)', () => {
   for (const count of counts) assert.ok(count > 850 && count < 1_150, `${counts}`)
 })
 
-random('a pick is below its bound, and each one comes', () => {
+random('pick returns every value below its bound, and no other', () => {
   const next = seeded(1)
   const seen = new Set(Array.from({ length: 200 }, () => pick(next, 7)))
   assert.equal([...seen].sort(), [0, 1, 2, 3, 4, 5, 6])
 })
 
-random('a shuffle keeps what there is, and every order comes', () => {
+random('shuffle works in place and produces every permutation', () => {
   const next = seeded(1)
   const orders = new Set<string>()
   for (let i = 0; i < 500; i++) orders.add(shuffle(next, ['a', 'b', 'c', 'd']).join(''))

@@ -4,7 +4,7 @@ import { nearest } from '../../src/base/spelling.ts'
 
 const near = suite('nearest')
 
-near('the nearest known word is suggested, a far one is not', () => {
+near('suggests the nearest known word, unless it is too distant', () => {
   const known = ['replicas', 'repair-delay', 'zone', 'node', 'name']
   assert.is(nearest('replcas', known), 'replicas')
   assert.is(nearest('Zone', known), 'zone')

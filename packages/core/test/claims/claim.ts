@@ -59,7 +59,7 @@ const CHANGE: Change = {
 
 const claims = suite('claims')
 
-claims('each of 300 blocks carries a part that its owner signed, with one signature for all', () => {
+claims('one signature covers the parts of 300 blocks', () => {
   const crypto = owner()
   const all = keys(300)
   const signed = signChange(CHANGE, all, crypto)
@@ -77,7 +77,7 @@ claims('each of 300 blocks carries a part that its owner signed, with one signat
   assert.is(crypto.verifications(), 1)
 })
 
-claims('more blocks of one slot than a part takes are split, and each part holds', () => {
+claims('splits a slot with many blocks into valid parts', () => {
   const crypto = owner()
   const many = Array.from({ length: 70 }, (_, i) => {
     const digest = new Uint8Array(32).fill(i)
@@ -93,7 +93,7 @@ claims('more blocks of one slot than a part takes are split, and each part holds
   }
 })
 
-claims('a part is refused with any byte changed, for another block, for another network', () => {
+claims('rejects a part with any byte changed, or for another block or network', () => {
   const crypto = owner()
   const [key, other] = keys(2) as [BlockKey, BlockKey]
   const proof = signChange(CHANGE, [key], crypto).get(key)?.proof ?? new Uint8Array()
@@ -112,13 +112,13 @@ claims('a part is refused with any byte changed, for another block, for another 
   refused(proof, { network: 'ff'.repeat(16), key })
 })
 
-claims('whose header was seen to be good is checked to the last byte all the same', () => {
+claims('verifies every byte of a part even if its header is cached', () => {
   const crypto = owner()
   const all = keys(40)
   const trusted = trustedHeaders(10)
   const changes = [7, 8, 9].map((sequence) => signChange({ ...CHANGE, sequence }, all, crypto))
   for (const key of all) {
-    // of several changes in turn, as when several members send
+    // interleave the changes, as when several members send
     for (const [i, change] of changes.entries()) {
       const claim = change.get(key) as HeldClaim
       assert.equal(readClaim(claim.proof, { network: NETWORK, key }, crypto, trusted), claim)
@@ -140,7 +140,7 @@ claims('whose header was seen to be good is checked to the last byte all the sam
   }
 })
 
-claims('of one claimant the highest sequence wins, and of two alike the end', () => {
+claims('per claimant, the highest sequence wins, and the tombstone wins a tie', () => {
   const claim = (claimant: string, sequence: number, live: boolean, replicas = 3) => {
     return { claimant, sequence, live, replicas, proof: new Uint8Array() }
   }
@@ -160,7 +160,7 @@ claims('of one claimant the highest sequence wins, and of two alike the end', ()
   assert.is(replicasOf([claim('a', 1, false, 4)]), 4)
 })
 
-claims("a mirror's claim is refused from others, and told apart from what holders share", () => {
+claims('a mirror claim is refused from peers and excluded from the shared claims', () => {
   const crypto = owner()
   const [key] = keys(1) as [BlockKey]
   const own = signChange({ ...CHANGE, kind: 'mirror', replicas: 1 }, [key], crypto).get(key) as HeldClaim

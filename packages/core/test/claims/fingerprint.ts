@@ -16,11 +16,11 @@ const item = (i: number, ...claims: FingerprintItem['claims']): FingerprintItem 
 
 const fingerprint = suite('fingerprint')
 
-fingerprint('nothing has no fingerprint', () => {
+fingerprint('an empty slot has an empty fingerprint', () => {
   assert.is(fingerprintOf([], sha256), '')
 })
 
-fingerprint('it says which blocks there are, and under which claims', () => {
+fingerprint('depends on the blocks and on their claims', () => {
   const all = [
     [item(1)],
     [item(2)],
@@ -37,13 +37,13 @@ fingerprint('it says which blocks there are, and under which claims', () => {
   for (const one of all) assert.is(one.length, 2 * FINGERPRINT_BYTES)
 })
 
-fingerprint('the order in which claims came does not matter', () => {
+fingerprint('does not depend on the order of claims', () => {
   const some = [claim('a'), claim('b', 3), claim('c', 1, false)]
   assert.is(claimsDigest(some, sha256), claimsDigest([...some].reverse(), sha256))
   assert.is(claimsDigest(some, sha256).length, 16)
 })
 
-fingerprint('what ended counts where nothing is live, and nowhere else', () => {
+fingerprint('includes tombstones only if no claim is live', () => {
   const [live, over, other] = [claim('a'), claim('b', 2, false), claim('c', 1, false)]
   assert.is(claimsDigest([live, over], sha256), claimsDigest([live], sha256))
   assert.is.not(claimsDigest([live, over], sha256), claimsDigest([live, claim('b')], sha256))

@@ -40,7 +40,7 @@ function items(count: number) {
 
 const receipts = suite('receipts')
 
-receipts('one signature stands for a batch of any size, and for each of its blocks alone', () => {
+receipts('one signature covers a batch of any size and each of its blocks', () => {
   const crypto = holder()
   for (const count of [1, 2, 3, 7, 8, 9, 64, 100]) {
     const all = items(count)
@@ -57,7 +57,7 @@ receipts('one signature stands for a batch of any size, and for each of its bloc
   }
 })
 
-receipts('a receipt that was kept with its list of blocks is checked with nothing but its bytes', () => {
+receipts('verifies a stored receipt and its block list offline', () => {
   const crypto = holder()
   const all = items(5)
   const encoded = (of: typeof all) => encode(list(receiptItemCodec, 100), of)
@@ -85,25 +85,22 @@ receipts('a receipt that was kept with its list of blocks is checked with nothin
   }
 })
 
-receipts(
-  'a receipt proves nothing for other blocks, another order, another holder or another network',
-  () => {
-    const crypto = holder()
-    const all = items(5)
-    const bytes = encodeReceipt(signReceipt(FACTS, all, crypto))
-    const good = { network: FACTS.network, holder: HOLDER, items: all }
-    assert.ok(readReceipt(bytes, good, crypto))
-    const refused = (expect: typeof good) =>
-      assert.throws(
-        () => readReceipt(bytes, expect, crypto),
-        (error: unknown) => CairnError.is(error, 'BAD_MESSAGE')
-      )
-    refused({ ...good, items: all.slice(1) })
-    refused({ ...good, items: [...all].reverse() })
-    refused({ ...good, holder: '12D3KooWother' as PeerId })
-    refused({ ...good, network: 'ff'.repeat(16) })
-  }
-)
+receipts('rejects a receipt for other blocks, or another order, holder or network', () => {
+  const crypto = holder()
+  const all = items(5)
+  const bytes = encodeReceipt(signReceipt(FACTS, all, crypto))
+  const good = { network: FACTS.network, holder: HOLDER, items: all }
+  assert.ok(readReceipt(bytes, good, crypto))
+  const refused = (expect: typeof good) =>
+    assert.throws(
+      () => readReceipt(bytes, expect, crypto),
+      (error: unknown) => CairnError.is(error, 'BAD_MESSAGE')
+    )
+  refused({ ...good, items: all.slice(1) })
+  refused({ ...good, items: [...all].reverse() })
+  refused({ ...good, holder: '12D3KooWother' as PeerId })
+  refused({ ...good, network: 'ff'.repeat(16) })
+})
 
 receipts('a block receipt with any byte changed is refused', () => {
   const crypto = holder()

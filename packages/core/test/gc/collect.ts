@@ -35,10 +35,10 @@ const LIVE: Register = { ...ENDED, claimant: 'bb'.repeat(33), live: true }
 const { collectGraceMs, collectIntervalMs, collectTimeoutMs, collectedTellMs } = CONFIG
 const HOLDERS = holdersOf(4)
 const AROUND = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
-/** Ended a moment ago. */
+/** Gives the replicas recent tombstones. */
 const young = (copies: readonly Copy[]): EndedCopy[] => copies.map((one) => ({ ...one, forMs: 5_000 }))
 
-/** The slot's holders, and one who is none. */
+/** A slot's acting holders. One of the four members is not among them. */
 const acting = (slot: number) => actingHolders(HOLDERS, slot, N)
 const slotOfMine = Array.from({ length: 100 }, (_, slot) => slot).find((slot) =>
   acting(slot).includes(peer(0))
@@ -58,7 +58,7 @@ const listing = (actions: readonly CollectAction[], collected = false) =>
     | undefined
 const questions = (actions: readonly CollectAction[]) =>
   actions.flatMap((action) => (action.type === 'send' && action.message.type === 'ended' ? [action] : []))
-/** About how many blocks a message asks. */
+/** The number of blocks in a query. */
 function askedIn(message: CollectMessage): number {
   if (message.type === 'ended-many') return message.groups.reduce((sum, { keys }) => sum + keys.length, 0)
   return message.type === 'ended' ? message.copies.length : 0
@@ -66,7 +66,7 @@ function askedIn(message: CollectMessage): number {
 const collected = (actions: readonly CollectAction[]) =>
   actions.flatMap((action) => (action.type === 'collect' ? action.copies.map(({ key }) => key) : []))
 
-/** Ticks on time until then, with these blocks on disk all along. */
+/** Ticks until `untilMs`, with these blocks on disk throughout. */
 function runTo(
   state: Collector,
   copies: readonly Copy[],
@@ -86,7 +86,7 @@ function runTo(
   return actions
 }
 
-/** Asked about a block of which we know these claims. */
+/** The reaction to a query about a block on which we have the claims `known`. */
 function answers(
   known: readonly Register[] | undefined,
   asked: readonly Register[],
@@ -120,7 +120,7 @@ const agree = (round: number, life = LIFE): CollectMessage => ({
 
 const collect = suite('collecting')
 
-collect('what has ended is asked about after its grace, and goes when a majority says the same', () => {
+collect('queries an unclaimed block after the grace period, and deletes it on a quorum', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   assert.equal(questions(runTo(state, [copy()], collectGraceMs - collectIntervalMs)), [])
   const asked = questions(
@@ -131,7 +131,7 @@ collect('what has ended is asked about after its grace, and goes when a majority
     acting(slotOfMine).filter((id) => id !== peer(0))
   )
   const [first] = asked
-  assert.equal(onCollectMessage(state, peer(9), agree(1)), [], 'nobody asked it')
+  assert.equal(onCollectMessage(state, peer(9), agree(1)), [], 'it was not asked')
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(2)), [], 'of another round')
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1, '02'.repeat(8))), [], 'of another run')
   assert.equal(collected(onCollectMessage(state, first?.to ?? peer(9), agree(1))), [copy().key])
@@ -139,7 +139,7 @@ collect('what has ended is asked about after its grace, and goes when a majority
   assert.is(state.asked.size + state.sweep.known.size, 0)
 })
 
-collect('who is all there is needs nobody; whoever may only be cut off waits for the others', () => {
+collect('a single member collects alone, but a possibly partitioned one waits', () => {
   for (const members of [1, 2]) {
     const state = createCollector(peer(0), LIFE, CONFIG)
     const at = { holders: holdersOf(1), members }
@@ -148,18 +148,18 @@ collect('who is all there is needs nobody; whoever may only be cut off waits for
   }
 })
 
-collect('who is no holder needs a majority of those that are', () => {
+collect('a non-holder needs a majority of the holders', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const one = copy(keyIn(slotOfOthers))
   runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)
   const said: CollectMessage = { type: 'ended-too', life: LIFE, round: 1, keys: [one.key] }
   const [a, b] = acting(slotOfOthers)
   assert.equal(onCollectMessage(state, a ?? peer(9), said), [])
-  assert.equal(onCollectMessage(state, a ?? peer(9), said), [], 'twice the same is one')
+  assert.equal(onCollectMessage(state, a ?? peer(9), said), [], 'a duplicate counts once')
   assert.equal(collected(onCollectMessage(state, b ?? peer(9), said)), [one.key])
 })
 
-collect('a claim that comes during the grace begins it anew, or ends it', () => {
+collect('a change of claims restarts or cancels the grace period', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   runTo(state, [copy()], collectGraceMs - 2 * collectIntervalMs)
   const other = copy(copy().key, [ENDED, { ...LIVE, live: false }])
@@ -175,14 +175,14 @@ collect('a claim that comes during the grace begins it anew, or ends it', () => 
   assert.is(state.sweep.known.size, 0)
 })
 
-collect('what is put meanwhile is spared, but not what is being deleted', () => {
+collect('a put during a round exempts its block', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const [first] = questions(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
   exemptBlock(state, copy().key)
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1)), [])
 })
 
-collect('a round that is not answered is over, and another begins', () => {
+collect('starts a new round after an unanswered one times out', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const startMs = collectGraceMs + collectIntervalMs
   runTo(state, [copy()], startMs)
@@ -194,7 +194,7 @@ collect('a round that is not answered is over, and another begins', () => {
   assert.ok(again.some(({ message }) => message.type === 'ended' && message.round > 1))
 })
 
-collect('what went while the disk was listing is not taken for there again', () => {
+collect('ignores a block that was deleted during the listing', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const [one, other] = [copy(), copy(keyIn(slotOfMine, 1))]
   runTo(state, [one, other], 0)
@@ -211,11 +211,11 @@ collect('what went while the disk was listing is not taken for there again', () 
   assert.equal(
     [...allEnded(state.sweep)].map(({ key }) => key),
     [one.key],
-    'it came back since'
+    'it was stored again'
   )
 })
 
-collect('a person in a hurry gives no grace', () => {
+collect('gc --now skips the grace period', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   hurry(state)
   assert.ok(questions(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
@@ -227,7 +227,7 @@ collect('a person in a hurry gives no grace', () => {
   )
 })
 
-collect('in a hurry what has changed is listed, and all slots only if that frees nothing', () => {
+collect('gc --now lists only changed slots, unless it made no progress', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const sinceAt = (nowMs: number): number | undefined => {
     const list = listing(collectTick(state, HOLDERS, nowMs))
@@ -244,40 +244,34 @@ collect('in a hurry what has changed is listed, and all slots only if that frees
   hurry(state)
   assert.is(sinceAt(fromMs), 7)
   hurry(state)
-  assert.is(sinceAt(fromMs + 1), 7, 'however often somebody asks')
+  assert.is(sinceAt(fromMs + 1), 7, 'however often it is requested')
   hurry(state, true)
   assert.is(sinceAt(fromMs + 2), 0)
   assert.is(sinceAt(fromMs + 2 + collectIntervalMs), 7)
 })
 
-collect(
-  'of what holders have alike each says so; what one lacks is asked for, what one has more is told',
-  () => {
-    assert.equal(answers([ENDED], [ENDED]), { types: ['ended-too'], asks: [], ages: [] })
-    assert.equal(answers([ENDED, LIVE], [ENDED]), { types: ['more-claims'], asks: [], ages: [] })
-    const asks = [peer(1)]
-    assert.equal(answers([{ ...ENDED, sequence: 1, live: true }], [ENDED]), { types: [], asks, ages: [] })
-    assert.equal(answers([LIVE], [ENDED]), { types: ['more-claims'], asks, ages: [] })
-  }
-)
+collect('agrees on equal claims, fetches missing ones and reports additional ones', () => {
+  assert.equal(answers([ENDED], [ENDED]), { types: ['ended-too'], asks: [], ages: [] })
+  assert.equal(answers([ENDED, LIVE], [ENDED]), { types: ['more-claims'], asks: [], ages: [] })
+  const asks = [peer(1)]
+  assert.equal(answers([{ ...ENDED, sequence: 1, live: true }], [ENDED]), { types: [], asks, ages: [] })
+  assert.equal(answers([LIVE], [ENDED]), { types: ['more-claims'], asks, ages: [] })
+})
 
-collect('no claims are no evidence: a holder that knows none takes those that ended first', () => {
+collect('a holder without claims does not agree, but fetches the tombstones', () => {
   assert.equal(answers(undefined, [ENDED]), { types: [], asks: [peer(1)], ages: [0] })
   assert.equal(answers(undefined, [ENDED], { isHolder: false }), { types: [], asks: [], ages: [] })
 })
 
-collect(
-  'who is told of what was collected takes it with its age, and not what is about to be dropped',
-  () => {
-    assert.equal(answers(undefined, [ENDED], { forS: [60] }), { types: [], asks: [peer(1)], ages: [60_000] })
-    const forS = [Math.ceil(CONFIG.keepEndedMs / 1_000)]
-    assert.equal(answers(undefined, [ENDED], { forS }), { types: [], asks: [], ages: [] })
-    const told = answers([{ ...ENDED, sequence: 1, live: true }], [ENDED], { forS })
-    assert.equal(told.asks, [peer(1)], 'but whoever has it live takes the end')
-  }
-)
+collect('adopts broadcast tombstones with their age, unless they have expired', () => {
+  assert.equal(answers(undefined, [ENDED], { forS: [60] }), { types: [], asks: [peer(1)], ages: [60_000] })
+  const forS = [Math.ceil(CONFIG.keepEndedMs / 1_000)]
+  assert.equal(answers(undefined, [ENDED], { forS }), { types: [], asks: [], ages: [] })
+  const told = answers([{ ...ENDED, sequence: 1, live: true }], [ENDED], { forS })
+  assert.equal(told.asks, [peer(1)], 'a member with the live claim still fetches the tombstone')
+})
 
-collect('what is known for long enough is dropped and not told, held blocks included', () => {
+collect('drops expired tombstones instead of broadcasting them, on held blocks too', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
   assert.ok(list !== undefined)
@@ -305,7 +299,7 @@ const many = (count: number): Register[] =>
     return { ...ENDED, claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50 }
   })
 
-collect('a block that as many have claimed as a store takes is asked about and collected too', () => {
+collect('collects a block with the maximum number of claims', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const copies = [copy(keyIn(slotOfMine), many(LIMITS.releaseClaims)), copy(keyIn(slotOfMine, 1), many(200))]
   const asked = questions(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
@@ -322,7 +316,7 @@ collect('a block that as many have claimed as a store takes is asked about and c
   assert.equal(collected(gone), keys, 'in one write, once all have answered')
 })
 
-collect('what has a majority does not wait long for a member that says nothing', () => {
+collect('a block with a quorum does not wait long for a silent member', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const askedMs = collectGraceMs
   const [first] = questions(runTo(state, [copy()], askedMs))
@@ -332,7 +326,7 @@ collect('what has a majority does not wait long for a member that says nothing',
   assert.equal(collected(collectTick(state, HOLDERS, dueMs)), [copy().key])
 })
 
-collect('of all that hold a block one asks, and the disk is asked only about what may have changed', () => {
+collect('only one holder queries each block, and only possibly changed claims are looked up', () => {
   const slots = Array.from({ length: 60 }, (_, slot) => slot)
   const ids = [0, 1, 2, 3].map(peer)
   const copiesOf = (id: PeerId) =>
@@ -383,7 +377,7 @@ collect('of all that hold a block one asks, and the disk is asked only about wha
   assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'know-claims')
 })
 
-collect('what was collected is told to the holders, again when they change, and in messages that fit', () => {
+collect('broadcasts tombstones to the holders in bounded messages, and again when they change', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const claims = many(32)
   const copies = Array.from({ length: 70 }, (_, i) => copy(keyIn(slotOfOthers, i), claims))
@@ -412,29 +406,26 @@ collect('what was collected is told to the holders, again when they change, and 
     return listing(runTo(state, [], nowMs, { fromMs: nowMs }), true)
   })
   const lists = often.filter((list) => list !== undefined).length
-  assert.ok(lists > 0 && lists <= 3, `${lists} lists while members come and go`)
+  assert.ok(lists > 0 && lists <= 3, `${lists} listings under churn`)
 })
 
-collect(
-  'while holders stay the same they are told ever less often, and what is old is dropped each time',
-  () => {
-    const state = createCollector(peer(0), LIFE, CONFIG)
-    const [old, fresh] = [copy(keyIn(slotOfOthers, 0)), copy(keyIn(slotOfOthers, 1))]
-    const copies = [{ ...old, forMs: CONFIG.keepEndedMs }, ...young([fresh])]
-    const told: number[] = []
-    for (let round = 0; round < 9; round++) {
-      const nowMs = collectIntervalMs + round * (collectedTellMs + collectIntervalMs)
-      const list = listing(collectTick(state, HOLDERS, nowMs), true)
-      assert.ok(list !== undefined, `listed in round ${round}`)
-      const actions = onEnded(state, AROUND, { token: list.token, copies, spent: [], next: undefined }, nowMs)
-      assert.ok(actions.some(({ type }) => type === 'forget-claims'))
-      if (questions(actions).length > 0) told.push(round)
-    }
-    assert.equal(told, [0, 1, 2, 4, 8])
+collect('broadcasts back off while holders are stable, but every pass expires tombstones', () => {
+  const state = createCollector(peer(0), LIFE, CONFIG)
+  const [old, fresh] = [copy(keyIn(slotOfOthers, 0)), copy(keyIn(slotOfOthers, 1))]
+  const copies = [{ ...old, forMs: CONFIG.keepEndedMs }, ...young([fresh])]
+  const told: number[] = []
+  for (let round = 0; round < 9; round++) {
+    const nowMs = collectIntervalMs + round * (collectedTellMs + collectIntervalMs)
+    const list = listing(collectTick(state, HOLDERS, nowMs), true)
+    assert.ok(list !== undefined, `listed in round ${round}`)
+    const actions = onEnded(state, AROUND, { token: list.token, copies, spent: [], next: undefined }, nowMs)
+    assert.ok(actions.some(({ type }) => type === 'forget-claims'))
+    if (questions(actions).length > 0) told.push(round)
   }
-)
+  assert.equal(told, [0, 1, 2, 4, 8])
+})
 
-collect('who asks is answered at once, if of nothing; who only tells is not', () => {
+collect('a query always gets a reply, and a broadcast never does', () => {
   for (const round of [0, 1]) {
     const state = createCollector(peer(0), LIFE, CONFIG)
     const copies = [{ ...copy(), claims: [ENDED] }]
@@ -447,7 +438,7 @@ collect('who asks is answered at once, if of nothing; who only tells is not', ()
   }
 })
 
-collect('once all have answered, what they did not agree to waits behind the rest', () => {
+collect('blocks without a quorum move to the end of the queue', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   hurry(state)
   const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
@@ -463,7 +454,7 @@ collect('once all have answered, what they did not agree to waits behind the res
   assert.is(next.message.copies[0]?.key, copies.at(-1)?.key)
 })
 
-/** A disk that tells of what nobody claims, and counts what that costs; others agree to all of it. */
+/** A store of unclaimed blocks that counts listings and queries. Peers agree to every query. */
 function countingDisk(count: number) {
   const slots = Array.from({ length: 4 * count }, (_, slot) => slot).filter((slot) =>
     acting(slot).includes(peer(0))
@@ -501,25 +492,22 @@ function countingDisk(count: number) {
   return { held, counts, perform }
 }
 
-collect(
-  'a block that nobody claims is listed twice in its grace, and asked about once of each holder',
-  () => {
-    const count = 1_000
-    const state = createCollector(peer(0), LIFE, CONFIG)
-    const { held, counts, perform } = countingDisk(count)
-    for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
-      const actions = collectTick(state, HOLDERS, nowMs)
-      for (const action of actions) actions.push(...perform(state, action, nowMs))
-      nowMs = Math.max(nowMs + 1, collectDeadline(state))
-    }
-    assert.is(held.size, 0)
-    assert.is(counts.asked, 2 * count)
-    assert.ok(counts.listed <= 2 * count, `${counts.listed} listed`)
-    assert.ok(counts.messages <= (2 * count) / LIMITS.collectKeys + 32, `${counts.messages} messages`)
+collect('an unclaimed block is listed at most twice and queried once per holder', () => {
+  const count = 1_000
+  const state = createCollector(peer(0), LIFE, CONFIG)
+  const { held, counts, perform } = countingDisk(count)
+  for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
+    const actions = collectTick(state, HOLDERS, nowMs)
+    for (const action of actions) actions.push(...perform(state, action, nowMs))
+    nowMs = Math.max(nowMs + 1, collectDeadline(state))
   }
-)
+  assert.is(held.size, 0)
+  assert.is(counts.asked, 2 * count)
+  assert.ok(counts.listed <= 2 * count, `${counts.listed} listed`)
+  assert.ok(counts.messages <= (2 * count) / LIMITS.collectKeys + 32, `${counts.messages} messages`)
+})
 
-/** Two members with the same unclaimed blocks, as disks listed them; `peer(0)` asks first. */
+/** Two members that have listed the same unclaimed blocks. `peer(0)` is their first holder. */
 function alike(count: number) {
   const slots = Array.from({ length: 4 * count }, (_, slot) => slot).filter(
     (slot) => acting(slot)[0] === peer(0) && acting(slot).includes(peer(1))
@@ -532,16 +520,16 @@ function alike(count: number) {
   }
   return { asker, other, copies }
 }
-/** What a round says to one member, by type. */
+/** The messages sent to one member. */
 const saidTo = (actions: readonly CollectAction[], to: PeerId) =>
   actions.flatMap((action) => (action.type === 'send' && action.to === to ? [action.message] : []))
 
-collect('who understands it is asked about a thousand blocks in one message, and answers in bits', () => {
+collect('a peer with batch support gets one query for many blocks and replies with a bitset', () => {
   const { asker, other, copies } = alike(500)
   const [startMs, againMs] = [1_000, 1_000 + collectTimeoutMs]
   const first = saidTo(collectTick(asker, HOLDERS, startMs), peer(1))
   const [empty] = first.filter(({ type }) => type === 'ended-many')
-  assert.ok(first.length > 1 && empty !== undefined, 'it may be of an older version')
+  assert.ok(first.length > 1 && empty !== undefined, 'the peer may run an older version')
   assert.is(askedIn(empty), 0)
   for (const action of onCollectMessage(other, peer(0), empty, startMs)) {
     assert.ok(action.type === 'send')
@@ -555,11 +543,11 @@ collect('who understands it is asked about a thousand blocks in one message, and
   )
   const [question] = next as [CollectMessage & { type: 'ended-many' }]
   const keys = question.groups.flatMap((group) => group.keys)
-  assert.is(question.groups.length, 1, 'their claims are said once')
+  assert.is(question.groups.length, 1, 'shared claims are sent once')
   assert.ok(keys.length > LIMITS.collectPerMember && encodeMessage(question).length < 36 * keys.length)
 
   const claimed = keys[9] as BlockKey
-  exemptBlock(other, claimed) // only the disk knows whether its claims are still the same
+  exemptBlock(other, claimed) // forces a store lookup of its claims
   const [look] = onCollectMessage(other, peer(0), question, againMs)
   assert.ok(look?.type === 'know-claims')
   assert.equal(look.keys, [claimed])
@@ -577,7 +565,7 @@ collect('who understands it is asked about a thousand blocks in one message, and
   assert.ok(copies.some(({ key }) => key === claimed))
 })
 
-collect('who no longer answers that is asked in the old form', () => {
+collect('falls back to the old query form for a peer that stops answering batches', () => {
   const { asker } = alike(10)
   asker.many.by.set(peer(1), 2)
   const types = (round: number) => {
@@ -586,10 +574,10 @@ collect('who no longer answers that is asked in the old form', () => {
   }
   assert.equal(types(0), ['ended-many'])
   assert.equal(types(1), ['ended', 'ended-many'])
-  assert.equal(types(2), ['ended'], 'and is seldom tried again')
+  assert.equal(types(2), ['ended'], 'probes are infrequent')
 })
 
-collect('so many questions for one, and so many for all', () => {
+collect('bounds pending queries, per member and in total', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
   const copies = [{ ...copy(), claims: [ENDED] }]
   const ask = (from: number) =>

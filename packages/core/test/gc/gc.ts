@@ -36,12 +36,12 @@ function scene(members = 3) {
 
 const freeing = suite('freeing')
 
-freeing('its events are its own', () => {
+freeing('recognises its own events', () => {
   assert.ok(isGcEvent({ type: 'collect-now' }))
   assert.not(isGcEvent({ type: 'tick' }))
 })
 
-freeing('what is about to be collected is promised to nobody, whatever was read of it', () => {
+freeing('never promises a block that is about to be collected, even if verified', () => {
   const { state, around } = scene(1)
   const copies = [{ ...copy, claims: [{ ...ENDED, live: true }] }]
   const release = { type: 'release', life: LIFE, attempt: 1, copies } as const
@@ -54,13 +54,13 @@ freeing('what is about to be collected is promised to nobody, whatever was read 
   const ended = { type: 'ended', token: list.token, ...listed } as const
   onGcEvent(state, around, ended, 0)
   const [going] = gcTick(state, around, CONFIG.collectIntervalMs).filter(({ type }) => type === 'collect')
-  assert.ok(going !== undefined, 'alone it needs nobody to agree')
+  assert.ok(going !== undefined, 'a single member needs no agreement')
   const known = new Map([[copy.key, { held: true, replicas: 1, claims: copies[0]?.claims ?? [] }]])
   const said = onGcEvent(state, around, { type: 'verified', token: verify.token, known }, 0)
   assert.not(said.some((one) => one.type === 'send' && one.message.type === 'promise'))
 })
 
-freeing('what is called for is not let go of, and what is going is known', () => {
+freeing('cancels the release of a needed block, and tracks deletions in progress', () => {
   const { state, around } = scene()
   openAttempt(state.strays.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
   assert.not(isBeingReleased(state, copy.key))
@@ -75,7 +75,7 @@ freeing('what is called for is not let go of, and what is going is known', () =>
   assert.not(isBeingReleased(state, copy.key))
 })
 
-freeing('a member that is gone is asked for nothing, and a lost copy is not promised', () => {
+freeing('fetches no claims from a member that is gone', () => {
   const { state, around } = scene()
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
   gcForget(state, peer(1))
@@ -84,7 +84,7 @@ freeing('a member that is gone is asked for nothing, and a lost copy is not prom
   assert.ok(gcDeadline(state, around) > 0)
 })
 
-freeing('a member that leaves takes no claims: what it hands over stays the same', () => {
+freeing('a leaving member merges no claims, so that its handoff stays valid', () => {
   const { state, around } = scene()
   const takes = () => gcTick(state, around, 0).some(({ type }) => type === 'take-claims')
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])

@@ -24,7 +24,7 @@ import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, keyIn, peer } from '../support/data.ts'
 import { type Bug, explore } from '../support/gc.ts'
 
-/** Above the largest scope below: an answer in seconds, or none. */
+/** Above the largest scope below, so that a run ends within seconds. */
 const STATES_MAX = 20_000
 const CLAIM = { claimant: 'aa'.repeat(33), sequence: 2, live: true }
 const others = [1, 2, 3].map(peer)
@@ -72,7 +72,7 @@ every('four members at N = 2: two attempts and any restarts leave two copies', (
   assert.ok(states > 2_000 && letGo > 100, `${states} states, ${letGo} of them with a copy gone`)
 })
 
-every('with all old mail carried along, what was long on its way counts for nothing', () => {
+every('arbitrarily delayed messages cause no loss', () => {
   const scope = { attempts: 2, restarts: 1, fetches: 0, forgetful: false, statesMax: STATES_MAX }
   for (const size of [
     { members: 2, replicas: 1, attempts: 3 },
@@ -86,10 +86,10 @@ every('with all old mail carried along, what was long on its way counts for noth
 
 const BUGS: readonly Bug[] = ['numbers-repeat', 'promise-in-attempt', 'promise-for-any-attempt', 'leases']
 for (const bug of BUGS) {
-  every(`a planted bug is found: ${bug}`, () => {
+  every(`finds the deliberate bug ${bug}`, () => {
     const scope = { members: 2, replicas: 1, attempts: 3, restarts: 1, fetches: 0, statesMax: STATES_MAX }
     const { lost } = explore({ ...scope, forgetful: false, bug })
-    assert.is(lost?.filter((step) => step.endsWith('DELETES')).length, 2, 'both copies are let go of')
+    assert.is(lost?.filter((step) => step.endsWith('DELETES')).length, 2, 'both replicas are deleted')
   })
 }
 
@@ -97,7 +97,7 @@ every.run()
 
 const asks = suite('openAttempt')
 
-asks('all are asked about what each may promise, under a number of its own', () => {
+asks('asks all other holders, under a new attempt number each time', () => {
   const state = releases()
   const messages = sent(openAttempt(state, [{ copy: copy(1), others: [peer(0), ...others] }], 0))
   assert.equal(
@@ -109,7 +109,7 @@ asks('all are asked about what each may promise, under a number of its own', () 
   assert.is(again[0]?.message.attempt, 2)
 })
 
-asks('a copy that is in an attempt, or has too few others, is passed over', () => {
+asks('skips a replica that is in an attempt or has too few other holders', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   const few = [peer(0), peer(1), peer(1)]
@@ -122,7 +122,7 @@ asks('a copy that is in an attempt, or has too few others, is passed over', () =
   assert.is(state.attempts.size, 1)
 })
 
-asks('many claims are cut into messages that fit', () => {
+asks('splits requests with many claims into messages that fit', () => {
   const claims = Array.from({ length: LIMITS.releaseClaims }, (_, i) => {
     return { claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50, live: true }
   })
@@ -139,19 +139,19 @@ asks.run()
 
 const promises = suite('onPromise')
 
-promises('with N promises of those asked the copy goes, once', () => {
+promises('deletes the replica once, after N promises from members that were asked', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [])
-  assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [], 'twice the same is one')
-  assert.equal(onPromise(state, peer(7), promise(1, [keyIn(1)])), [], 'nobody asked it')
+  assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [], 'a duplicate counts once')
+  assert.equal(onPromise(state, peer(7), promise(1, [keyIn(1)])), [], 'it was not asked')
   assert.is(isGoing(state, keyIn(1)), false)
   assert.equal(gone(onPromise(state, peer(3), promise(1, [keyIn(1)]))), [keyIn(1)])
   assert.is(isGoing(state, keyIn(1)), true)
   assert.equal(onPromise(state, peer(2), promise(1, [keyIn(1)])), [])
 })
 
-promises('of another attempt, or another run, they count for nothing', () => {
+promises('ignores promises for another attempt or run', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   cancel(state, keyIn(1))
@@ -162,7 +162,7 @@ promises('of another attempt, or another run, they count for nothing', () => {
   }
 })
 
-promises('a member that died takes its promise with it', () => {
+promises('discards the promise of a dead member', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   onPromise(state, peer(1), promise(1, [keyIn(1)]))
@@ -171,7 +171,7 @@ promises('a member that died takes its promise with it', () => {
   assert.equal(gone(onPromise(state, peer(3), promise(1, [keyIn(1)]))), [keyIn(1)])
 })
 
-promises('an attempt ends in time, but not for what is being deleted', () => {
+promises('an attempt times out, except for replicas being deleted', () => {
   const state = releases()
   openAttempt(
     state,
@@ -184,7 +184,7 @@ promises('an attempt ends in time, but not for what is being deleted', () => {
   assert.is(attemptsDeadline(state), Number.POSITIVE_INFINITY)
   assert.equal([...state.copies.keys()], [keyIn(1)])
   cancel(state, keyIn(1))
-  assert.is(isGoing(state, keyIn(1)), true, 'nothing calls it back')
+  assert.is(isGoing(state, keyIn(1)), true, 'a deletion cannot be cancelled')
   onGone(state, [keyIn(1)])
   assert.is(state.copies.size + state.attempts.size, 0)
 })
@@ -193,7 +193,7 @@ promises.run()
 
 const asked = suite('onRelease')
 
-asked('what is here, read, and under all claims of the request is promised', () => {
+asked('promises a verified replica that has all claims of the request', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1), copy(2), copy(3)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
@@ -209,17 +209,17 @@ asked('what is here, read, and under all claims of the request is promised', () 
   assert.is(state.checks.size, 0)
 })
 
-asked('one that wants more copies than the asker knows of promises nothing', () => {
+asked('does not promise if its replication factor is higher than requested', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
   const known = holding(copy(1, { replicas: 3 }))
   const { actions, unpromised } = onVerified(state, { token: verify.token, known })
   assert.equal(actions, [])
-  assert.is(unpromised?.more.length, 1, 'it tells the asker')
+  assert.is(unpromised?.more.length, 1, 'the requester is notified')
 })
 
-asked('of what nobody claims here any more, held or collected, nothing is promised', () => {
+asked('does not promise an unclaimed block, held or collected', () => {
   for (const held of [true, false]) {
     const state = releases()
     const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
@@ -231,7 +231,7 @@ asked('of what nobody claims here any more, held or collected, nothing is promis
   }
 })
 
-asked('in an attempt of its own it says nothing, unless it gives way', () => {
+asked('does not reply during its own attempt, unless it yields', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   assert.equal(
@@ -241,14 +241,14 @@ asked('in an attempt of its own it says nothing, unless it gives way', () => {
   assert.equal(
     onRelease(state, peer(7), request([copy(1)]), () => true),
     [],
-    'it did not ask that one'
+    'that member was not asked'
   )
   const [verify] = onRelease(state, peer(1), request([copy(1)]), () => true)
   assert.is(verify?.type, 'verify-copies')
   assert.is(state.copies.size, 0)
 })
 
-asked('an attempt or a loss that comes before the reading is told voids it', () => {
+asked('an attempt or a loss during verification prevents the promise', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1), copy(2)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
@@ -258,7 +258,7 @@ asked('an attempt or a loss that comes before the reading is told voids it', () 
   assert.equal(actions, [])
 })
 
-asked('so many readings for one, and so many for all', () => {
+asked('bounds verifications, per member and in total', () => {
   const state = releases()
   const count = (from: number) => onRelease(state, peer(from), request([copy(1)]), () => false).length
   for (let i = 0; i < 100; i++) count(1)
@@ -271,7 +271,7 @@ asked.run()
 
 const unchanged = suite('isUnchanged')
 
-unchanged('exactly the same registers, in any order', () => {
+unchanged('requires exactly the same registers, in any order', () => {
   const two = [CLAIM, { ...CLAIM, claimant: 'bb'.repeat(33) }]
   assert.ok(isUnchanged(two, [...two].reverse()))
   assert.not(isUnchanged(two, [CLAIM]))

@@ -9,7 +9,7 @@ import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const HOLDERS = holdersOf(4)
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 2, live: false }]
-/** Slots that another holder asks about, and one that we do. */
+/** A slot's first holder, which queries its blocks. */
 const first = (slot: number) => actingHolders(HOLDERS, slot, 3)[0]
 const slots = Array.from({ length: 1_000 }, (_, slot) => slot)
 const [theirs, ours] = [
@@ -19,7 +19,7 @@ const [theirs, ours] = [
 
 const round = suite('round')
 
-round('what others should ask about keeps nothing behind it waiting, however much it is', () => {
+round('blocks that other holders should query do not starve ours', () => {
   const asked: RoundState['asked'] = new Map()
   const state: RoundState = {
     ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },

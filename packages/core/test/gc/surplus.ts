@@ -26,7 +26,7 @@ import { become, CONFIG as DEFAULTS, holdersOf, keyIn, peer, sha256 } from '../s
 const N = 2
 const LIFE = '01'.repeat(8)
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 1, live: true }]
-/** Not a year, and little room for less. */
+/** Short retention periods, instead of the default year. */
 const CONFIG = { ...DEFAULTS, releaseAfterMs: 60_000, releaseShortMs: 20_000 }
 const { releaseAfterMs, releaseShortMs, releaseIntervalMs, releaseTimeoutMs, releaseRetryMs } = CONFIG
 
@@ -36,7 +36,7 @@ interface Scene {
   holders: Holders
 }
 
-/** Member n among four, with nothing. */
+/** Member n of four, with an empty store. */
 function scene(n: number): Scene {
   const holders = holdersOf(4)
   const reconciler = createReconciler(peer(n), CONFIG, sha256, 0)
@@ -49,7 +49,7 @@ function scene(n: number): Scene {
   return { state: createSurplus(peer(n), LIFE, CONFIG), around, holders }
 }
 
-/** A key that member n is no holder of. */
+/** A key that member n is not a holder of. */
 function strayKey({ holders }: Scene, n: number) {
   for (let slot = 0; ; slot++) if (!actingHolders(holders, slot, N).includes(peer(n))) return keyIn(slot)
 }
@@ -63,7 +63,7 @@ function scatter({ around, holders }: Scene, key: Copy['key'], settled = N): voi
   })
 }
 
-/** Ticks on time until then; the actions of all ticks. */
+/** Ticks until `untilMs` and returns all actions. */
 function runTo({ state, around }: Scene, untilMs: number, fromMs = 0): SurplusAction[] {
   const actions: SurplusAction[] = []
   for (let nowMs = fromMs; nowMs <= untilMs; nowMs += releaseIntervalMs) {
@@ -75,7 +75,7 @@ function runTo({ state, around }: Scene, untilMs: number, fromMs = 0): SurplusAc
 const copyOf = (key: Copy['key']): Copy => ({ key, replicas: N, claims: CLAIMS })
 const types = (actions: readonly SurplusAction[]) => actions.map(({ type }) => type)
 
-/** Until an attempt is open. */
+/** A scene with an open release attempt. */
 function opened(): Scene & { key: Copy['key'] } {
   const one = scene(0)
   const key = strayKey(one, 0)
@@ -88,13 +88,13 @@ function opened(): Scene & { key: Copy['key'] } {
 
 const strays = suite('strays')
 
-strays('with nothing held besides, no turn is wanted', () => {
+strays('has no deadline without surplus replicas', () => {
   const { state, around } = scene(0)
   assert.is(surplusDeadline(state, around.reconciler), Number.POSITIVE_INFINITY)
   assert.equal(surplusTick(state, around, 1e9), [])
 })
 
-strays('a copy held besides is asked about after a while, once its holders have it', () => {
+strays('releases a confirmed surplus replica after its retention', () => {
   const one = scene(0)
   const key = strayKey(one, 0)
   scatter(one, key)
@@ -115,7 +115,7 @@ strays('a copy held besides is asked about after a while, once its holders have 
   )
 })
 
-strays('where room is short it is asked about sooner', () => {
+strays('shortens the retention when free space is short', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0))
   noteFreeSpace(one.state, true, 0)
@@ -123,7 +123,7 @@ strays('where room is short it is asked about sooner', () => {
   assert.equal(types(runTo(one, releaseShortMs, releaseShortMs)), ['list-copies'])
 })
 
-strays('what is kept for long is not looked at all the time, until room is short', () => {
+strays('scans rarely under a long retention, until free space is short', () => {
   const one = scene(0)
   const { around } = one
   scatter(one, strayKey(one, 0))
@@ -135,7 +135,7 @@ strays('what is kept for long is not looked at all the time, until room is short
   assert.equal(types(runTo({ ...one, state }, DEFAULTS.releaseShortMs)), ['list-copies'])
 })
 
-strays('when a person wants the room, at once', () => {
+strays('gc --now releases at once', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0))
   assert.equal(runTo(one, releaseIntervalMs), [])
@@ -143,7 +143,7 @@ strays('when a person wants the room, at once', () => {
   assert.equal(types(runTo(one, 2 * releaseIntervalMs, 2 * releaseIntervalMs)), ['list-copies'])
 })
 
-strays('when a person wants the room, as soon as its holders have it, however long it would be kept', () => {
+strays('gc --now releases as soon as the holders confirm, whatever the retention', () => {
   const one = { ...scene(0), state: createSurplus(peer(0), LIFE, DEFAULTS) }
   const { state, around } = one
   const key = strayKey(one, 0)
@@ -155,13 +155,13 @@ strays('when a person wants the room, as soon as its holders have it, however lo
   assert.equal(types(runTo(one, 4 * releaseIntervalMs, 4 * releaseIntervalMs)), ['list-copies'])
 })
 
-strays('not while too few holders have said that they have it', () => {
+strays('does not release until enough holders have confirmed', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0), N - 1)
   assert.equal(runTo(one, 3 * releaseAfterMs), [])
 })
 
-strays('not while something about the block is under way', () => {
+strays('does not release a block that is being fetched or written', () => {
   for (const busy of ['wanted', 'being put']) {
     const one = scene(0)
     const key = strayKey(one, 0)
@@ -176,7 +176,7 @@ strays('not while something about the block is under way', () => {
   }
 })
 
-strays('one that must hold it again cancels', () => {
+strays('cancels the release when the member becomes a holder again', () => {
   const { state, around, holders, key } = opened()
   assert.is(state.releases.copies.size, 1)
   for (const id of actingHolders(holders, slotOf(key), N)) {
@@ -186,14 +186,14 @@ strays('one that must hold it again cancels', () => {
   assert.is(state.releases.copies.size, 0)
 })
 
-strays('what is not promised in time is left alone for a while', () => {
+strays('backs off after an attempt times out', () => {
   const one = opened()
   const overMs = releaseAfterMs + releaseTimeoutMs
   assert.equal(runTo(one, overMs + releaseRetryMs - releaseIntervalMs, overMs), [])
   assert.equal(types(runTo(one, overMs + releaseRetryMs, overMs + releaseRetryMs)), ['list-copies'])
 })
 
-strays('a leaving member promises nothing and lets nothing go', () => {
+strays('a leaving member neither promises nor releases', () => {
   const one = scene(0)
   become(one.holders, 0, { state: 'leaving' })
   scatter(one, strayKey(one, 0))
@@ -203,7 +203,7 @@ strays('a leaving member promises nothing and lets nothing go', () => {
   assert.equal(onReleaseMessage(one.state, one.around, peer(1), message), [])
 })
 
-strays('a request is an offer: a holder that lacks the block wants it', () => {
+strays('a release request makes a holder fetch a block that it lacks', () => {
   const one = scene(0)
   let slot = 0
   while (!actingHolders(one.holders, slot, N).includes(peer(0))) slot++

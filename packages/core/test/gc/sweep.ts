@@ -4,9 +4,9 @@ import type { PeerId } from '../../src/base/block.ts'
 import { allEnded, createSweep, noteAlike, noteFound } from '../../src/gc/sweep.ts'
 import { keyIn } from '../support/data.ts'
 
-const sweeping = suite('what is known of unclaimed blocks')
+const sweeping = suite('sweep')
 
-sweeping('who has the same claims on many blocks is noted once for all, and counts for a while', () => {
+sweeping('blocks queried together share one record of agreement, which expires', () => {
   const sweep = createSweep()
   const copies = [1, 2, 3].map((i) => ({ key: keyIn(i), replicas: 3, claims: [] }))
   noteFound(sweep, { token: 1, copies, next: undefined }, 0)

@@ -24,7 +24,7 @@ const old = (slot: number, forMs = CONFIG.keepEndedMs): EndedCopy => ({
   forMs
 })
 
-/** All holders were compared with, and nothing differs. */
+/** A state in which all holders are in sync. */
 function alike() {
   const reconciler = createReconciler(peer(0), CONFIG, sha256, 0)
   for (const id of OTHERS) peerOf(reconciler, id).agreedVersion = 1
@@ -33,25 +33,25 @@ function alike() {
 
 const ended = suite('isOutlived')
 
-ended('only what has ended for longer than anybody is remembered', () => {
+ended('a tombstone expires only after dead members are forgotten', () => {
   assert.ok(CONFIG.keepEndedMs > CONFIG.forgetMs)
   assert.ok(isTombstoneExpired(old(SLOT), alike(), CONFIG))
   assert.not(isTombstoneExpired(old(SLOT, CONFIG.keepEndedMs - 1), alike(), CONFIG))
 })
 
-ended('not before each of its holders was compared with', () => {
+ended('does not expire before anti-entropy has run with every holder', () => {
   for (const id of OTHERS) {
     const around = alike()
     around.reconciler.peers.delete(id)
-    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'it was never met')
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'the holder is unknown')
     peerOf(around.reconciler, id)
-    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'it was not compared with yet')
+    assert.not(isTombstoneExpired(old(SLOT), around, CONFIG), 'no round has run with it')
     peerOf(around.reconciler, id).known = { root: '', untilMs: 0 }
-    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'all that differs is known')
+    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'all differences are known')
   }
 })
 
-ended('not while one of them may have something else in the slot, whatever N it wants', () => {
+ended('does not expire while a holder may differ in the slot, at any N', () => {
   for (const replicas of [1, N, 32]) {
     const around = alike()
     const other = peerOf(around.reconciler, OTHERS[0] ?? peer(9))
@@ -62,11 +62,11 @@ ended('not while one of them may have something else in the slot, whatever N it 
     assert.not(isTombstoneExpired(old(SLOT), around, CONFIG))
     other.changed.clear()
     other.differing.set(placeOf({ slot: SLOT + 1, replicas }), undefined)
-    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'elsewhere it may')
+    assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'other slots may differ')
   }
 })
 
-ended('a member that need not hold the slot asks nobody', () => {
+ended('a non-holder does not wait for anti-entropy', () => {
   const around = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
   assert.ok(isTombstoneExpired(old(slotWhere(false)), around, CONFIG))
 })

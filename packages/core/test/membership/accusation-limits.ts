@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { isNeighbour } from '../../src/membership/neighbours.ts'
 import { alive, answer, peer, scene, sealOf, sent } from '../support/scene.ts'
 
-/** Enough that each has some of the others as neighbours. */
+/** Enough members that each has only some of the others as neighbours. */
 const OTHERS = Array.from({ length: 150 }, (_, n) => `other ${n}`)
 const facts = (of: string): Rumour => {
   return { type: 'facts', member: signFacts(alive(of), { sign: (bytes) => sealOf(of, bytes) }) }
@@ -12,12 +12,12 @@ const facts = (of: string): Rumour => {
 
 const strangers = suite('strangers')
 
-strangers('in a large public network a newcomer is dialled by its neighbours alone', () => {
+strangers('in a large public network, only its neighbours dial a new member', () => {
   const self = scene(OTHERS, {}, 'me', { isPublic: true })
   const newcomers = Array.from({ length: 60 }, (_, n) => `new ${n}`)
   const near = newcomers.filter((id) => isNeighbour(self.state, peer(id)))
   assert.ok(near.length > 3 && near.length < 30, `${near.length}`)
-  // each told by another one, as nobody may send us to many
+  // each from a different member, because reports per member are limited
   for (const [n, id] of newcomers.entries()) {
     self.hear(OTHERS[n] as string, { type: 'news', rumours: [facts(id)] })
   }
@@ -26,7 +26,7 @@ strangers('in a large public network a newcomer is dialled by its neighbours alo
   assert.not(newcomers.some((id) => self.member(id) !== undefined))
 })
 
-strangers('whoever its witnesses vouch for is known without a connection, by its own signed facts', () => {
+strangers('accepts the signed metadata of a vouched member without a connection', () => {
   const self = scene(OTHERS, {}, 'me', { isPublic: true, isVouched: (id) => id.startsWith('vouched') })
   const forged = signFacts(alive('vouched 2'), { sign: (bytes) => sealOf('other 1', bytes) })
   const rumours = [facts('vouched 1'), { type: 'facts', member: forged } as const, facts('made up')]
@@ -36,10 +36,10 @@ strangers('whoever its witnesses vouch for is known without a connection, by its
   assert.is(self.member('made up'), undefined)
   assert.not(actions.some(({ type }) => type === 'dial'))
   const asked = sent(self.on({ type: 'vouched' }), 'digests')
-  assert.is(asked.length, 1, 'a member is asked again when there are more')
+  assert.is(asked.length, 1, 'newly vouched members trigger a table sync')
 })
 
-strangers('an accusation has the neighbours probe, and a death everybody', () => {
+strangers('a suspicion makes neighbours probe, and a reported death makes everyone probe', () => {
   const self = scene(OTHERS, {}, 'me', { isPublic: true })
   const isNear = (id: string) => isNeighbour(self.state, peer(id))
   const near = OTHERS.find(isNear) as string
@@ -59,7 +59,7 @@ strangers('an accusation has the neighbours probe, and a death everybody', () =>
   )
 })
 
-strangers('whoever missed a death is told when tables are compared, and looks itself', () => {
+strangers('table sync reports a missed death, which the receiver verifies by probing', () => {
   const self = scene(['a', 'b'], {}, 'me', { isPublic: true })
   while (self.member('b')?.state !== 'dead') answer(self, self.runTo(self.nowMs + 100), ['a'])
   const entries = [{ member: alive('b'), agoS: 0, signature: undefined }]

@@ -16,7 +16,7 @@ const dead = (id: string, incarnation = 0): Rumour => ({ type: 'dead', id: peer(
 const view = suite('view')
 const OTHERS = ['a', 'b', 'c', 'd']
 
-view('takes facts of a newer incarnation and tells what changed', () => {
+view('accepts metadata of a newer incarnation and reports the change', () => {
   const self = scene()
   const first = self.hear('a', news({ type: 'facts', member: alive('b') }))
   assert.ok(first.some((action) => action.type === 'member' && action.was === undefined))
@@ -27,7 +27,7 @@ view('takes facts of a newer incarnation and tells what changed', () => {
   assert.equal(self.member('b'), member)
 })
 
-view('refutes what is said of itself with a higher incarnation, and passes that on', () => {
+view('refutes an accusation with a higher incarnation, and gossips that', () => {
   for (const rumour of [suspect('me', 'a', 3), dead('me', 3)]) {
     const self = scene(OTHERS)
     self.hear('a', news(rumour))
@@ -41,14 +41,14 @@ view('refutes what is said of itself with a higher incarnation, and passes that 
   }
 })
 
-view('goes above an earlier life of its own that others remember', () => {
+view('supersedes the incarnation of its previous run', () => {
   const self = scene(['a'])
   self.hear('a', news({ type: 'facts', member: { ...alive('me', 9), addresses: ['/dns/elsewhere'] } }))
   assert.is(self.member('me')?.incarnation, 10)
   assert.equal(self.member('me')?.addresses, ['/dns/me'])
 })
 
-view('tells a member that forgot its incarnation which one it had', () => {
+view('sends a member that lost its incarnation the last known one', () => {
   const self = scene(['a'])
   self.hear('a', news({ type: 'facts', member: alive('a', 6) }))
   const told = sent(self.hear('a', news({ type: 'facts', member: alive('a', 0) })), 'news')
@@ -57,7 +57,7 @@ view('tells a member that forgot its incarnation which one it had', () => {
   assert.is(rumour?.type === 'facts' ? rumour.member.incarnation : undefined, 6)
 })
 
-view('kills only after the suspicion ran out, sooner when others agree', () => {
+view('confirmations by distinct accusers shorten the suspicion timeout', () => {
   const until = (accusers: string[]) => {
     const self = scene(['a', 'b', 'c', 'd', 'x'])
     for (const accuser of accusers) self.hear('a', news(suspect('x', accuser)))
@@ -72,7 +72,7 @@ view('kills only after the suspicion ran out, sooner when others agree', () => {
   assert.is(until(['a', 'a', 'a']), until(['a']))
 })
 
-view('lets a refutation end a suspicion, and an old accusation start none', () => {
+view('a refutation ends a suspicion, and outdated accusations are ignored', () => {
   const self = scene(OTHERS)
   self.hear('a', news(suspect('b', 'a')))
   assert.is(self.member('b')?.state, 'suspect')
@@ -83,18 +83,18 @@ view('lets a refutation end a suspicion, and an old accusation start none', () =
   assert.is(self.member('b')?.state, 'alive')
 })
 
-view('ignores an accusation of one that it does not know, or not in that incarnation', () => {
+view('ignores an accusation of an unknown member or incarnation', () => {
   const self = scene(['a'])
   self.hear('a', news(suspect('x', 'a'), dead('x'), suspect('a', 'x', 1), dead('a', 1)))
   assert.is(self.member('x'), undefined)
   assert.is(self.member('a')?.state, 'alive')
 })
 
-view('tells a dead member that speaks that it is dead, whatever it says', () => {
+view('notifies a presumed dead member that sends any message', () => {
   const self = scene(OTHERS)
   self.hear('a', news(dead('b')))
   for (let i = 0; i < 100; i++) answer(self, self.runTo(self.nowMs + 100), ['a', 'c', 'd'])
-  assert.is(self.state.rumours.size, 0, 'this is no news any more')
+  assert.is(self.state.rumours.size, 0, 'the rumour has expired')
   assert.is(self.member('b')?.state, 'dead')
   const told = sent(self.hear('b', news()), 'news')
   assert.equal(
@@ -107,7 +107,7 @@ view('tells a dead member that speaks that it is dead, whatever it says', () => 
   assert.is(self.member('b')?.state, 'alive')
 })
 
-view('believes a departure only from the one who signed it', () => {
+view('accepts a departure only if the departing member signed it', () => {
   const self = scene(OTHERS)
   const left = (by: string, incarnation: number): Rumour => ({
     type: 'left',
@@ -127,12 +127,12 @@ view('believes a departure only from the one who signed it', () => {
   assert.is(self.member('b')?.state, 'alive')
 })
 
-/** What a member says of itself, signed by `by`. */
+/** A metadata rumour signed by `by`. */
 const signed = (member: LivingMember, by: string = member.id): Rumour => {
   return { type: 'facts', member: signFacts(member, { sign: (bytes) => sealOf(by, bytes) }) }
 }
 
-view('takes facts that their member signed from anybody, and none that another signed', () => {
+view('accepts metadata from any sender, but only if its member signed it', () => {
   const self = scene(OTHERS)
   self.hear('a', news(signed({ ...alive('b', 1), capacity: 7 })))
   assert.is(self.member('b')?.capacity, 7)
@@ -141,7 +141,7 @@ view('takes facts that their member signed from anybody, and none that another s
   assert.is(self.member('x'), undefined)
 })
 
-view('asks who is known to sign when others tell unsigned news of it, and believes only itself', () => {
+view('checks unsigned gossip about a signing member with that member itself', () => {
   const self = scene(OTHERS)
   self.hear('b', news(signed(alive('b', 1))))
   const rewritten = { ...alive('b', 5), addresses: ['/dns/elsewhere'] }
@@ -155,14 +155,14 @@ view('asks who is known to sign when others tell unsigned news of it, and believ
     sent(answer(self, actions, ['b']), 'digests').map(({ to }) => to),
     ['b']
   )
-  // the same words of its own, as of a node that went back to a version that signs nothing
+  // Unsigned metadata from the member itself, as after a downgrade to a version that does not sign.
   self.hear('b', news({ type: 'facts', member: { ...alive('b', 6), capacity: 9 } }))
   assert.is(self.member('b')?.capacity, 9)
   self.hear('a', news({ type: 'facts', member: { ...alive('b', 7), capacity: 10 } }))
-  assert.is(self.member('b')?.capacity, 10, 'hearsay counts again of one that does not sign')
+  assert.is(self.member('b')?.capacity, 10, 'gossip about a non-signing member is accepted again')
 })
 
-view('verifies no more signatures in a second than its limit, and the rest later', () => {
+view('rate-limits signature checks', () => {
   const self = scene(OTHERS)
   const known = () => self.state.table.known.size
   const flood = () => {
@@ -180,7 +180,7 @@ view('verifies no more signatures in a second than its limit, and the rest later
   assert.is(known() - before, 2 * GOSSIP_LIMITS.checksPerSecondOfOne + 1)
 })
 
-view('keeps a leaving member leaving while it is suspected', () => {
+view('a leaving member stays leaving while it is suspected', () => {
   const self = scene(OTHERS)
   self.hear('b', news({ type: 'facts', member: { ...alive('b', 1), state: 'leaving' } }))
   self.hear('a', news(suspect('b', 'a', 1)))
@@ -190,20 +190,20 @@ view('keeps a leaving member leaving while it is suspected', () => {
   assert.is(self.member('b')?.state, 'dead')
 })
 
-view('gives up when somebody gave it the highest incarnation', () => {
+view('does not refute at the maximum incarnation', () => {
   const self = scene(['a'])
   const actions = self.hear('a', news(dead('me', MEMBER_LIMITS.incarnation)))
   assert.ok(actions.some(({ type }) => type === 'log'))
   assert.is(self.member('me')?.incarnation, 0)
 })
 
-view('remembers no more than its limit, and forgets who is longest dead first', () => {
+view('bounds the table by evicting the longest dead members', () => {
   const self = scene(['old', 'young'])
   self.hear('old', news(dead('old')))
   self.runTo(100)
   self.hear('old', news(dead('young')))
   for (let i = 0; self.state.table.known.size < MEMBER_LIMITS.members; i++) {
-    self.nowMs += 20 // a peer may send a hundred a second
+    self.nowMs += 20 // stay below the limit of a hundred messages a second
     self.hear('a', news(...Array.from({ length: 50 }, (_, k) => join(`m${i}-${k}`))))
     if (self.state.table.known.size > MEMBER_LIMITS.members - 50) break
   }

@@ -13,7 +13,7 @@ const dials = (actions: MembershipAction[]) =>
 const meet = (self: Scene, name: string) =>
   self.hear(name, { type: 'news', rumours: [{ type: 'facts', member: alive(name) }] })
 
-/** Runs until then, with `a` answering. */
+/** Runs until `untilMs`, with `a` acking probes. */
 function live(self: Scene, untilMs: number): MembershipAction[] {
   const actions: MembershipAction[] = []
   while (self.nowMs < untilMs) {
@@ -23,7 +23,7 @@ function live(self: Scene, untilMs: number): MembershipAction[] {
   return actions
 }
 
-join('dials every address given, ever less often, until a member has it', () => {
+join('dials every join address with backoff until a member has it', () => {
   const self = scene()
   self.on({ type: 'join', addresses: ['/dns/a', '/y'] })
   const dialled = dials(self.runTo(600_000))
@@ -34,10 +34,10 @@ join('dials every address given, ever less often, until a member has it', () => 
   meet(self, 'a')
   const after = dials(live(self, 700_000))
   assert.not(after.includes('/dns/a'))
-  assert.ok(after.includes('/y'), 'who is there may be on the other side of a cut, and has not been met')
+  assert.ok(after.includes('/y'), 'an unknown address may be across a partition')
 })
 
-join('dials a few of the hundreds that it remembers, and then asks whoever answered', () => {
+join('dials remembered members in small batches, and skips those it has met', () => {
   const self = scene()
   const names = Array.from({ length: 200 }, (_, n) => `m${n}`)
   const members = names.map((name) => ({ id: peer(name), addresses: [`/${name}`] }))
@@ -50,10 +50,10 @@ join('dials a few of the hundreds that it remembers, and then asks whoever answe
   const alone = scene()
   alone.on({ type: 'remember', members })
   const tried = new Set(dials(alone.runTo(10_000)))
-  assert.is(tried.size, names.length, 'where nobody answers, all are tried')
+  assert.is(tried.size, names.length, 'if none replies, all are tried')
 })
 
-join('dials at once an address that it is given again', () => {
+join('dials a join address at once when it is given again', () => {
   const self = scene(['a'])
   self.on({ type: 'join', addresses: ['/y'] })
   dials(live(self, 300_000))
@@ -61,16 +61,16 @@ join('dials at once an address that it is given again', () => {
   assert.equal(dials(live(self, 300_500)), ['/y'])
 })
 
-join('greets whom it gets connected to, and says who it is', () => {
+join('introduces itself on a new connection', () => {
   const self = scene()
   const [ping] = sent(self.on({ type: 'connected', peer: peer('a') }), 'ping')
   assert.is(ping?.to, 'a')
   const [rumour] = ping?.message.rumours ?? []
   assert.is(rumour?.type === 'facts' ? rumour.member.id : undefined, 'me')
-  assert.ok(sent(self.runTo(2_000), 'ping').length > 0, 'the greeting may have been lost')
+  assert.ok(sent(self.runTo(2_000), 'ping').length > 0, 'the introduction is repeated in case it was lost')
 })
 
-join('tries kept members, not those that are alive, and stale ones seldom once joined', () => {
+join('dials found peers unless they are alive, and rarely once joined', () => {
   const self = scene(['a'])
   self.on({
     type: 'found',
@@ -86,14 +86,14 @@ join('tries kept members, not those that are alive, and stale ones seldom once j
   assert.is(self.state.joining.candidates.size, 0)
 })
 
-join('who misses a member for a minute asks for it nearby, and dials it where it is found', () => {
+join('starts local discovery after missing a member for a minute, and dials its new address', () => {
   const self = scene()
   const { lookAfterMs } = configure()
   const looks = (actions: MembershipAction[]) => actions.filter(({ type }) => type === 'look')
   self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/old'] }] })
   assert.equal(looks(self.runTo(lookAfterMs - 1)), [])
   const alone = self.runTo(3 * lookAfterMs)
-  assert.is(looks(alone).length, 3, 'it asks again')
+  assert.is(looks(alone).length, 3, 'the query is repeated')
   assert.equal(looks(alone)[0], { type: 'look', how: 'ask' })
   const told = alone.filter(({ type }) => type === 'alone')
   assert.equal(told, [{ type: 'alone', missed: ['a'] }], 'once')
@@ -103,7 +103,7 @@ join('who misses a member for a minute asks for it nearby, and dials it where it
   assert.equal(looks(live(self, 5 * lookAfterMs)), [{ type: 'look', how: 'off' }])
 })
 
-join('of members that know each other one asks for who is offline, and all answer', () => {
+join('one member of a group queries for offline members, and the others respond', () => {
   const how = (name: string) => {
     const self = scene(['b'], {}, name)
     self.hear('b', { type: 'news', rumours: [{ type: 'facts', member: alive('c') }] })
@@ -114,14 +114,17 @@ join('of members that know each other one asks for who is offline, and all answe
       actions.push(...some, ...answer(self, some, ['b']))
     }
     self.on({ type: 'found', members: [{ id: peer('c'), addresses: ['/new'] }] })
-    assert.ok(dials(self.runTo(self.nowMs)).includes('/new'), 'where it told to be is not where it is')
+    assert.ok(
+      dials(self.runTo(self.nowMs)).includes('/new'),
+      'the discovered address differs from the advertised one'
+    )
     return actions.flatMap((action) => (action.type === 'look' ? [action.how] : []))
   }
   assert.equal([...new Set(how('a'))], ['ask'])
   assert.equal(how('z'), ['answer'])
 })
 
-join('who is offline is remembered over restarts, however often nobody is met', () => {
+join('persists offline members even if it meets nobody', () => {
   const self = scene()
   self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/a'] }] })
   self.on({ type: 'describe', facts: { capacity: 7 } })
@@ -129,7 +132,7 @@ join('who is offline is remembered over restarts, however often nobody is met', 
   assert.equal(kept, [[{ id: peer('a'), addresses: ['/a'] }]])
 })
 
-join('dials few at a time and remembers no more than its limit', () => {
+join('bounds concurrent dials and candidates', () => {
   const self = scene()
   const members = Array.from({ length: 5_000 }, (_, i) => ({ id: peer(`p${i}`), addresses: [`/${i}`] }))
   self.on({ type: 'found', members })
@@ -138,7 +141,7 @@ join('dials few at a time and remembers no more than its limit', () => {
   assert.is(dials(self.on({ type: 'tick' })).length, GOSSIP_LIMITS.dials)
 })
 
-join('of two strangers that hear of each other one dials, and the other only if nobody came', () => {
+join('of two members that hear of each other, the lower id dials first', () => {
   const dialsAt = (self: string, other: string): number => {
     const { state, runTo } = scene([], {}, self)
     tryReported(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)

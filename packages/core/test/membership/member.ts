@@ -22,7 +22,7 @@ const facts: Facts = {
 
 const member = suite('member')
 
-member('a newer incarnation wins, and within one the worse news', () => {
+member('a newer incarnation wins, and within one the higher-ranked state', () => {
   const worse: MemberState[] = ['alive', 'suspect', 'leaving', 'dead', 'left']
   for (const [i, next] of worse.entries()) {
     assert.ok(supersedes({ incarnation: 0, state: next }, undefined))
@@ -35,7 +35,7 @@ member('a newer incarnation wins, and within one the worse news', () => {
   }
 })
 
-member('says only what others will take', () => {
+member('rejects metadata that peers would refuse', () => {
   assert.equal(checkFacts({ ...facts, id: 'more' } as Facts), facts)
   const bad: Partial<Facts>[] = [
     { addresses: Array.from({ length: 9 }, () => '/ip4/127.0.0.1') },
@@ -54,7 +54,7 @@ member('says only what others will take', () => {
   }
 })
 
-member('signs its departure for one id and one incarnation', () => {
+member('a departure statement is specific to one id and incarnation', () => {
   const texts = [
     leftStatement('a' as PeerId, 1),
     leftStatement('a' as PeerId, 11),

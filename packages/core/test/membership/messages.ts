@@ -29,16 +29,16 @@ const EXAMPLES: Gossip[] = [
 
 const gossip = suite('gossip')
 
-gossip('comes back from its bytes as it was', () => {
+gossip('messages round-trip', () => {
   for (const message of EXAMPLES) assert.equal(decode(gossipCodec, encode(gossipCodec, message)), message)
 })
 
-gossip('is a ping of 14 bytes when there is no news', () => {
+gossip('a ping without rumours takes 14 bytes', () => {
   const quiet: Gossip = { type: 'ping', seq: 1, digest, rumours: [] }
   assert.is(encode(gossipCodec, quiet).length, 14)
 })
 
-gossip('refuses damaged bytes with a typed error, and never takes them for more than they are', () => {
+gossip('damaged bytes either decode canonically or throw BAD_MESSAGE', () => {
   const random = seeded(1)
   let refused = 0
   for (let run = 0; run < 40_000; run++) {

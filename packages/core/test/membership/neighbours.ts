@@ -9,7 +9,7 @@ const neighbours = suite('neighbours')
 
 const FACTS = { addresses: [], capacity: 1, zone: undefined, name: undefined, full: false, http: undefined }
 
-/** The neighbours of each of so many members. */
+/** The neighbours of each member in a network of `size`. */
 function network(size: number): Map<PeerId, PeerId[]> {
   const table = createTable()
   const ids = Array.from({ length: size }, (_, k) => peer(`member ${k}`))
@@ -17,14 +17,14 @@ function network(size: number): Map<PeerId, PeerId[]> {
   return new Map(ids.map((self) => [self, neighboursOf({ table, self })]))
 }
 
-neighbours('in a small network everybody else is one', () => {
+neighbours('a small network is a full mesh', () => {
   for (const [self, near] of network(32)) {
     assert.is(near.length, 31)
     assert.not(near.includes(self))
   }
 })
 
-neighbours('a member has some tens however many there are, and each of them has it, too', () => {
+neighbours('neighbourhood is symmetric, and its size does not grow with the network', () => {
   for (const size of [100, 1_000]) {
     const all = network(size)
     for (const [self, near] of all) {
@@ -34,7 +34,7 @@ neighbours('a member has some tens however many there are, and each of them has 
   }
 })
 
-neighbours('news reaches all of a thousand members in a few steps', () => {
+neighbours('a thousand members are within four hops', () => {
   const all = network(1_000)
   let told = new Set([peer('member 0')])
   for (let step = 0; step < 4; step++)
@@ -42,7 +42,7 @@ neighbours('news reaches all of a thousand members in a few steps', () => {
   assert.is(told.size, 1_000)
 })
 
-neighbours('a newcomer changes few of the others', () => {
+neighbours('a new member changes few existing links', () => {
   const [before, after] = [network(300), network(301)]
   let gone = 0
   for (const [id, near] of before) gone += near.filter((one) => !after.get(id)?.includes(one)).length

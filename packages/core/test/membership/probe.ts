@@ -6,7 +6,7 @@ import { answer, NO_DIGEST, peer, type Scene, scene, sent } from '../support/sce
 const probe = suite('probe')
 const OTHERS = ['a', 'b', 'c', 'd']
 
-/** Runs to the first ping, and on until 100 ms after others should be asked: before its end. */
+/** Runs to the first ping, then until 100 ms after its indirect probes start. */
 function unanswered(self: Scene) {
   let asked: MembershipAction[] = []
   while (sent(asked, 'ping').length === 0) asked = self.runTo(Math.max(deadline(self.state), self.nowMs))
@@ -17,7 +17,7 @@ function unanswered(self: Scene) {
   return { asked, later, target, rest, endMs: startMs + 1_000 }
 }
 
-probe('asks every member once a round, in an order of chance', () => {
+probe('probes every member once per round, in random order', () => {
   const self = scene(OTHERS)
   const rounds: string[] = []
   for (let round = 0; round < 20; round++) {
@@ -27,14 +27,14 @@ probe('asks every member once a round, in an order of chance', () => {
       asked.push(...sent(actions, 'ping').map(({ to }) => to))
       answer(self, actions, OTHERS)
     }
-    if (round > 0) assert.equal(asked.toSorted(), OTHERS) // members that join while one runs come in late
+    if (round > 0) assert.equal(asked.toSorted(), OTHERS) // members that join during a round come late
     rounds.push(asked.join())
   }
   assert.ok(new Set(rounds).size > 5)
   assert.is(self.state.suspicions.size, 0)
 })
 
-probe('asks three others and once more itself, then suspects; never kills', () => {
+probe('sends three indirect probes and a second ping, then suspects the target', () => {
   const self = scene(OTHERS)
   const { asked, later, target, rest, endMs } = unanswered(self)
   assert.equal(sent(asked, 'probe'), [])
@@ -51,7 +51,7 @@ probe('asks three others and once more itself, then suspects; never kills', () =
   assert.is(self.member(target)?.state, 'suspect')
 })
 
-probe('asks one more for each threefold of members above a hundred', () => {
+probe('adds an indirect probe each time the network triples beyond a hundred', () => {
   const askedOf = (members: number): number => {
     const self = scene(Array.from({ length: members - 1 }, (_, i) => `m${i}`))
     let asked: MembershipAction[] = []
@@ -61,7 +61,7 @@ probe('asks one more for each threefold of members above a hundred', () => {
   assert.equal([100, 250, 800].map(askedOf), [3, 4, 5])
 })
 
-probe('is content with an answer through another', () => {
+probe('accepts an indirect ack', () => {
   const self = scene(OTHERS)
   const { later, target, rest, endMs } = unanswered(self)
   const [ask] = sent(later, 'probe')
@@ -73,7 +73,7 @@ probe('is content with an answer through another', () => {
   assert.is(self.member(target)?.state, 'alive')
 })
 
-probe('takes no answer from another than was asked, and none that answers nothing', () => {
+probe('ignores acks from the wrong member or with the wrong sequence, and other messages', () => {
   const self = scene(OTHERS)
   const { later, target, rest, endMs } = unanswered(self)
   const [ask] = sent(later, 'probe')
@@ -89,7 +89,7 @@ probe('takes no answer from another than was asked, and none that answers nothin
   assert.is(self.member(target)?.state, 'suspect')
 })
 
-probe('answers a ping, and probes for another: heard, or a nack in time', () => {
+probe('acks a ping, and answers an indirect probe with an ack or a timely nack', () => {
   const self = scene(OTHERS)
   const [ack] = sent(self.hear('a', { type: 'ping', seq: 5, digest: NO_DIGEST, rumours: [] }), 'ack')
   assert.is(ack?.to, 'a')
@@ -110,7 +110,7 @@ probe('answers a ping, and probes for another: heard, or a nack in time', () => 
   )
 })
 
-probe('asks at once when a socket closes, and does not suspect for it', () => {
+probe('probes at once when a connection closes, without suspecting', () => {
   const self = scene(OTHERS)
   const asked = self.on({ type: 'disconnected', peer: peer('c') })
   assert.equal(
@@ -123,7 +123,7 @@ probe('asks at once when a socket closes, and does not suspect for it', () => {
   assert.is(self.member('c')?.state, 'alive')
 })
 
-probe('slows down when others fall silent too, up to the limit, and recovers', () => {
+probe('lowers its probe rate to the limit when all are silent, and recovers', () => {
   const self = scene(OTHERS)
   self.runTo(60_000)
   assert.is(self.state.health, 7)
@@ -133,7 +133,7 @@ probe('slows down when others fall silent too, up to the limit, and recovers', (
   assert.is(back.state.health, 0)
 })
 
-probe('does not slow down when the helpers say that they are there', () => {
+probe('keeps its probe rate when helpers send nacks', () => {
   const self = scene(OTHERS)
   const { later, rest, endMs } = unanswered(self)
   for (const { to, message } of sent(later, 'probe')) {
@@ -145,7 +145,7 @@ probe('does not slow down when the helpers say that they are there', () => {
   assert.is(self.state.health, 0)
 })
 
-probe('tries one dead member every few seconds', () => {
+probe('pings one dead member every few seconds', () => {
   const self = scene(['a'])
   self.hear('a', { type: 'news', rumours: [{ type: 'dead', id: peer('a'), incarnation: 0 }] })
   const tried = self.runTo(20_000)

@@ -6,7 +6,7 @@ import { alive, answer, factsOf, peer, type Scene, scene, sealOf, sent } from '.
 const OTHERS = ['a', 'b', 'c']
 const ALL = [...OTHERS, 'd', 'e']
 
-/** A member among others that sign, and so understand. */
+/** A member whose peers sign their metadata, and therefore support dial-backs. */
 function among(others: string[]): Scene {
   const self = scene()
   for (const name of others) meet(self, name)
@@ -22,7 +22,7 @@ function meet(self: Scene, name: string): void {
 const toldOf = (actions: readonly MembershipAction[], type: Gossip['type']) =>
   sent([...actions], type).map(({ to, message }) => [to, message])
 
-/** Runs on, while all others answer probes, and say of us what `reached` says. */
+/** Runs until `untilMs`. All peers ack probes and answer dial-backs with `reached`. */
 function runOn(self: Scene, untilMs: number, reached: (by: string) => boolean): void {
   while (self.nowMs < untilMs) {
     const actions = self.runTo(self.nowMs + 100)
@@ -33,7 +33,7 @@ function runOn(self: Scene, untilMs: number, reached: (by: string) => boolean): 
 
 const reach = suite('reach')
 
-reach('whom most others can not dial says so as its zone, and takes it back', () => {
+reach('an undialable member advertises the NAT zone, and reverts when dialable', () => {
   const self = among(OTHERS)
   self.on({ type: 'describe', facts: { zone: 'attic' } })
   runOn(self, 60_000, (by) => by === 'a')
@@ -42,7 +42,7 @@ reach('whom most others can not dial says so as its zone, and takes it back', ()
   assert.is(self.member('me')?.zone, 'attic')
 })
 
-reach('neighbours behind the same router, met first, do not hide for long that others can not dial', () => {
+reach('peers behind the same router delay NAT detection only briefly', () => {
   for (const first of [['a'], ['a', 'b'], ['a', 'c'], ['a', 'b', 'c']]) {
     const self = among(first)
     const say = (by: string) => by === 'a' || by === 'b'
@@ -53,7 +53,7 @@ reach('neighbours behind the same router, met first, do not hide for long that o
   }
 })
 
-reach('who is sure asks nobody for minutes, and who is never answered asks less and less', () => {
+reach('requests dial-backs rarely once sure, and backs off without replies', () => {
   for (const [say, most] of [
     [true, 3],
     [undefined, 20]
@@ -72,7 +72,7 @@ reach('who is sure asks nobody for minutes, and who is never answered asks less 
   }
 })
 
-reach('a hidden member is one again after a restart, and remembers its own zone', () => {
+reach('the NAT zone and the configured zone both survive a restart', () => {
   const self = among(OTHERS)
   const kept: boolean[] = []
   for (let i = 0; i < 600; i++) {
@@ -92,7 +92,7 @@ reach('a hidden member is one again after a restart, and remembers its own zone'
   assert.is(again.reach.ownZone, 'attic')
 })
 
-reach('whom others can dial, or who hears nothing of them, stays as it is', () => {
+reach('keeps its zone when it is dialable or gets no replies', () => {
   for (const say of [true, undefined]) {
     const self = among(OTHERS)
     if (say === undefined) for (let i = 0; i < 600; i++) answer(self, self.runTo(self.nowMs + 100), OTHERS)
@@ -101,7 +101,7 @@ reach('whom others can dial, or who hears nothing of them, stays as it is', () =
   }
 })
 
-reach('who can not be dialled where it says it is looks for another address, and nobody else does', () => {
+reach('looks for another address only if dial-backs fail', () => {
   for (const reached of [true, false]) {
     const self = among(OTHERS)
     let sought = 0
@@ -115,7 +115,7 @@ reach('who can not be dialled where it says it is looks for another address, and
   }
 })
 
-reach('who is asked to pass a call on and can not be dialled either causes no more calls', () => {
+reach('a failed dial to a relay triggers no further relay requests', () => {
   const self = among(OTHERS)
   for (const name of OTHERS) self.on({ type: 'disconnected', peer: peer(name) })
   const unreached = (name: string) => toldOf(self.on({ type: 'unreached', peer: peer(name) }), 'call')
@@ -126,10 +126,10 @@ reach('who is asked to pass a call on and can not be dialled either causes no mo
     ['b', 'c']
   )
   assert.equal(unreached('b'), [])
-  assert.is(unreached('b').length, 2, 'it is wanted for itself')
+  assert.is(unreached('b').length, 2, 'a later failure was a direct dial')
 })
 
-reach('a member that can not be dialled is told by those that are connected to it, and dials', () => {
+reach('a connected neighbour relays a request, and the undialable member dials out', () => {
   const self = among(OTHERS)
   const calls = toldOf(self.on({ type: 'unreached', peer: peer('a') }), 'call')
   assert.equal(calls.map(([to]) => to).sort(), ['b', 'c'])
@@ -143,7 +143,7 @@ reach('a member that can not be dialled is told by those that are connected to i
   assert.equal(self.hear('a', { type: 'called', peer: peer('stranger') }), [])
 })
 
-reach('nodes that sign nothing are sent none of this', () => {
+reach('exchanges no reachability messages with nodes that do not sign', () => {
   const self = scene(OTHERS)
   const actions = [...self.runTo(60_000), ...self.on({ type: 'unreached', peer: peer('a') })]
   for (const type of ['call', 'called', 'dial-me', 'dialled'] as const)
@@ -151,7 +151,7 @@ reach('nodes that sign nothing are sent none of this', () => {
   assert.equal(self.hear('a', { type: 'dial-me' }), [])
 })
 
-reach('a member that asks is dialled once at a time, and told what came of it', () => {
+reach('runs one dial-back per member at a time, and reports the result', () => {
   const self = among(OTHERS)
   assert.equal(self.hear('a', { type: 'dial-me' }), [{ type: 'dial-anew', peer: 'a' }])
   assert.equal(self.hear('a', { type: 'dial-me' }), [])

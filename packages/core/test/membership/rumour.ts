@@ -23,7 +23,7 @@ const ids = (rumours: Rumour[]) => rumours.map(subjectOf)
 
 const rumour = suite('rumour')
 
-rumour('tells the least told first, each so many times', () => {
+rumour('sends the least-sent rumours first, each a limited number of times', () => {
   const rumours = createRumours()
   const room = encode(rumourCodec, dead('a')).length
   spread(rumours, dead('a'))
@@ -36,7 +36,7 @@ rumour('tells the least told first, each so many times', () => {
   assert.is(rumours.size, 0)
 })
 
-rumour('is worth a message of its own only while few were told', () => {
+rumour('a rumour is fresh only for its first transmissions', () => {
   const rumours = createRumours()
   spread(rumours, dead('a'))
   let own = 0
@@ -47,7 +47,7 @@ rumour('is worth a message of its own only while few were told', () => {
   assert.is(more, 14)
 })
 
-rumour('keeps to the bytes given, but for one that is longer than they are', () => {
+rumour('respects the byte limit, except for a single oversized rumour', () => {
   const rumours = createRumours()
   const room = encode(rumourCodec, dead('a')).length
   for (const id of ['a', 'b', 'c']) spread(rumours, dead(id))
@@ -57,7 +57,7 @@ rumour('keeps to the bytes given, but for one that is longer than they are', () 
   assert.equal(ids(take(rumours, room, 9)), ['x'.repeat(60)])
 })
 
-rumour('replaces what was told of the same, and keeps accusers apart', () => {
+rumour('replaces rumours about the same member, but keeps one per accuser', () => {
   const rumours = createRumours()
   spread(rumours, accusation('a', 'p'))
   spread(rumours, accusation('a', 'q'))
@@ -71,7 +71,7 @@ rumour('replaces what was told of the same, and keeps accusers apart', () => {
   assert.is(rumours.size, 1)
 })
 
-rumour('forgets the most told beyond its limit', () => {
+rumour('drops the most-sent rumours on overflow', () => {
   const rumours = createRumours()
   spread(rumours, dead('told'))
   take(rumours, 1, 9)
@@ -82,7 +82,7 @@ rumour('forgets the most told beyond its limit', () => {
   assert.not(left.includes('told' as PeerId))
 })
 
-rumour('is told more often in a larger network, as its logarithm', () => {
+rumour('retransmissions grow logarithmically with the network', () => {
   assert.equal(
     [1, 3, 7, 1_023].map((members) => retransmitLimit(members, 3)),
     [3, 6, 9, 30]

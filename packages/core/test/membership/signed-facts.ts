@@ -12,17 +12,17 @@ const crypto = {
 
 const signed = suite('signed facts')
 
-signed('a node that knows no signature passes it on with the addresses', () => {
+signed('an old node forwards the signature as an address', () => {
   const own = signFacts({ ...alive('a', 3), zone: 'attic' }, crypto)
   const seenByOld: LivingMember = decode(unsignedCodec, encode(livingCodec, own))
   assert.is(seenByOld.signature, undefined)
-  assert.equal(seenByOld.addresses.slice(0, -1), own.addresses, 'the first ones are those to dial')
+  assert.equal(seenByOld.addresses.slice(0, -1), own.addresses, 'the real addresses come first')
   const told = decode(livingCodec, encode(unsignedCodec, seenByOld))
   assert.equal(told, own)
   assert.ok(hasSigned(told, crypto))
 })
 
-signed('a signature fits its own facts, incarnation and state, and outlives death', () => {
+signed('a signature covers metadata, incarnation and state, and stays valid after death', () => {
   const own = signFacts({ ...alive('a', 3), state: 'leaving' }, crypto)
   assert.ok(hasSigned(own, crypto))
   assert.ok(hasSigned({ ...own, state: 'dead' }, crypto))

@@ -8,12 +8,12 @@ const peer = (name: string) => name as PeerId
 
 const suspicion = suite('suspicion')
 
-suspicion('asks for as many confirmations as half of the others can give, up to three', () => {
+suspicion('needs confirmations from half of the other members, up to three', () => {
   const wanted = [2, 3, 4, 5, 6, 7, 1_000].map((members) => confirmationsWanted(members, config))
   assert.equal(wanted, [0, 1, 1, 2, 2, 3, 3])
 })
 
-suspicion('waits longest with one accuser and shortest once confirmed', () => {
+suspicion('the timeout is longest with one accuser and shortest once confirmed', () => {
   for (const members of [3, 5, 9, 100, 10_000]) {
     const min = 2_000 * Math.max(1, Math.log10(members))
     let before = Number.POSITIVE_INFINITY
@@ -27,11 +27,11 @@ suspicion('waits longest with one accuser and shortest once confirmed', () => {
   }
 })
 
-suspicion('waits longest of two members: nobody else could confirm', () => {
+suspicion('two members always use the longest timeout', () => {
   assert.is(suspicionTimeoutMs(0, 2, config), 10_000)
 })
 
-suspicion('counts each accuser once and only shortens the wait', () => {
+suspicion('counts each accuser once and only shortens the timeout', () => {
   const running = suspect(4, peer('a'), 7, { nowMs: 1_000, config })
   assert.is(running.dueMs, 11_000)
   assert.is(confirm(running, peer('a'), 7, config), false)

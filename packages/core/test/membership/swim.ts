@@ -13,7 +13,7 @@ const suspect = (id: string, accuser: string): Rumour => ({
 
 const membership = suite('membership')
 
-membership('after a stall voids its probes, gives suspects the time back and doubts itself', () => {
+membership('after a stall, discards probes, extends suspicions and lowers its local health', () => {
   const self = scene(OTHERS)
   self.hear('a', { type: 'news', rumours: [suspect('b', 'a')] })
   const dueMs = self.state.suspicions.get(peer('b'))?.dueMs ?? 0
@@ -31,7 +31,7 @@ membership('after a stall voids its probes, gives suspects the time back and dou
   assert.ok(deadline(self.state) > self.nowMs)
 })
 
-membership('notices a stall whatever comes first after it', () => {
+membership('detects a stall on any event, once', () => {
   const self = scene(OTHERS)
   self.on({ type: 'join', addresses: ['/x'] })
   self.nowMs = deadline(self.state) + 5_000
@@ -40,7 +40,7 @@ membership('notices a stall whatever comes first after it', () => {
   assert.is(self.on({ type: 'tick' }).filter(({ type }) => type === 'log').length, 0)
 })
 
-membership('says what changed of itself under a new incarnation, and nothing when nothing did', () => {
+membership('announces changed metadata with a new incarnation, and ignores a no-op', () => {
   const self = scene(OTHERS)
   self.on({ type: 'describe', facts: { full: true } })
   assert.is(self.member('me')?.incarnation, 1)
@@ -50,7 +50,7 @@ membership('says what changed of itself under a new incarnation, and nothing whe
   assert.ok(told.some((rumour) => rumour.type === 'facts' && rumour.member.full))
 })
 
-membership('announces that it leaves, then signs that it left, to all of a few, and is silent', () => {
+membership('announces leaving, then sends a signed departure and goes silent', () => {
   const self = scene(OTHERS)
   self.on({ type: 'leave' })
   assert.equal([self.member('me')?.state, self.member('me')?.incarnation], ['leaving', 1])
@@ -68,7 +68,7 @@ membership('announces that it leaves, then signs that it left, to all of a few, 
   assert.equal(self.hear('a', { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }), [])
 })
 
-membership('keeps addresses for the next start, not more often than it should', () => {
+membership('rate-limits persisting the member list', () => {
   const self = scene(OTHERS)
   const keeps: string[][] = []
   for (let i = 0; i < 100; i++) {
@@ -84,22 +84,22 @@ membership('keeps addresses for the next start, not more often than it should', 
   assert.equal(keeps.at(-1), OTHERS)
 })
 
-membership('keeps the first that it meets at once, and soon those that double their number', () => {
+membership('persists the first peer at once, and again soon when the count doubles', () => {
   const self = scene()
   const kept = (untilMs: number) =>
     self.runTo(untilMs).flatMap((action) => (action.type === 'keep' ? [action.members.length] : []))
   self.on({ type: 'describe', facts: { capacity: 7 } })
   assert.equal(kept(5_000), [0])
   self.hear('a', { type: 'news', rumours: [{ type: 'facts', member: alive('a') }] })
-  assert.equal(kept(5_000), [1], 'a kill may come in the next moment')
+  assert.equal(kept(5_000), [1], 'the node may be killed at any moment')
   for (const name of ['b', 'c', 'd']) {
     self.hear(name, { type: 'news', rumours: [{ type: 'facts', member: alive(name) }] })
   }
-  assert.equal(kept(7_000), [4], 'the first may be one that nobody can dial')
-  assert.is(kept(100_000).length, 1, 'and once more in time')
+  assert.equal(kept(7_000), [4], 'the first peer may be undialable')
+  assert.is(kept(100_000).length, 1, 'and once more at the regular time')
 })
 
-membership('takes a hundred messages a second of one peer, and all of another', () => {
+membership('limits each peer to a hundred messages a second', () => {
   const self = scene(OTHERS)
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
   self.nowMs = 500
@@ -112,7 +112,7 @@ membership('takes a hundred messages a second of one peer, and all of another', 
   assert.is(acks(), 1)
 })
 
-membership('forgets the dead in time, and compares them no more for the second half of it', () => {
+membership('excludes dead members from sync after half of forgetMs, then forgets them', () => {
   const forgetMs = 1_000_000
   const self = scene(['a', 'b'], { forgetMs })
   self.hear('a', { type: 'news', rumours: [{ type: 'dead', id: peer('b'), incarnation: 0 }] })
@@ -130,7 +130,7 @@ membership('forgets the dead in time, and compares them no more for the second h
   )
 })
 
-membership('tells its news within a quarter of a second, then stops', () => {
+membership('pushes a fresh rumour within 250 ms, then stops', () => {
   const quiet = scene(OTHERS)
   for (let i = 0; i < 100; i++) answer(quiet, quiet.runTo(quiet.nowMs + 100), OTHERS)
   assert.is(quiet.state.rumours.size, 0)

@@ -22,7 +22,7 @@ function hold(self: Scene, member: Member, signature?: Uint8Array): void {
   put(self.state.table, member, self.nowMs, signature)
 }
 
-/** A scene under another name, and of the same members otherwise. */
+/** A member with this name and no peers. */
 function sceneOf(name: string, config: Partial<Config> = {}): Scene {
   return scene([], config, name)
 }
@@ -33,7 +33,7 @@ const contentOf = (self: Scene) =>
     .sort()
     .join('\n')
 
-/** Lets `a` start an exchange with `b` and passes all messages of it; their bytes. */
+/** Runs a table sync from `a` to `b`. Returns the bytes exchanged. */
 function exchange(a: Scene, b: Scene): number {
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
   const scenes = new Map([
@@ -48,7 +48,7 @@ function exchange(a: Scene, b: Scene): number {
     message
   }))
   for (let i = 0; waiting.length > 0; i++) {
-    assert.ok(i < 10_000, 'an exchange without end')
+    assert.ok(i < 10_000, 'the sync does not terminate')
     const { from, to, message } = waiting.shift() as (typeof waiting)[number]
     const size = encode(gossipCodec, message).length
     assert.ok(size <= GOSSIP_LIMITS.messageBytes)
@@ -84,7 +84,7 @@ exchanges('costs under 4 kB where tables of 10,000 differ by one member', () => 
   }
 })
 
-exchanges('gives a newcomer the whole table in pages', () => {
+exchanges('sends a new member the whole table in pages', () => {
   const [a, b] = [sceneOf('a'), sceneOf('b')]
   for (let i = 0; i < 9_000; i++) hold(a, alive(`m${i}`))
   hold(a, alive('b'))
@@ -93,7 +93,7 @@ exchanges('gives a newcomer the whole table in pages', () => {
   assert.is(members(a.state).length, 9_002)
 })
 
-exchanges('makes any two tables the same, but for deaths that one side must first confirm', () => {
+exchanges('any two tables converge, except for deaths that one side must confirm', () => {
   const states: MemberState[] = ['alive', 'leaving', 'dead', 'left']
   for (let seed = 0; seed < 30; seed++) {
     const random = seeded(seed)
@@ -117,7 +117,7 @@ exchanges('makes any two tables the same, but for deaths that one side must firs
   }
 })
 
-/** Death is not taken from a table: there it is only an accusation. */
+/** Confirms a death, which table sync treats only as an accusation. */
 function settle(a: Scene, b: Scene, { id, state, incarnation }: Member): void {
   if (state !== 'suspect' && !a.state.suspicions.has(id)) return
   const there = b.member(id)
@@ -126,7 +126,7 @@ function settle(a: Scene, b: Scene, { id, state, incarnation }: Member): void {
   a.hear(`judge of ${id}`, { type: 'news', rumours: [{ type: 'dead', id, incarnation }] })
 }
 
-exchanges('brings a stranger that left only with its signature', () => {
+exchanges('accepts an unknown departed member only with its signature', () => {
   const entry = (signature: Uint8Array | undefined): TableEntry => ({
     member: { ...alive('x', 4), state: 'left' },
     agoS: 10,
@@ -147,7 +147,7 @@ exchanges('brings a stranger that left only with its signature', () => {
   assert.is(self.member('x')?.state, 'left')
 })
 
-exchanges('never brings back what all are about to forget', () => {
+exchanges('does not restore members that are about to be forgotten', () => {
   const forgetMs = 1_000_000
   const self = scene(['a'], { forgetMs })
   const gone = (agoS: number): Gossip => ({

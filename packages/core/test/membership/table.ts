@@ -39,7 +39,7 @@ function tableOf(members: Member[]): Table {
 
 const table = suite('table')
 
-table('has one digest for one content, however it came about', () => {
+table('the digest depends on the content, not on its history', () => {
   const random = seeded(1)
   const states: MemberState[] = ['alive', 'suspect', 'leaving', 'dead', 'left']
   for (let run = 0; run < 50; run++) {
@@ -67,7 +67,7 @@ table('has one digest for one content, however it came about', () => {
   }
 })
 
-table('has another digest for another incarnation or state, but not for a suspicion', () => {
+table('the digest changes with incarnation and state, but not with a suspicion', () => {
   const seen = new Set<string>()
   const variants = [member(1), member(1, 1), member(1, 2 ** 32), member(1, 2 ** 40), member(2)]
   for (const state of ['leaving', 'dead', 'left'] as const) variants.push(member(1, 0, state))
@@ -76,7 +76,7 @@ table('has another digest for another incarnation or state, but not for a suspic
   assert.equal(digestOf(tableOf([member(1)])), digestOf(tableOf([member(1, 0, 'suspect')])))
 })
 
-table('differs in one part of any fineness when one member does', () => {
+table('one differing member changes exactly one part at every granularity', () => {
   const a = tableOf(Array.from({ length: 500 }, (_, i) => member(i)))
   const b = tableOf(Array.from({ length: 500 }, (_, i) => member(i, i === 77 ? 1 : 0)))
   for (let bits = 0; bits <= PART_BITS; bits++) {
@@ -88,7 +88,7 @@ table('differs in one part of any fineness when one member does', () => {
   }
 })
 
-table('leaves the quiet ones out, until there is news of them', () => {
+table('excludes quiet members from the digest until they change', () => {
   const one = tableOf([member(1)])
   const two = tableOf([member(1), member(2, 0, 'dead')])
   const gone = two.known.get('peer-2' as PeerId)
@@ -99,7 +99,7 @@ table('leaves the quiet ones out, until there is news of them', () => {
   assert.equal(digestOf(two), digestOf(tableOf([member(1), member(2, 1)])))
 })
 
-table('what two tables share changes in neither when it changes in the other', () => {
+table('tables that share entries change independently', () => {
   const [one, two] = [tableOf([member(1), member(2)]), createTable()]
   for (const known of one.known.values()) enterKnown(two, known)
   assert.equal([digestOf(two), [...two.living]], [digestOf(one), [...one.living]])
@@ -119,7 +119,7 @@ table('spreads members evenly over its parts', () => {
   assert.is(usefulBits(tableOf(Array.from({ length: 10_000 }, (_, i) => member(i)))), PART_BITS)
 })
 
-table('draws every live member, and only those', () => {
+table('draws every live member, and no others', () => {
   const random = seeded(2)
   const { living } = tableOf([...Array(20).keys()].map((i) => member(i, 0, i < 5 ? 'dead' : 'alive')))
   const drawn = new Set(Array.from({ length: 1_000 }, () => draw(living, random)))

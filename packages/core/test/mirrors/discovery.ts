@@ -18,7 +18,7 @@ import { createMirrors, onMirrorEvent } from '../../src/mirrors/mirrors.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { PHOTOS_ID as id, ids, keptMirror, record } from '../support/refs.ts'
 
-const told = suite('what members tell of refs')
+const told = suite('mirror discovery')
 const whole = { record: record([]), blocks: 1, bytes: 1 }
 const [a, b, c, d] = ids('a', 'b', 'c', 'd') as [PeerId, PeerId, PeerId, PeerId]
 
@@ -38,7 +38,7 @@ function tell(
   return directoryTick(state, { self: d, mirrors, carriersOf: () => carriers, nowMs })
 }
 
-told('a mirror with a whole root tells those that carry its ref, again and again', () => {
+told('a complete mirror advertises itself periodically to the members that store its ref', () => {
   const state = createMirrorDirectory()
   assert.equal(tell(state, mirroring(false), [a], 0), [])
   const mirrors = mirroring(true)
@@ -52,7 +52,7 @@ told('a mirror with a whole root tells those that carry its ref, again and again
   assert.is(tell(state, mirrors, [a], ADVERTISE_MS).length, 1)
 })
 
-told('what was told is passed on with its age, and expires wherever it is known', () => {
+told('an advertisement is forwarded with its age, and expires everywhere', () => {
   const [carrier, reader] = [createMirrorDirectory(), createMirrorDirectory()]
   onDirectoryMessage(carrier, a, { type: 'mirror-here', refs: [id] }, 0)
   assert.equal(mirrorsOf(carrier, id, 0), [a])
@@ -67,7 +67,7 @@ told('what was told is passed on with its age, and expires wherever it is known'
   assert.equal(shareDirectory(carrier, createMirrors(), { ref: id, self: b, to: c }, 35_000), [])
 })
 
-told('who asks is told of the member itself, and not of the asker', () => {
+told('the shared directory includes the sender and omits the requester', () => {
   const state = createMirrorDirectory()
   onDirectoryMessage(state, c, { type: 'mirror-here', refs: [id] }, 0)
   const [sent] = shareDirectory(state, mirroring(true), { ref: id, self: b, to: c }, 0)
@@ -75,7 +75,7 @@ told('who asks is told of the member itself, and not of the asker', () => {
   assert.equal(sent.message.peers, [{ peer: b, agoMs: 0 }])
 })
 
-told('what is read is summed up, told to the carriers once in a while, and by them to who asks', () => {
+told('read counts are summed, reported periodically and shared on request', () => {
   const [reader, carrier, willing] = [
     createMirrorDirectory(),
     createMirrorDirectory(),
@@ -98,7 +98,7 @@ told('what is read is summed up, told to the carriers once in a while, and by th
   assert.equal(shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS + 15_000), [])
 })
 
-told('the more is read the more mirrors are worth it, and all agree which are too many', () => {
+told('the number of mirrors grows with reads, and all agree on which are surplus', () => {
   const worth = (self: PeerId, isOne: boolean, mirrors = [a, b, c], blocks = 2 * HOT_BLOCKS) => {
     const state = createMirrorDirectory()
     onDirectoryMessage(state, d, { type: 'ref-warm', id, blocks }, 0)
@@ -114,7 +114,7 @@ told('the more is read the more mirrors are worth it, and all agree which are to
   assert.ok(worth(d, false, [a, b, c], 4 * HOT_BLOCKS))
 })
 
-told('a carrier that knows less is outvoted by one that knows more, for as long as that counts', () => {
+told('uses the highest unexpired read total', () => {
   const state = createMirrorDirectory()
   const about = { ref: id, self: c, isOne: false }
   onDirectoryMessage(state, a, { type: 'ref-warm', id, blocks: HOT_BLOCKS }, 0)
@@ -123,7 +123,7 @@ told('a carrier that knows less is outvoted by one that knows more, for as long 
   assert.not.ok(isWorthMirroring(state, about, 15_000))
 })
 
-told('one reader alone is believed little, and a liar fills no memory', () => {
+told('caps the count of one reader, and bounds its tables', () => {
   const state = createMirrorDirectory()
   onDirectoryMessage(state, a, { type: 'ref-heat', refs: [{ id, blocks: 1e9 }] }, 0)
   for (const peer of ids('e', 'f', 'g', 'h'))

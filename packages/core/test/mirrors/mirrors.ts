@@ -20,7 +20,7 @@ import {
 } from '../../src/mirrors/mirrors.ts'
 import { PHOTOS_ID as id, keptMirror, record, voted } from '../support/refs.ts'
 
-const mirrorsSuite = suite('mirrors of a member')
+const mirrorsSuite = suite('mirrors')
 const one = record([])
 const two = record([one])
 const three = record([two])
@@ -29,7 +29,7 @@ interface World {
   mirrors: Mirrors
   best: RefRecord | undefined
   nowMs: number
-  /** It is read so much. */
+  /** Whether the read rate justifies a mirror. */
   isWorth: boolean
 }
 
@@ -61,7 +61,7 @@ const kept = (generation: number): MirrorEvent => ({ type: 'mirror-kept', id, ge
 const freed = (generation: number): MirrorEvent => ({ type: 'mirror-freed', id, generation })
 const types = (actions: readonly MirrorAction[]) => actions.map(({ type }) => type)
 
-/** Has a root whole, and nothing left to free. */
+/** Completes the current fetch, including persisting and freeing. */
 function complete(at: World): void {
   const { generation } = mirrorOf(at)
   assert.equal(types(tell(at, fetched(generation))), ['mirror-keep'])
@@ -69,7 +69,7 @@ function complete(at: World): void {
   tell(at, freed(generation))
 }
 
-mirrorsSuite('what was whole before is freed only once the next is whole, and on disk as such', () => {
+mirrorsSuite('frees the previous root only after the next is complete and persisted', () => {
   const at = world(one)
   assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 1, record: one }])
   assert.is(mirrorOf(at).whole, undefined)
@@ -81,14 +81,14 @@ mirrorsSuite('what was whole before is freed only once the next is whole, and on
   assert.equal(tick(at), [], 'not while something is being freed')
   assert.equal(tell(at, freed(1)), [{ type: 'mirror-fetch', id, generation: 2, record: two }])
   assert.is(mirrorOf(at).whole?.record.hash, one.hash)
-  assert.equal(tell(at, kept(1)), [], 'what is told of an earlier one counts for nothing')
+  assert.equal(tell(at, kept(1)), [], 'a reply for an earlier generation is ignored')
   assert.equal(tell(at, freed(1)), [])
   complete(at)
   assert.is(mirrorOf(at).whole?.record.hash, two.hash)
   assert.equal([mirrorOf(at).whole?.blocks, mirrorOf(at).whole?.bytes], [4, 40])
 })
 
-mirrorsSuite('what was begun is finished, and the newest is next', () => {
+mirrorsSuite('finishes the current root, then skips to the newest', () => {
   const at = world(one)
   tick(at)
   at.best = two
@@ -99,7 +99,7 @@ mirrorsSuite('what was begun is finished, and the newest is next', () => {
   assert.is(mirrorOf(at).target?.hash, three.hash)
 })
 
-mirrorsSuite('a root that is gone is left for a newer one, and else tried again, later each time', () => {
+mirrorsSuite('skips a lost root for a newer one, or else retries with backoff', () => {
   const at = world(one)
   tick(at)
   assert.equal(tell(at, lost(1)), [])
@@ -122,7 +122,7 @@ mirrorsSuite('a root that is gone is left for a newer one, and else tried again,
   assert.is(next.record.hash, two.hash)
 })
 
-mirrorsSuite('a newer record of the same root that keeps more is fetched', () => {
+mirrorsSuite('fetches a newer record of the same root if it retains more', () => {
   const metadata = [{ key: 'digests', value: 'bafy' }]
   const history = [{ sequence: 1, root: Uint8Array.of(7) }]
   for (const more of [{ metadata }, { history }, { keep: 3 }]) {
@@ -135,7 +135,7 @@ mirrorsSuite('a newer record of the same root that keeps more is fetched', () =>
   }
 })
 
-mirrorsSuite('a newer record of the same root needs no fetch; a removed ref keeps what was whole', () => {
+mirrorsSuite('a newer record of the same root needs no fetch; a removed ref keeps its last root', () => {
   const at = world(one)
   tick(at)
   complete(at)
@@ -150,7 +150,7 @@ mirrorsSuite('a newer record of the same root needs no fetch; a removed ref keep
   assert.is(mirrorOf(at).whole?.record.sequence, 2)
 })
 
-mirrorsSuite('what the disk says was whole is gone through at the start, and after a loss', () => {
+mirrorsSuite('rechecks the complete root at startup and after a loss', () => {
   const whole = { record: two, blocks: 4, bytes: 40 }
   const at = world(undefined, keptMirror({ lagMs: 1_000, generation: 7, whole }))
   assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 8, record: two }])
@@ -159,13 +159,13 @@ mirrorsSuite('what the disk says was whole is gone through at the start, and aft
   recheckMirrors(at.mirrors)
   assert.equal(types(tick(at)), ['mirror-fetch'])
   recheckMirrors(at.mirrors)
-  assert.equal(tell(at, fetched(9)), [], 'lost while it was gone through: not whole')
+  assert.equal(tell(at, fetched(9)), [], 'a loss during the check invalidates it')
   assert.equal(types(tick(at, mirrorOf(at).retryAtMs)), ['mirror-fetch'])
   complete(at)
   assert.is(mirrorOf(at).phase, 'following')
 })
 
-mirrorsSuite('while it is being promoted nothing is begun, and what is whole stays', () => {
+mirrorsSuite('a promotion freezes the complete root', () => {
   const at = world(one)
   tick(at)
   complete(at)
@@ -173,14 +173,14 @@ mirrorsSuite('while it is being promoted nothing is begun, and what is whole sta
   tick(at)
   const { generation } = mirrorOf(at)
   tell(at, { type: 'mirror-hold', id, held: true })
-  assert.equal(tell(at, fetched(generation)), [], 'also if the next has just become whole')
+  assert.equal(tell(at, fetched(generation)), [], 'even if the next root has just completed')
   assert.is(mirrorOf(at).whole?.record.hash, one.hash)
   at.nowMs = mirrorOf(at).retryAtMs
   assert.equal(tick(at), [])
   assert.equal(types(tell(at, { type: 'mirror-hold', id, held: false })), ['mirror-fetch'])
 })
 
-mirrorsSuite('a disk that does not take it keeps what was there', () => {
+mirrorsSuite('frees nothing and retries if persisting fails', () => {
   const at = world(one)
   tick(at)
   tell(at, fetched(1))
@@ -190,7 +190,7 @@ mirrorsSuite('a disk that does not take it keeps what was there', () => {
   assert.equal(types(tick(at, mirrorOf(at).retryAtMs)), ['mirror-fetch'])
 })
 
-mirrorsSuite('the lag is counted in updates, and in time from the first that is not here', () => {
+mirrorsSuite('measures lag in updates, and in time since the first missing one', () => {
   const at = world(one)
   tick(at)
   assert.equal(mirrorLag(mirrorOf(at), 0), { updates: undefined, ms: 0, heardMs: undefined })
@@ -201,11 +201,11 @@ mirrorsSuite('the lag is counted in updates, and in time from the first that is 
   at.best = three
   tick(at, 3_000)
   assert.equal(mirrorLag(mirrorOf(at), 4_000), { updates: 2, ms: 3_000, heardMs: undefined })
-  complete(at) // two, which was begun first
+  complete(at) // completes `two`, which was started first
   assert.equal(mirrorLag(mirrorOf(at), 5_000), { updates: 1, ms: 2_000, heardMs: undefined })
 })
 
-mirrorsSuite('the ref is looked at some times a lag, and what a majority told is remembered', () => {
+mirrorsSuite('polls the ref several times per lag, and records the last quorum reply', () => {
   const at = world()
   const looks = () => mirrorsTick(at.mirrors, { bestOf: () => undefined, isWorth: () => false }, at.nowMs)
   assert.equal(looks(), [{ type: 'mirror-look', id }])
@@ -219,12 +219,16 @@ mirrorsSuite('the ref is looked at some times a lag, and what a majority told is
   assert.equal(looks(), [{ type: 'mirror-look', id }])
   const found = { quorum: false, entry: { best: voted(one) } }
   onMirrorPolled(at.mirrors, { ...found, request: pollRequest(at.mirrors, id).request }, at.nowMs)
-  assert.equal([mirrorOf(at).heardMs, mirrorOf(at).best], [100, one], 'what it found is known with it')
+  assert.equal(
+    [mirrorOf(at).heardMs, mirrorOf(at).best],
+    [100, one],
+    'the record is adopted without a quorum'
+  )
 })
 
-mirrorsSuite('a mirror with a lease has nothing until its ref is read much, and for a while after', () => {
+mirrorsSuite('an on-demand mirror holds data only while its ref is hot, plus one lease', () => {
   const at = world(one, keptMirror({ leaseMs: 10_000 }))
-  assert.equal(types(tick(at)), ['mirror-keep'], 'what a life before may have left goes first')
+  assert.equal(types(tick(at)), ['mirror-keep'], 'leftovers of a previous run are freed first')
   assert.equal(tell(at, kept(1)), [{ type: 'mirror-free', id, generation: 1, all: true }])
   assert.equal(tell(at, freed(1)), [])
   assert.is(mirrorOf(at).phase, 'waiting')
@@ -241,27 +245,24 @@ mirrorsSuite('a mirror with a lease has nothing until its ref is read much, and 
   at.isWorth = false
   assert.equal(tick(at, 69_998), [], 'renewed')
   const [gone] = tick(at, 69_999)
-  assert.is(gone?.type === 'mirror-keep' && gone.kept.whole, undefined, 'known on disk to be gone')
+  assert.is(gone?.type === 'mirror-keep' && gone.kept.whole, undefined, 'the expiry is persisted first')
   assert.equal(tell(at, kept(3)), [{ type: 'mirror-free', id, generation: 3, all: true }])
   at.isWorth = true
-  assert.equal(tick(at), [], 'not while it goes')
+  assert.equal(tick(at), [], 'not while blocks are being freed')
   assert.equal(types(tell(at, freed(3))), ['mirror-fetch'])
 })
 
-mirrorsSuite(
-  'a lease goes on after a restart with what is whole, and is nothing once the mirror is to stay',
-  () => {
-    const whole = { record: one, blocks: 4, bytes: 40 }
-    const at = world(one, keptMirror({ leaseMs: 10_000, generation: 3, whole }))
-    assert.equal(types(tick(at)), ['mirror-fetch'])
-    complete(at)
-    tell(at, { type: 'mirror', id, kept: keptMirror({ generation: 4, whole }) })
-    assert.equal(tick(at, 100_000), [])
-    assert.is(mirrorOf(at).phase, 'following')
-  }
-)
+mirrorsSuite('a lease survives a restart, and is dropped when the mirror becomes permanent', () => {
+  const whole = { record: one, blocks: 4, bytes: 40 }
+  const at = world(one, keptMirror({ leaseMs: 10_000, generation: 3, whole }))
+  assert.equal(types(tick(at)), ['mirror-fetch'])
+  complete(at)
+  tell(at, { type: 'mirror', id, kept: keptMirror({ generation: 4, whole }) })
+  assert.equal(tick(at, 100_000), [])
+  assert.is(mirrorOf(at).phase, 'following')
+})
 
-mirrorsSuite('added again it only takes another lag; removed, all of it goes; there are so many', () => {
+mirrorsSuite('adding again only updates the lag, removing drops everything, and the count is bounded', () => {
   const at = world(one)
   tick(at)
   const again = keptMirror({ lagMs: 60_000 })
@@ -269,7 +270,7 @@ mirrorsSuite('added again it only takes another lag; removed, all of it goes; th
   assert.equal([mirrorOf(at).generation, mirrorOf(at).lagMs], [1, 60_000])
   assert.equal(types(tell(at, { type: 'unmirror', id })), ['mirror-drop'])
   assert.equal(tell(at, { type: 'unmirror', id }), [])
-  assert.equal(tell(at, fetched(1)), [], 'a fetch that ends after it')
+  assert.equal(tell(at, fetched(1)), [], 'a late fetch result is ignored')
   for (let n = 0; n <= MIRRORS_MAX; n++) {
     onMirrorEvent(at.mirrors, { type: 'mirror', id: `${n}`, kept: again }, 0)
   }
