@@ -1,14 +1,14 @@
 /**
- * `npm test`: format, lint, types, fifty seeds of the simulator, and every test that takes seconds.
- * `npm run test:all` takes the long ones, too. The last line is the sum.
+ * The test runner. `npm test` runs the formatter, the linter, the type checker, fifty simulator seeds and
+ * every quick test; `npm run test:all` adds the long tests. No test is retried. The last line is the total.
  *
- * npm test -- PART OF A PATH ...   only the files that match, long ones too, without the checks
- * --all, --rest                    everything; what `npm test` leaves out
- * --changed [--base REV]           what sees a file that differs from REV (HEAD)
- * --core                           core alone: its types, its tests, twenty seeds
- * --node PATH                      the Node that runs the files (a second run on another version)
- * --no-check                       the files only
- * --again                          up to three files that failed run once more, alone
+ * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
+ * --all, --rest                    every test; only those that `npm test` leaves out
+ * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
+ * --core                           core only: its types, its tests and twenty seeds
+ * --node PATH                      the Node.js binary that runs the test files
+ * --no-check                       the test files only
+ * --no-skips                       a test that skips for lack of a tool or a privilege fails
  */
 import { existsSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -22,21 +22,18 @@ import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
 import { lastLine, report, sum } from './test/report.ts'
 import { type Outcome, runFile } from './test/run.ts'
+import { withSkipsAsFailures } from './test/skips.ts'
 
 /** Test files that run at once: half of their time most of them wait. */
 const AT_ONCE = availableParallelism() + 1
-/** How many failed files may run again. If more fail, it is hardly chance. */
-const AGAIN_MAX = 3
 
 /** Tests below these start nodes by the command. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { node, checks, choice, changed, again, filters } = options()
+const { node, checks, choice, changed, noSkips, filters } = options()
 const running = new Set<Owner>()
 const outcomes: Outcome[] = []
-/** Files that failed beside others, and passed alone. */
-const unsteady: string[] = []
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
@@ -74,7 +71,6 @@ const together = (filters.length > 0 ? chosen : batched(chosen, AT_ONCE))
 const long = runAll(asked.filter(({ isLong }) => isLong)).then(() => runEach(together))
 await Promise.all([long, ...Array.from({ length: AT_ONCE - 1 }, () => runEach(together))])
 await runEach(chosen.filter(({ exclusive }) => exclusive).values())
-if (again) await runAgain()
 finish()
 
 async function runAll(some: typeof ALL_CHECKS): Promise<void> {
@@ -89,23 +85,9 @@ async function runEach(queue: Iterator<TestFile, undefined>): Promise<void> {
       owner = started
       running.add(started)
     }
-    show(await runFile(next.value, { root, node, onStart }))
+    const outcome = await runFile(next.value, { root, node, onStart })
+    show(noSkips ? withSkipsAsFailures(outcome) : outcome)
     if (owner !== undefined) running.delete(owner)
-  }
-}
-
-/** Only test files: a check that failed would fail again. */
-async function runAgain(): Promise<void> {
-  const failed = outcomes.filter(({ problems }) => problems.length > 0)
-  const files = [...chosen, ...batched(chosen, AT_ONCE)]
-  const found = failed.flatMap(({ name }) => files.find(({ path }) => path === name) ?? [])
-  if (failed.length > AGAIN_MAX || found.length < failed.length) return
-  for (const file of found) {
-    process.stdout.write(`again, alone: ${file.path}\n`)
-    const first = outcomes.findIndex(({ name }) => name === file.path)
-    outcomes.splice(first, 1)
-    await runEach([file].values())
-    if (outcomes.at(-1)?.problems.length === 0) unsteady.push(file.path)
   }
 }
 
@@ -119,11 +101,6 @@ function finish(): void {
   if (failing.length > 0) {
     process.stdout.write(`\nfailed:\n${failing.map(({ name }) => `  ${name}\n`).join('')}`)
   }
-  if (unsteady.length > 0) {
-    process.stdout.write(
-      `\nunsteady, passed only when run again:\n${unsteady.map((name) => `  ${name}\n`).join('')}`
-    )
-  }
   const total = sum(outcomes)
   process.exitCode = total.failed > 0 || total.passed === 0 ? 1 : 0
   process.stdout.write(`\n${lastLine(total)}\n`)
@@ -135,7 +112,7 @@ interface Options {
   choice: Choice
   /** Take what sees a file that differs from this revision. */
   changed: string | undefined
-  again: boolean
+  noSkips: boolean
   filters: string[]
 }
 
@@ -150,7 +127,7 @@ function options(): Options {
         rest: { type: 'boolean', default: false },
         changed: { type: 'boolean', default: false },
         core: { type: 'boolean', default: false },
-        again: { type: 'boolean', default: false }
+        'no-skips': { type: 'boolean', default: false }
       },
       allowPositionals: true
     })
@@ -162,7 +139,7 @@ function options(): Options {
       checks: none ? [] : values.core ? CORE_CHECKS : ALL_CHECKS,
       choice: values.all ? 'all' : values.rest ? 'rest' : values.core ? 'core' : 'quick',
       changed: values.changed ? values.base : undefined,
-      again: values.again,
+      noSkips: values['no-skips'],
       filters: positionals
     }
   } catch (error) {

@@ -13,6 +13,7 @@ import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
 import { lastLine, lineOf, report, sum } from '../../scripts/test/report.ts'
 import { type Outcome, runFile } from '../../scripts/test/run.ts'
+import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const fixtures = fileURLToPath(new URL('fixtures', import.meta.url))
@@ -81,6 +82,15 @@ runner('a skipped test is counted apart, with its reason', async () => {
   const outcome = await run('skips')
   assert.equal(outcome.problems, [], report(outcome))
   assert.equal([outcome.passed, outcome.failed, outcome.skipped], [1, 0, ['needs root']])
+})
+
+runner('in CI a skip is a failure, unless the kind of machine explains it', async () => {
+  const outcome = await run('skips')
+  const strict = withSkipsAsFailures(outcome)
+  assert.equal([strict.passed, strict.failed, strict.skipped], [1, 1, []])
+  assert.equal(strict.problems, ['skipped unexpectedly: needs root'])
+  const expected = { ...outcome, skipped: ['these are features of x64'] }
+  assert.equal(withSkipsAsFailures(expected), expected)
 })
 
 runner('a quick run leaves out what declares a limit, and the rest is exactly that', () => {
