@@ -1,111 +1,117 @@
 /**
- * Homes that released versions made open whole: three nodes of each release return with today's code, give
- * back every byte, take an update of each name, and lose nothing with one of them.
+ * Data compatibility: the current code opens the cluster that each release made, returns every byte, accepts
+ * an update of each name, and loses nothing when a node is killed.
  */
 // limit: 300 s
 // beside others
 import { createHash } from 'node:crypto'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Client } from '@cairn/client'
+import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROOT } from './structure/tree.ts'
-import { cairn, clientOf, healed, kill, met, type Node, type World, withNodes } from './support/nodes.ts'
-import { unpack } from './support/tar.ts'
+import { cairn, clientOf, healed, kill, type Node, type World, withNodes } from './support/nodes.ts'
+import { contentOf, startRelease } from './support/released.ts'
+import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-/** `COMMIT.tar.gz` is a home of `cairn cluster start 3`; `COMMIT.txt` says what it was given. */
-const FIXTURES = join(ROOT, 'test', 'fixtures', 'released')
 const HEAL_MS = 60_000
-/** A port of the system's choice: those of the release may be taken. */
-const ANY_PORT = ['--listen', '127.0.0.1:0', '--repair-delay', '1s']
+const TEXT = 'written after the upgrade\n'
 
-/** What a name or a CID holds: `SHA256  PATH` of each file, in order of path. */
-type Content = string[]
+const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex')
 
-/** The sections `== NAME OR CID` of the list, and the owner and root of each name in its table. */
-function parseList(text: string): {
-  contents: Map<string, Content>
-  names: Map<string, { owner: string; root: string }>
-} {
-  const sections = new Map(
-    text.split(/^== /m).map((section) => {
-      const [title = '', ...lines] = section.trimEnd().split('\n')
-      return [title, lines] as const
-    })
-  )
-  const rows = (sections.get('refs') ?? []).slice(1).map((line) => line.split(/ +/))
-  const names = rows.map(([name = '', , , , owner = '', root = '']) => [name, { owner, root }] as const)
-  const contents = [...sections].filter(([, [first = '']]) => /^[0-9a-f]{64} {2}/.test(first))
-  return { contents: new Map(contents), names: new Map(names) }
+async function changedFolder(world: World): Promise<string> {
+  const folder = join(world.folder, 'changed')
+  await mkdir(folder)
+  await writeFile(join(folder, 'today.txt'), TEXT)
+  return folder
 }
 
-/** Reads every byte below a name or a CID. */
-async function contentOf(client: Client, where: string): Promise<Content> {
-  const files: { path: string; line: string }[] = []
-  for await (const entry of client.getTree(where)) {
-    if (entry.type !== 'file') continue
-    const hash = createHash('sha256')
-    for await (const chunk of entry.content as AsyncIterable<Uint8Array>) hash.update(chunk)
-    const path = entry.path.join('/') || where
-    files.push({ path, line: `${hash.digest('hex')}  ${path}` })
-  }
-  return files
-    .sort((a, b) => Buffer.compare(Buffer.from(a.path), Buffer.from(b.path)))
-    .map(({ line }) => line)
+async function succeed(home: string, ...args: string[]): Promise<void> {
+  const { exit, stderr } = await cairn(['--home', home, ...args])
+  assert.is(exit, 0, stderr)
 }
 
-/** They return to their network as `cairn cluster start` has them return: by an invite of the first. */
-async function startCluster(world: World, folder: string): Promise<Node[]> {
-  const first = await world.start(join(folder, 'n1'), { flags: ANY_PORT })
-  const options = { flags: ANY_PORT, join: await clientOf([first]).invite() }
-  const others = await Promise.all(['n2', 'n3'].map((name) => world.start(join(folder, name), options)))
-  const nodes = [first, ...others]
-  await met(nodes)
-  return nodes
-}
+const released = suite('released data directories')
 
-const released = suite('released homes')
+released(
+  '3422303: names with history, pins and a name with its own key',
+  withNodes(async (world) => {
+    const { home, nodes, sections, contents } = await startRelease(world, '3422303')
+    const [first, ...others] = nodes
+    const rows = (sections.get('refs') ?? []).slice(1).map((line) => line.split(/ +/))
+    const names = new Map(rows.map(([name = '', , , , owner = '', root = '']) => [name, { owner, root }]))
+    assert.ok(contents.size > 0 && names.size > 0, 'the manifest is empty')
+    for (const [where, content] of contents)
+      assert.equal(await contentOf(clientOf([first]), where), content, where)
+    for (const [name, { owner, root }] of names)
+      assert.is(`${await clientOf([first]).locate(`${owner}/${name}`)}`, root, name)
 
-for (const archive of (await readdir(FIXTURES)).filter((name) => name.endsWith('.tar.gz'))) {
-  const release = archive.replace('.tar.gz', '')
-  released(
-    `a home of ${release} gives back all that it was given, takes updates, and bears the loss of a node`,
-    withNodes(async (world) => {
-      await unpack(join(FIXTURES, archive), world.folder)
-      const { contents, names } = parseList(await readFile(join(FIXTURES, `${release}.txt`), 'utf8'))
-      assert.ok(contents.size > 0 && names.size > 0, 'the list names nothing to look for')
-      const home = join(world.folder, 'home')
-      const nodes = await startCluster(world, join('home', 'cluster'))
-      const [first, ...others] = nodes as [Node, ...Node[]]
-      for (const [where, content] of contents)
-        assert.equal(await contentOf(clientOf([first]), where), content, where)
-      for (const [name, { owner, root }] of names)
-        assert.is(`${await clientOf([first]).locate(`${owner}/${name}`)}`, root, name)
-
-      const [changed, text] = [join(world.folder, 'changed'), 'of today\n']
-      await mkdir(changed)
-      await writeFile(join(changed, 'today.txt'), text)
-      for (const [name, { owner }] of names) {
-        const key = owner === first.id ? [] : ['--key', 'mine']
-        const put = await cairn(['--home', home, ...key, 'put', changed, '--name', name])
-        assert.is(put.exit, 0, put.stderr)
+    const changed = await changedFolder(world)
+    for (const [name, { owner }] of names)
+      await succeed(home, ...(owner === first.id ? [] : ['--key', 'mine']), 'put', changed, '--name', name)
+    await healed(nodes, HEAL_MS)
+    await kill([first])
+    for (const node of others) {
+      const client = clientOf([node])
+      for (const [name, { owner }] of names)
+        assert.is(await (await client.get(`${owner}/${name}/today.txt`)).text(), TEXT, name)
+      for (const [where, content] of contents) {
+        const [name = '', sequence = '2'] = where.split('@')
+        const owner = names.get(name)?.owner
+        const path = owner === undefined ? where : `${owner}/${name}@${sequence}`
+        assert.equal(await contentOf(client, path), content, `${where} from ${node.name}`)
       }
-      await healed(nodes, HEAL_MS)
-      await kill([first])
-      for (const node of others) {
-        const client = clientOf([node])
-        for (const [name, { owner }] of names)
-          assert.is(await (await client.get(`${owner}/${name}/today.txt`)).text(), text, name)
+    }
+  })
+)
+
+released(
+  '892b72d2: the S3 key, plain and encrypted buckets, an encrypted name and a backup',
+  withNodes(async (world) => {
+    const { home, nodes, sections, contents } = await startRelease(world, '892b72d2', WITH_S3)
+    const [first, ...others] = nodes
+    const buckets = ['bucket', 'overlay', 'diary']
+    const secrets = [Buffer.from((await readFile(join(home, 'keys', 'secret'), 'utf8')).trim(), 'hex')]
+    const [key] = await clientOf([first]).s3Keys.list()
+    assert.ok(key)
+    assert.match([...sections.keys()][0] ?? '', sha256(`${key.id} ${key.secret}`))
+    assert.is(contents.size, 7)
+    // The documented upgrade step for a key that opens an encrypted bucket.
+    await succeed(home, 's3', 'keys', 'make-private', key.id)
+
+    const verify = async (node: Node): Promise<void> => {
+      const s3 = await s3ClientOf(node, key)
+      try {
         for (const [where, content] of contents) {
-          const [name = '', sequence = '2'] = where.split('@')
-          const owner = names.get(name)?.owner
-          const path = owner === undefined ? where : `${owner}/${name}@${sequence}`
-          assert.equal(await contentOf(client, path), content, `${where} from ${node.name}`)
+          assert.equal(await contentOf(clientOf([node], { secrets }), where), content, where)
+          for (const line of buckets.includes(where) ? content : []) {
+            const Key = line.slice(66)
+            const { Body } = await s3.send(new GetObjectCommand({ Bucket: where, Key }))
+            assert.is(`${sha256((await Body?.transformToByteArray()) ?? '')}  ${Key}`, line, where)
+          }
         }
+      } finally {
+        s3.destroy()
       }
-    })
-  )
-}
+    }
+    await verify(first)
+
+    const added = `${sha256(TEXT)}  ÿ-today.txt` // sorts after every key of the manifest
+    const s3 = await s3ClientOf(first, key)
+    for (const Bucket of buckets) {
+      await s3.send(new PutObjectCommand({ Bucket, Key: 'ÿ-today.txt', Body: TEXT }))
+      contents.get(Bucket)?.push(added)
+    }
+    s3.destroy()
+    const changed = await changedFolder(world)
+    await succeed(home, 'put', changed, '--name', 'secret')
+    await succeed(home, 'backup', changed, '--name', 'photos')
+    for (const name of ['secret', 'photos']) contents.set(name, [`${sha256(TEXT)}  today.txt`])
+
+    await healed(nodes, HEAL_MS)
+    await kill([first])
+    for (const node of others) await verify(node)
+  })
+)
 
 released.run()
