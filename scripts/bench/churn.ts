@@ -1,8 +1,7 @@
 /**
- * What is copied when machines come and go, beside what one would copy who knows which of them come back
- * (the oracle of Chun et al., NSDI 2006), in virtual time: as eighty servers did in four years (servers.csv),
- * or as PlanetLab's did (--drawn). A year is played in hours (--speed): members then find a death, and wait
- * for its return, as much later in proportion.
+ * Repair traffic under churn in the simulator, compared with an oracle that knows which nodes will return
+ * (Chun et al., NSDI 2006). Replays four years of eighty servers (servers.csv), or with --drawn a trace drawn
+ * from PlanetLab's statistics. --speed compresses the trace, but not failure detection or the repair delay.
  *
  * Run: npm run bench -- churn [--nodes 12] [--speed 1000] [--seed 1] [--wait 7] [--short] [--drawn]
  */
@@ -15,9 +14,9 @@ const { nodes, speed, seed, wait, short, drawn, days } = flagsOf({
   nodes: 12,
   speed: 1_000,
   seed: 1,
-  /** For how long a missing copy may come back before another is made, in minutes. */
+  /** The repair delay, in minutes. */
   wait: 7,
-  /** Whether spare copies are let go of, as where room is short. */
+  /** Trim surplus replicas early, as nodes with little free space do. */
   short: false,
   drawn: false,
   days: 365
@@ -36,12 +35,14 @@ const { oracle, keeping } = foreseen
 const times = (type: string): number => steps.filter((step) => step.type === type).length
 const broken = outcome.broken === undefined ? '' : `; BROKEN: ${outcome.broken}`
 console.log(
-  `${nodes} members, ${((outcome.atMs * speed) / DAY_MS).toFixed(0)} days: away ${times('crash')} times, ` +
-    `${times('replace-disk')} disks lost; of ${blocks} blocks on ${put / blocks} each ` +
+  `${nodes} nodes, ${((outcome.atMs * speed) / DAY_MS).toFixed(0)} days: ${times('crash')} outages, ` +
+    `${times('replace-disk')} disks lost; of ${blocks} blocks with ${put / blocks} replicas, ` +
     `${outcome.lost} were lost${broken}`
 )
 const { repaired } = outcome
 const ratio = (others: number): string => ((put + repaired) / (put + others)).toFixed(2)
-console.log(`copies: ${put} put, ${repaired} made since`)
-console.log(`one who knows who comes back makes ${oracle}: ratio ${ratio(oracle)} with what was put`)
-console.log(`one who keeps all, and knows at once who is away, ${keeping}: ratio ${ratio(keeping)}`)
+console.log(`copies: ${put} written, ${repaired} made by repair`)
+console.log(
+  `an oracle that knows which nodes return makes ${oracle}: ratio ${ratio(oracle)}, writes included`
+)
+console.log(`Carbonite with instant failure detection makes ${keeping}: ratio ${ratio(keeping)}`)

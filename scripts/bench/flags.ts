@@ -1,8 +1,8 @@
-/** What a benchmark is told by its flags. */
+/** Command-line flags of a benchmark. */
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 
 type Value = number | boolean | string | undefined
-type Told<T> = {
+type Flags<T> = {
   [K in keyof T]: T[K] extends number
     ? number
     : T[K] extends boolean
@@ -10,15 +10,15 @@ type Told<T> = {
       : string | Exclude<T[K], string>
 }
 
-/** Each flag takes what its default is, a text where that is undefined. */
-export function flagsOf<const T extends Readonly<Record<string, Value>>>(defaults: T): Told<T> {
+/** A flag has the type of its default; an undefined default means a string. */
+export function flagsOf<const T extends Readonly<Record<string, Value>>>(defaults: T): Flags<T> {
   const all = Object.entries(defaults)
   const options: ParseArgsOptionsConfig = {}
   for (const [name, value] of all) options[name] = { type: typeof value === 'boolean' ? 'boolean' : 'string' }
   const { values } = parseArgs({ options })
-  const told = all.map(([name, value]) => {
+  const entries = all.map(([name, value]) => {
     const given = values[name] ?? value
     return [name, typeof value === 'number' ? Number(given) : given]
   })
-  return Object.fromEntries(told)
+  return Object.fromEntries(entries)
 }

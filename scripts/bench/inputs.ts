@@ -1,4 +1,4 @@
-/** What benchmarks put: files of bytes that nothing can make smaller. */
+/** Benchmark input: files of incompressible bytes. */
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ export async function writeRandom(path: string, mib: number): Promise<void> {
   }
 }
 
-/** A directory of so many files of 4 KiB. */
+/** Creates a directory of `count` files of 4 KiB. */
 export async function writeSmall(path: string, count: number): Promise<void> {
   await mkdir(path)
   const bytes = Buffer.alloc(4_096)

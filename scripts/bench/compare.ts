@@ -1,0 +1,99 @@
+/**
+ * The headline benchmark: Cairn beside every other installed system, in interleaved rounds of one run. Prints
+ * the benchmarks page; `--docs` writes it and the README's table instead.
+ */
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { availableParallelism, cpus, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createDaemons, until } from './daemons.ts'
+import { flagsOf } from './flags.ts'
+import { pageOf, type Results, type Sample, withHeadline } from './report.ts'
+import { send } from './s3-client.ts'
+import { cairn } from './systems/cairn.ts'
+import { garage } from './systems/garage.ts'
+import { kubo } from './systems/kubo.ts'
+import { minio } from './systems/minio.ts'
+import { seaweedfs } from './systems/seaweedfs.ts'
+import { cliRound, type Figure, type Round, s3Round } from './workloads.ts'
+
+interface Contender extends Pick<Sample, 'system' | 'through'> {
+  measure(round: Round): AsyncIterable<Figure>
+}
+
+const SYSTEMS = [cairn, garage, minio, seaweedfs, kubo]
+const WARM_UP = { mib: 8, files: 50 }
+
+const flags = flagsOf({
+  rounds: 3,
+  seconds: 1,
+  mib: 128,
+  files: 1_000,
+  only: undefined,
+  json: false,
+  docs: false
+})
+const chosen = flags.only?.toLowerCase().split(',')
+const cores = `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}`
+const machine = `${cores}, Node.js ${process.versions.node}`
+const { rounds, seconds } = flags
+const results: Results = { machine, rounds, seconds, systems: [], missing: [], samples: [] }
+
+const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
+const daemons = createDaemons(scratch)
+try {
+  const contenders = await startAll()
+  for (let i = 0; i <= rounds; i++) {
+    const round = {
+      ...flags,
+      ...(i === 0 ? WARM_UP : {}),
+      scratch,
+      idle: i === 0 ? async () => {} : daemons.idle
+    }
+    for (const { system, through, measure } of contenders) {
+      console.error(`${i === 0 ? 'warm-up' : `round ${i} of ${rounds}`}: ${system}, ${through}`)
+      for await (const figure of measure(round))
+        if (i > 0) results.samples.push({ system, through, ...figure })
+    }
+  }
+} catch (error) {
+  console.error((await readFile(join(scratch, 'daemons.log'), 'utf8')).split('\n').slice(-20).join('\n'))
+  throw error
+} finally {
+  await daemons.close()
+  await rm(scratch, { recursive: true })
+}
+
+if (flags.docs) {
+  const readme = new URL('../../README.md', import.meta.url)
+  await writeFile(new URL('../../docs/benchmarks.md', import.meta.url), pageOf(results))
+  await writeFile(readme, withHeadline(await readFile(readme, 'utf8'), results))
+}
+if (flags.json) console.log(JSON.stringify(results))
+else if (!flags.docs) process.stdout.write(pageOf(results))
+
+async function startAll(): Promise<Contender[]> {
+  const contenders: Contender[] = []
+  for (const { name, acknowledgement, version, startS3, startCli } of SYSTEMS) {
+    if (chosen?.includes(name.toLowerCase()) === false) continue
+    try {
+      results.systems.push({ name, acknowledgement, version: await version() })
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+      results.missing.push(name)
+      continue
+    }
+    console.error(`starting ${name}`)
+    const directory = join(scratch, name)
+    await mkdir(directory)
+    if (startS3 !== undefined) {
+      const endpoint = await startS3(directory, daemons)
+      await until(`${name} accepts objects`, () => send(endpoint, 'PUT', 'first', Buffer.alloc(4_096)))
+      contenders.push({ system: name, through: 's3', measure: (round) => s3Round(endpoint, round) })
+    }
+    if (startCli !== undefined) {
+      const cli = await startCli(join(directory, 'single'), daemons)
+      contenders.push({ system: name, through: 'cli', measure: (round) => cliRound(cli, round) })
+    }
+  }
+  return contenders
+}

@@ -1,0 +1,89 @@
+/** Servers under benchmark as child processes: starting, readiness, idleness and shutdown. */
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { openSync, readFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { eventually } from '../../test/support/eventually.ts'
+
+const COMMAND_TIMEOUT_MS = 600_000
+const READY_TIMEOUT_MS = 120_000
+/** Servers are idle when together they use at most this share of one core over one window. */
+const IDLE_CORES = 0.25
+const IDLE_WINDOW_MS = 300
+const IDLE_TIMEOUT_MS = 10_000
+
+const execute = promisify(execFile)
+
+/** Runs a command and returns its output. @throws Error if it fails */
+export async function run(command: string, args: readonly string[], env: object = {}): Promise<string> {
+  const options = { env: { ...process.env, ...env }, timeout: COMMAND_TIMEOUT_MS }
+  return (await execute(command, args, options)).stdout.trim()
+}
+
+export interface Daemons {
+  start(command: string, args: readonly string[], env?: object): Promise<void>
+  /** Waits for deferred work and dirty pages, so that one measurement does not pay for the previous one. */
+  idle(): Promise<void>
+  /** Kills them all. Their data is discarded, so there is no clean shutdown. */
+  close(): Promise<void>
+}
+
+/** The servers of one run. Their output goes to `daemons.log` in the directory. */
+export function createDaemons(directory: string): Daemons {
+  const log = openSync(join(directory, 'daemons.log'), 'a')
+  const running = new Map<number, Promise<unknown>>()
+  const cpuSeconds = (): number => [...running.keys()].reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
+  return {
+    async start(command, args, env) {
+      const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', log, log] })
+      await once(child, 'spawn')
+      const pid = child.pid as number
+      const exited = once(child, 'exit').then(() => running.delete(pid))
+      running.set(pid, exited)
+    },
+    async idle() {
+      await run('sync', ['--file-system', directory])
+      for (let waitedMs = 0; waitedMs < IDLE_TIMEOUT_MS; waitedMs += IDLE_WINDOW_MS) {
+        const before = cpuSeconds()
+        await wait(IDLE_WINDOW_MS)
+        if (cpuSeconds() - before <= (IDLE_CORES * IDLE_WINDOW_MS) / 1_000) return
+      }
+    },
+    async close() {
+      for (const pid of running.keys()) process.kill(pid, 'SIGKILL')
+      await Promise.all(running.values())
+    }
+  }
+}
+
+function cpuSecondsOf(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(')') + 2)
+    .split(' ')
+    .slice(11)
+  return (Number(user) + Number(system)) / 100 // Linux reports hundredths of a second
+}
+
+/** Retries until the attempt succeeds. @throws Error with the last failure after the timeout */
+export async function until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
+  const { value } = await eventually(what, READY_TIMEOUT_MS, (report) =>
+    attempt().then(
+      (value) => ({ value }),
+      (error: Error) => void report(error.message)
+    )
+  )
+  return value
+}
+
+/** Loopback TCP ports that are free at this moment. */
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const ports = servers.map((server) => (server.address() as AddressInfo).port)
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  return ports
+}

@@ -1,0 +1,69 @@
+/** Markdown output of the comparison: the benchmarks page and the README's headline table. */
+import { readFileSync } from 'node:fs'
+import { median } from './statistics.ts'
+import type { Figure } from './workloads.ts'
+
+export interface Sample extends Figure {
+  system: string
+  through: 's3' | 'cli'
+}
+
+export interface Results {
+  machine: string
+  rounds: number
+  seconds: number
+  systems: { name: string; version: string; acknowledgement: string }[]
+  /** Systems that are not installed. */
+  missing: string[]
+  samples: Sample[]
+}
+
+const HEADLINE = /(<!-- benchmark: begin -->\n)[\s\S]*?(<!-- benchmark: end -->)/
+
+const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
+const number = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+
+/** Medians, the best of each row in bold; with `ranges` also the lowest and highest value. */
+function tableOf(results: Results, through: Sample['through'], ranges: boolean): string {
+  const samples = results.samples.filter((sample) => sample.through === through)
+  const systems = [...new Set(samples.map(({ system }) => system))]
+  const rows = [...Map.groupBy(samples, ({ workload }) => workload)].map(([workload, all]) => {
+    const { unit } = all[0] as Sample
+    const columns = systems.map((name) =>
+      all.filter(({ system }) => system === name).map(({ value }) => value)
+    )
+    const best = (unit.endsWith('/s') ? Math.max : Math.min)(...columns.map(median))
+    const cells = columns.map((values) => {
+      const text = `${number(median(values))} ${unit}`
+      const range = ranges ? ` (${number(Math.min(...values))}–${number(Math.max(...values))})` : ''
+      return (median(values) === best ? `**${text}**` : text) + range
+    })
+    return row([workload, ...cells])
+  })
+  return [row(['workload', ...systems]), row(['---', ...systems.map(() => '---:')]), ...rows].join('\n')
+}
+
+/** @throws Error if the README lacks the markers */
+export function withHeadline(readme: string, results: Results): string {
+  if (!HEADLINE.test(readme)) throw new Error('the README has no `<!-- benchmark: begin -->` and `end` lines')
+  const caption =
+    `S3 on three nodes, medians of ${results.rounds} rounds on one machine (${results.machine}). ` +
+    'Garage and SeaweedFS do not sync by default; Cairn and MinIO do. ' +
+    '[Method and ranges](docs/benchmarks.md).'
+  return readme.replace(HEADLINE, `$1${tableOf(results, 's3', false)}\n\n${caption}\n$2`)
+}
+
+export function pageOf(results: Results): string {
+  const { machine, rounds, seconds, systems, missing } = results
+  const absent = missing.length === 0 ? '' : `\nNot installed, so not measured: ${missing.join(', ')}.\n`
+  const parts: Record<string, string | number> = {
+    ...{ machine, rounds, seconds, absent },
+    s3: tableOf(results, 's3', true),
+    cli: tableOf(results, 'cli', true),
+    systems: systems
+      .map(({ name, version, acknowledgement }) => row([name, version, acknowledgement]))
+      .join('\n')
+  }
+  const template = readFileSync(new URL('page.md', import.meta.url), 'utf8')
+  return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => `${parts[name]}`)
+}

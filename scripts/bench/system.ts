@@ -1,0 +1,24 @@
+/** The interface between the comparison and a storage system. The drivers are in `systems/`. */
+import type { Daemons } from './daemons.ts'
+import type { Endpoint } from './s3-client.ts'
+
+export interface System {
+  name: string
+  /** The deployment, and what an acknowledged write guarantees in it. */
+  acknowledgement: string
+  /** @throws Error with the code ENOENT if the system is not installed */
+  version(): Promise<string>
+  /** Starts three nodes with an empty bucket. */
+  startS3?(directory: string, daemons: Daemons): Promise<Endpoint>
+  /** Starts one node. */
+  startCli?(directory: string, daemons: Daemons): Promise<Cli>
+}
+
+export interface Cli {
+  /** Stores a file or a directory, and returns its CID. */
+  add(path: string): Promise<string>
+  get(cid: string, output: string): Promise<unknown>
+}
+
+/** The first dotted version number in a program's output. */
+export const versionIn = (output: string): string => /\d+\.\d+(?:\.\d+)?/.exec(output)?.[0] ?? output

@@ -1,0 +1,55 @@
+/** Cairn driver: the bundled CLI with default settings. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createClient } from '@cairn/client'
+import { madeCommand } from '../../made.mjs'
+import { type Daemons, freePorts, run, until } from '../daemons.ts'
+import { send } from '../s3-client.ts'
+import { type System, versionIn } from '../system.ts'
+
+function argsOf(...args: string[]): string[] {
+  const command = madeCommand()
+  if (command === undefined) throw new Error('the CLI is not built: start this with `npm run bench`')
+  return [command, ...args]
+}
+
+const cli = (...args: string[]): Promise<string> => run(process.execPath, argsOf(...args))
+
+async function startNode(home: string, daemons: Daemons, flags: string[], env: object = {}) {
+  const own = ['--home', home, '--port', '0', '--listen', '127.0.0.1:0', '--while-pid', `${process.pid}`]
+  await daemons.start(process.execPath, argsOf('start', ...own, ...flags), env)
+  return await until('Cairn is up', async () => {
+    const { url } = JSON.parse(await readFile(join(home, 'running.json'), 'utf8'))
+    const client = createClient({ url, token: (await readFile(join(home, 'token'), 'utf8')).trim() })
+    await client.node()
+    return client
+  })
+}
+
+export const cairn: System = {
+  name: 'Cairn',
+  acknowledgement:
+    'Three replicas (one in the CLI rows). The data is synced on every online replica, and the name on a ' +
+    'majority. Reads are verified against the content hash.',
+  version: async () => versionIn(await cli('--version')),
+  async startS3(directory, daemons) {
+    const [port] = await freePorts(1)
+    const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`])
+    const env = { CAIRN_JOIN: await first.invite() }
+    await Promise.all(['1', '2'].map((name) => startNode(join(directory, name), daemons, [], env)))
+    const endpoint = await until('Cairn has three nodes and a key', async () => {
+      const [key] = await first.s3Keys.list()
+      if (key === undefined || (await first.status()).alive < 3) throw new Error('not yet')
+      return { url: `http://127.0.0.1:${port}`, id: key.id, secret: key.secret }
+    })
+    await until('Cairn creates a bucket', () => send(endpoint, 'PUT', ''))
+    return endpoint
+  },
+  async startCli(home, daemons) {
+    await startNode(home, daemons, ['--replicas', '1'])
+    return {
+      add: async (path) => (await cli('--home', home, 'put', path)).split(' ')[0] as string,
+      get: (cid, output) => cli('--home', home, 'get', cid, '-o', output)
+    }
+  }
+}
