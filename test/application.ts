@@ -71,6 +71,17 @@ application('each program for Node prints what the page shows', () =>
   })
 )
 
+application("the README's program runs outside a clone", () =>
+  inFolder(async (folder) => {
+    const [[, name = '', text = ''] = []] = (await readFile(join(ROOT, 'README.md'), 'utf8')).matchAll(
+      PROGRAM
+    )
+    await writeFile(join(folder, name), text)
+    const { stdout } = await promisify(execFile)(process.execPath, [name], { cwd: folder })
+    assert.is(stdout, 'hello\n')
+  })
+)
+
 application('an old Node is told that it is one', () =>
   inFolder(async (folder) => {
     const older = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.1.0' })"

@@ -1,11 +1,11 @@
-/** The pages on safety, removing, checksums and mirrors do what they say. */
+/** Runs the commands of the pages on safety, removing, checksums and mirrors. */
 // limit: 600 s
 // beside others
 import { suite } from 'uvu'
-import { PAGES_ON_KEEPING, runPage } from './support/docs.ts'
+import { DURABILITY_PAGES, runPage } from './support/docs.ts'
 
-const docs = suite('docs on keeping')
+const docs = suite('docs on durability')
 
-for (const page of PAGES_ON_KEEPING) docs(`${page} is true`, () => runPage(page))
+for (const page of DURABILITY_PAGES) docs(`${page} runs as shown`, () => runPage(page))
 
 docs.run()

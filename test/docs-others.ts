@@ -1,13 +1,13 @@
-/** All other pages do what they say: on names, other machines, S3, HTTP, and whatever is written next. */
+/** Runs the commands of every page that no other docs test covers, including new pages. */
 // limit: 600 s
 // beside others
 import { suite } from 'uvu'
-import { allPages, PAGES_ON_KEEPING, runPage } from './support/docs.ts'
+import { allPages, DURABILITY_PAGES, runPage } from './support/docs.ts'
 
-const docs = suite('docs on all else')
-const elsewhere = ['README.md', ...PAGES_ON_KEEPING]
+const docs = suite('other docs')
+const elsewhere = ['README.md', ...DURABILITY_PAGES]
 
 for (const page of await allPages())
-  if (!elsewhere.includes(page)) docs(`${page} is true`, () => runPage(page))
+  if (!elsewhere.includes(page)) docs(`${page} runs as shown`, () => runPage(page))
 
 docs.run()

@@ -1,4 +1,4 @@
-/** The README does what it says; other pages when they are named by a part of their path. */
+/** Runs the commands of the README, or of the pages whose paths contain one of the arguments. */
 // limit: 600 s
 // beside others
 import { suite } from 'uvu'
@@ -9,7 +9,7 @@ const [, , ...asked] = process.argv
 
 for (const page of await allPages()) {
   const isAsked = asked.length === 0 ? page === 'README.md' : asked.some((part) => page.includes(part))
-  if (isAsked) docs(`${page} is true`, () => runPage(page))
+  if (isAsked) docs(`${page} runs as shown`, () => runPage(page))
 }
 
 docs.run()

@@ -1,6 +1,6 @@
 /**
- * Every command and program of the docs, run in the order of its page on a network of its own, and what it
- * prints is what the page shows.
+ * Runner for the manual's examples. It runs a page's commands and programs in order, on a network of their
+ * own, and compares their output with the page.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
@@ -11,38 +11,38 @@ import { COMMAND, cleanEnv } from '../../packages/cli/test/support/run.ts'
 import { ROOT } from '../structure/tree.ts'
 import { isAsShown, type Step, stepsOf, toolsOf } from './pages.ts'
 
-/** What a page shows may take a while to be so: until then a command that only looks is run again. */
+/** Read-only commands are polled for this long, because the state that a page shows may take time. */
 const LIMIT_MS = 90_000
-const LOOKS = /^(npx )?cairn (\S+ )?(status|peers|ls|log|whatif|usage|find|stat|cat|diff)\b/
-/** They run until they are stopped: the next command comes once they say that they are up. */
-const STAYS = /^(npx )?cairn (--home \S+ )?(start|join)\b(?!.* -d\b)/
-/** The title of a state of a backup, which has its time. */
+const READ_ONLY = /^(npx )?cairn (\S+ )?(status|peers|ls|log|whatif|usage|find|stat|cat|diff)\b/
+/** Commands that run until stopped. The next step starts once the node reports that it is up. */
+const FOREGROUND = /^(npx )?cairn (--home \S+ )?(start|join)\b(?!.* -d\b)/
+/** The timestamp in the title of a backup state. */
 const STATE = /@\d{4}-\d\d-\d\dT\d{6}\b/
 
-/** What a start says of where it serves, and the port that pages have for it: others may have that. */
+/** Each server's label in the output of `cairn start`, and its default port, which may be taken. */
 const USUAL_PORTS = [
-  ['interface', '7401'],
+  ['HTTP API', '7401'],
   ['files', '7490'],
   ['S3', '7480']
 ] as const
 
-interface Place {
+interface Sandbox {
   folder: string
   cwd: string
-  /** What the last commands printed: a page says INVITE, `bafy…` and `@` with some time for it. */
+  /** Values from earlier output, which replace INVITE, `bafy…` and a backup timestamp in commands. */
   invite: string
   cid: string
   state: string
-  /** The ports that nodes have this time, by the usual port that the page names. */
+  /** The actual address for each default port. */
   ports: Map<string, string>
   running: { stop(): Promise<void> }[]
-  /** Whether a node runs that no terminal has. */
-  isBehind: boolean
+  /** True if a node was started in the background. */
+  isDetached: boolean
 }
 
-async function withPlace(use: (place: Place) => Promise<void>): Promise<void> {
+async function withSandbox(use: (sandbox: Sandbox) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'cairn-docs-'))
-  const place: Place = {
+  const sandbox: Sandbox = {
     folder,
     cwd: folder,
     invite: '',
@@ -50,7 +50,7 @@ async function withPlace(use: (place: Place) => Promise<void>): Promise<void> {
     state: '',
     ports: new Map(),
     running: [],
-    isBehind: false
+    isDetached: false
   }
   try {
     await mkdir(join(folder, 'bin'))
@@ -60,17 +60,17 @@ async function withPlace(use: (place: Place) => Promise<void>): Promise<void> {
       await chmod(join(folder, 'bin', name), 0o755)
     }
     await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
-    await use(place)
+    await use(sandbox)
   } finally {
-    for (const one of place.running) await one.stop()
-    if (place.isBehind) await run(place, '', 'cairn stop')
-    await run(place, '', 'cairn cluster stop --wipe')
+    for (const one of sandbox.running) await one.stop()
+    if (sandbox.isDetached) await run(sandbox, '', 'cairn stop')
+    await run(sandbox, '', 'cairn cluster stop --wipe')
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-/** The command as the page has it, with what was printed before and the ports of this run put in. */
-function typed({ invite, cid, state, ports }: Place, command: string): string {
+/** Substitutes the values and ports of this run into a command. */
+function typed({ invite, cid, state, ports }: Sandbox, command: string): string {
   return command
     .replace(/\bbaf\w*…/g, cid)
     .replace(/\bINVITE\b/g, `'${invite}'`)
@@ -79,7 +79,7 @@ function typed({ invite, cid, state, ports }: Place, command: string): string {
     .replace(/127\.0\.0\.1:(\d+)/g, (usual, port: string) => ports.get(port) ?? usual)
 }
 
-function shell({ folder, cwd }: Place, machine: string, script: string) {
+function shell({ folder, cwd }: Sandbox, machine: string, script: string) {
   const home = join(folder, `home${machine}`)
   const PATH = [join(folder, 'bin'), dirname(process.execPath), process.env.PATH].join(':')
   const env = cleanEnv({ HOME: home, PATH, AWS_CA_BUNDLE: '' })
@@ -93,25 +93,25 @@ function shell({ folder, cwd }: Place, machine: string, script: string) {
   return { child, ended, printed: () => printed }
 }
 
-/** Runs a command as at a terminal: its variables and its directory hold for the next one. */
-async function run(place: Place, machine: string, command: string) {
-  const where = join(place.folder, 'cwd')
-  const exported = join(place.folder, `exported${machine}`)
+/** Runs a command as in a terminal: variables and the working directory carry over to the next. */
+async function run(sandbox: Sandbox, machine: string, command: string) {
+  const where = join(sandbox.folder, 'cwd')
+  const exported = join(sandbox.folder, `exported${machine}`)
   const keep = `export -p | grep -Ev ' (PWD|OLDPWD|SHLVL|HOME|PATH|_)=' > '${exported}'`
-  const script = `set -a; [ -f '${exported}' ] && . '${exported}'\n${typed(place, command)}\ncode=$?`
-  const one = shell(place, machine, `${script}; ${keep}; pwd > '${where}'; exit $code`)
+  const script = `set -a; [ -f '${exported}' ] && . '${exported}'\n${typed(sandbox, command)}\ncode=$?`
+  const one = shell(sandbox, machine, `${script}; ${keep}; pwd > '${where}'; exit $code`)
   const exit = await one.ended
   const printed = one.printed()
-  place.cwd = (await readFile(where, 'utf8').catch(() => place.cwd)).trim()
-  place.cid = /\bbaf[a-z2-7]{50,}/.exec(printed)?.[0] ?? place.cid
-  place.state = STATE.exec(printed)?.[0] ?? place.state
-  if (/\bcairn invite\b/.test(command)) place.invite = printed.split('\n')[0] ?? ''
+  sandbox.cwd = (await readFile(where, 'utf8').catch(() => sandbox.cwd)).trim()
+  sandbox.cid = /\bbaf[a-z2-7]{50,}/.exec(printed)?.[0] ?? sandbox.cid
+  sandbox.state = STATE.exec(printed)?.[0] ?? sandbox.state
+  if (/\bcairn invite\b/.test(command)) sandbox.invite = printed.split('\n')[0] ?? ''
   return { exit, printed }
 }
 
-async function stay(place: Place, machine: string, command: string): Promise<void> {
-  const one = shell(place, machine, `exec ${typed(place, command).replace(/^npx /, '')}`)
-  place.running.push({
+async function stay(sandbox: Sandbox, machine: string, command: string): Promise<void> {
+  const one = shell(sandbox, machine, `exec ${typed(sandbox, command).replace(/^npx /, '')}`)
+  sandbox.running.push({
     async stop() {
       one.child.kill()
       await one.ended
@@ -125,30 +125,30 @@ async function stay(place: Place, machine: string, command: string): Promise<voi
   ended.catch(() => {})
   for (const [title, usual] of USUAL_PORTS) {
     const at = new RegExp(`^ *${title} +http://([\\d.]+:\\d+)`, 'm').exec(one.printed())?.[1]
-    if (at !== undefined) place.ports.set(usual, at)
+    if (at !== undefined) sandbox.ports.set(usual, at)
   }
 }
 
-async function take(place: Place, step: Step): Promise<void> {
+async function take(sandbox: Sandbox, step: Step): Promise<void> {
   if (step.type === 'program') {
-    const { name, isHelp, text } = step
-    await writeFile(join(place.cwd, name), typed(place, text))
-    if (!isHelp) {
+    const { name, isNamed, text } = step
+    await writeFile(join(sandbox.cwd, name), typed(sandbox, text))
+    if (!isNamed) {
       const how = name.endsWith('.py') ? 'python3' : 'node --conditions=cairn-src'
-      const { exit, printed } = await run(place, '', `${how} ${name}`)
+      const { exit, printed } = await run(sandbox, '', `${how} ${name}`)
       assert.is(exit, 0, `line ${step.line}: ${printed}`)
     }
     return
   }
   const { machine, command, shown, line } = step
-  if (STAYS.test(command)) return stay(place, machine, command)
-  place.isBehind ||= /\bcairn start -d\b/.test(command)
+  if (FOREGROUND.test(command)) return stay(sandbox, machine, command)
+  sandbox.isDetached ||= /\bcairn start -d\b/.test(command)
   const startedMs = performance.now()
   for (;;) {
-    const { exit, printed } = await run(place, machine, command)
+    const { exit, printed } = await run(sandbox, machine, command)
     if (shown === undefined ? exit === 0 : isAsShown(shown, printed)) return
     const isLate = performance.now() - startedMs > LIMIT_MS
-    if (!LOOKS.test(command) || isLate) {
+    if (!READ_ONLY.test(command) || isLate) {
       assert.unreachable(
         `line ${line}: ${command}\nended with ${exit} and printed\n${printed}\nnot\n${shown}`
       )
@@ -156,8 +156,8 @@ async function take(place: Place, step: Step): Promise<void> {
   }
 }
 
-/** Half of the work. One test runs these pages, another the rest and what is written next. */
-export const PAGES_ON_KEEPING = ['safety', 'removing', 'checksums', 'mirrors'].map(
+/** Pages with a test file of their own, so that each file stays within its time limit. */
+export const DURABILITY_PAGES = ['safety', 'removing', 'checksums', 'mirrors'].map(
   (name) => `docs/how-to/${name}.md`
 )
 
@@ -170,14 +170,14 @@ export async function allPages(): Promise<string[]> {
   return pages
 }
 
-/** Does all that a page has its reader do. */
+/** Runs all steps of a page. */
 export async function runPage(page: string): Promise<void> {
   const text = await readFile(join(ROOT, page), 'utf8')
   const steps = stepsOf(text)
   if (steps.length === 0) return
   const missing = toolsOf(text).filter((tool) => spawnSync('which', [tool]).status !== 0)
   if (missing.length > 0) return console.log(`SKIPPED: there is no ${missing.join(', ')}`)
-  await withPlace(async (place) => {
-    for (const step of steps) await take(place, step)
+  await withSandbox(async (sandbox) => {
+    for (const step of steps) await take(sandbox, step)
   })
 }

@@ -1,19 +1,18 @@
 /**
- * What a page of the docs has its reader do: commands with what they print (`console`), commands alone
- * (`sh`), and programs. Comments in HTML say what is there before (`before:`, then commands), which tools
- * the page needs (`needs:`), and why the next block or the page can't be run here (`not run:`, `page not
- * run:`).
+ * Parser for the manual's examples: commands with output (`console` blocks, where `…` matches anything),
+ * commands that must exit with 0 (`sh`), and programs. HTML comments give setup commands (`before:`),
+ * required tools (`needs:`), and the reason to skip the next block or the page (`not run:`, `page not run:`).
  */
 
 export type Step = { line: number } & (
   | {
       type: 'command'
-      /** Each prompt, `one$` and `two$`, is a machine with a home of its own. */
+      /** Each prompt, `one$` and `two$`, is a machine with its own data directory. */
       machine: string
       command: string
       shown: string | undefined
     }
-  | { type: 'program'; name: string; isHelp: boolean; text: string }
+  | { type: 'program'; name: string; isNamed: boolean; text: string }
 )
 
 const COMMENT = /^<!-- (before|needs|not run|page not run): ?([\s\S]*?)-->$/gm
@@ -21,7 +20,7 @@ const FENCE = /^```(\w*)\n([\s\S]*?)^```$/gm
 const PROMPT = /^(\w*)\$ (.*)$/
 const COMMAND = /^(\w*\$|cairn|docker|node|npm|npx|[A-Z_]+=\d+ node) /m
 
-/** Commands in a block that has not said what it is would never be run. */
+/** Thrown for commands in a block without a language, which would never be run. */
 export class Unmarked extends Error {}
 
 export function stepsOf(page: string): Step[] {
@@ -52,13 +51,13 @@ function blockOf(kind: string, text: string, line: number): Step[] {
   if (kind === 'ts' || kind === 'python') {
     const named = /^\/\/ (\S+\.ts)$/m.exec(text)?.[1]
     const name = named ?? (kind === 'ts' ? 'program.ts' : 'program.py')
-    return [{ type: 'program', line, name, isHelp: named !== undefined, text }]
+    return [{ type: 'program', line, name, isNamed: named !== undefined, text }]
   }
   if (kind === '' && COMMAND.test(text)) throw new Unmarked(`line ${line}: say that it is console or sh`)
   return []
 }
 
-/** A line each, without what it is for; one that ends with a backslash goes on. */
+/** One command per line, without its comment. A trailing backslash continues the line. */
 function scriptOf(text: string, first: number): Step[] {
   const lines = text.replace(/ +#.*$/gm, '').split('\n')
   const steps: Step[] = []
@@ -74,7 +73,7 @@ function scriptOf(text: string, first: number): Step[] {
   return steps
 }
 
-/** The tools beside Cairn that a page has its reader use. */
+/** The external tools that a page needs. */
 export function toolsOf(page: string): string[] {
   return [...page.matchAll(COMMENT)].flatMap(([, kind, text = '']) => {
     return kind === 'needs' ? text.trim().split(/[\s,]+/) : []
@@ -98,7 +97,7 @@ function commandsOf(text: string, first: number): Step[] {
   })
 }
 
-/** What differs from one run to the next, by what it is. */
+/** Values that vary between runs, with their placeholders. */
 const VARIES: readonly (readonly [RegExp, string])[] = [
   [/\bbaf[a-z2-7]*(?:…|\b)/g, 'CID'],
   [/\b12D3KooW\w*…?/g, 'PEER'],
@@ -114,7 +113,7 @@ function plain(text: string): string {
   return VARIES.reduce((all, [what, word]) => all.replace(what, word), lines.join('\n').trim())
 }
 
-/** Whether it was printed as the page shows it; `…` there stands for anything. */
+/** Compares output with the page, where `…` matches anything. */
 export function isAsShown(shown: string, printed: string): boolean {
   const parts = plain(shown).split('…')
   const pattern = parts.map((part) => part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('[\\s\\S]*')
