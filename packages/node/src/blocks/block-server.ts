@@ -77,7 +77,8 @@ export function bulkServer(shell: () => Shell): BulkServer {
 /** If a block has more claims than fit, each turn sends others, so that in the end all were sent. */
 function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, turn: number): Uint8Array[] {
   const windows = Math.max(1, Math.ceil(claims.length / PROOFS_MAX))
-  const first = (turn % windows) * PROOFS_MAX
+  // The last window overlaps the one before: the receiver takes a short window for the complete list.
+  const first = Math.max(0, Math.min((turn % windows) * PROOFS_MAX, claims.length - PROOFS_MAX))
   return claims.slice(first, first + PROOFS_MAX).map(({ proof }) => proof)
 }
 
