@@ -5,13 +5,13 @@ import type { Message } from '../src/wire.ts'
 import { hear, meet, newCore, sends } from './support/core.ts'
 import { peer } from './support/data.ts'
 
-const hearing = suite('hearing')
+const hearing = suite('message admission')
 
-hearing('who is not a live member is not heard on data', () => {
+hearing('ignores data messages from anyone but a live member', () => {
   const one = newCore()
   const survey: Message = { type: 'survey', token: 1, without: [] }
   assert.equal(sends(hear(one, 1, survey)), [])
-  assert.equal(sends(hear(one, 0, survey)), [], 'nor we ourselves')
+  assert.equal(sends(hear(one, 0, survey)), [], 'or from itself')
   meet(one, 1)
   assert.equal(sends(hear(one, 1, survey)), ['tally'])
   hear(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] })
@@ -22,7 +22,7 @@ hearing('who is not a live member is not heard on data', () => {
   assert.is(one.reconciler.peers.size, 0)
 })
 
-hearing('nobody keeps it busy with questions, and a second later all may ask again', () => {
+hearing('rate-limits requests per member and second', () => {
   const one = newCore()
   meet(one, 1)
   meet(one, 2)

@@ -25,13 +25,13 @@ function missing(slot: number) {
 
 const repair = suite('repair')
 
-repair('what a holder lacks is wanted, after the time that direct mail may take', () => {
+repair('repairs a missing block after the delay for writes in flight', () => {
   const fetches = createFetches(peer(0), CONFIG)
   repairMissing(fetches, six(), missing(OURS), 100)
   assert.is(fetches.wants.byKey.get(keyIn(OURS))?.notBeforeMs, 100 + CONFIG.settleMs)
 })
 
-repair('at once when a holder of the slot is dead', () => {
+repair('repairs at once when a holder of the slot is dead', () => {
   const holders = six()
   const other = actingHolders(holders, OURS, 3).find((id) => id !== peer(0))
   become(holders, Number(other?.slice(5)), { state: 'dead' }, 0)
@@ -40,7 +40,7 @@ repair('at once when a holder of the slot is dead', () => {
   assert.is(fetches.wants.byKey.get(keyIn(OURS))?.notBeforeMs, 100)
 })
 
-repair('what is not ours to hold is not wanted, nor anything while full', () => {
+repair('repairs nothing as a non-holder or while full', () => {
   const fetches = createFetches(peer(0), CONFIG)
   repairMissing(fetches, six(), missing(THEIRS), 100)
   repairLost(fetches, six(), { key: keyIn(THEIRS), replicas: 3 }, 100)
@@ -51,7 +51,7 @@ repair('what is not ours to hold is not wanted, nor anything while full', () => 
   assert.is(fetches.wants.byKey.size, 0)
 })
 
-repair('a damaged copy is wanted from anybody, now', () => {
+repair('repairs a corrupt replica at once, from any member', () => {
   const fetches = createFetches(peer(0), CONFIG)
   repairLost(fetches, six(), { key: keyIn(OURS), replicas: 3 }, 100)
   const want = fetches.wants.byKey.get(keyIn(OURS))

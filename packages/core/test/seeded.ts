@@ -1,6 +1,6 @@
 /**
- * The runner loads this before property tests, so that they draw the same cases each time: a change is not
- * held up by chance. `CAIRN_SEED` draws others, and so does a test file that is run by itself.
+ * Preloaded by the runner so that property tests draw the same cases each time and never fail by chance.
+ * `CAIRN_SEED` selects other cases, and so does running a test file directly.
  */
 import { configureGlobal } from 'fast-check'
 

@@ -7,11 +7,11 @@ import { mirrorScene, refScene, surveyScene, viewOf } from '../src/views.ts'
 import { hear, meet, newCore } from './support/core.ts'
 import { peer } from './support/data.ts'
 
-const scenes = suite('scenes')
+const scenes = suite('views')
 const ownTally = (core: Core, nowMs: number, without: PeerId[] = []) =>
   surveyScene(core, nowMs).tallyOf(without)
 
-scenes('who knows but an address waits to be met before it votes alone, and not for ever', () => {
+scenes('a node with only a join address waits a limited time before it votes alone', () => {
   const one = newCore()
   assert.not.ok(refScene(one, 0).apart, 'alone on purpose')
   coreStep(one, { type: 'join', addresses: ['/ip4/10.0.0.9/tcp/4001'] }, 0)
@@ -22,7 +22,7 @@ scenes('who knows but an address waits to be met before it votes alone, and not 
   assert.not.ok(refScene(one, 0).apart, 'one was met')
 })
 
-scenes('audits see a member live until its death is told', () => {
+scenes('audits see a member as alive until its death is reported', () => {
   const one = newCore()
   assert.not.ok(viewOf(one, 0).lives(peer(1)), 'unknown')
   meet(one, 1)
@@ -31,7 +31,7 @@ scenes('audits see a member live until its death is told', () => {
   assert.not.ok(viewOf(one, 0).lives(peer(1)))
 })
 
-scenes('mirrors see no record of a ref that nobody told of, and a tally of nothing counts nothing', () => {
+scenes('the mirror view has no record of an unknown ref, and the tally counts local blocks', () => {
   const one = newCore()
   assert.is(mirrorScene(one, 0).bestOf('ab'.repeat(32)), undefined)
   assert.is(ownTally(one, 0).blocks, 0)
@@ -39,7 +39,7 @@ scenes('mirrors see no record of a ref that nobody told of, and a tally of nothi
   assert.is(ownTally(one, 0).blocks, 2)
 })
 
-scenes('what is short is gone over once a second, unless members change; what is whole, each time', () => {
+scenes('an under-replication report is cached for a second per placement; a healthy one never is', () => {
   const one = newCore()
   const put = (slot: number, replicas: number) =>
     coreStep(one, { type: 'summaries', summaries: [{ ...summary, slot, replicas }] }, 0)
@@ -49,7 +49,7 @@ scenes('what is short is gone over once a second, unless members change; what is
   assert.is(ownTally(one, 0).blocks, 4)
   put(3, 3)
   assert.is(ownTally(one, 999).blocks, 4)
-  assert.is(ownTally(one, 999, [peer(5)]).blocks, 6, 'a question of its own')
+  assert.is(ownTally(one, 999, [peer(5)]).blocks, 6, 'a what-if query bypasses the cache')
   assert.is(ownTally(one, 1_000).blocks, 6)
   put(4, 3)
   meet(one, 1)

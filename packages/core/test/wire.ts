@@ -243,7 +243,7 @@ function refused(from: Uint8Array): boolean {
 
 const wire = suite('wire')
 
-wire('every message is read back as it was written', () => {
+wire('every message round-trips', () => {
   for (const [type, body] of Object.entries(MESSAGES)) {
     fc.assert(
       fc.property(body, (fields) => {
@@ -255,7 +255,7 @@ wire('every message is read back as it was written', () => {
   }
 })
 
-wire('any bytes are a message or BAD_MESSAGE, and nothing else', () => {
+wire('arbitrary bytes decode to a message or throw BAD_MESSAGE', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4_096 }), (noise) => void refused(noise)),
     { numRuns: 2_000 }
@@ -269,7 +269,7 @@ wire('any bytes are a message or BAD_MESSAGE, and nothing else', () => {
   )
 })
 
-wire('a message that was cut, lengthened or bent is refused, or is another message in its only form', () => {
+wire('a truncated, extended or altered message is rejected or is another canonical message', () => {
   fc.assert(
     fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (said, at, bend) => {
       const good = encodeMessage(said)
@@ -283,7 +283,7 @@ wire('a message that was cut, lengthened or bent is refused, or is another messa
   )
 })
 
-wire('a count says nothing that is not there: no room is made for what never comes', () => {
+wire('a huge count without data is rejected before allocation', () => {
   const many = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f]
   for (let tag = 0; tag < 64; tag++) {
     for (let before = 0; before < 24; before++) {
@@ -293,7 +293,7 @@ wire('a count says nothing that is not there: no room is made for what never com
   }
 })
 
-wire('N beyond 1 to 32 is refused', () => {
+wire('rejects a replication factor outside 1 to 32', () => {
   const good = encodeMessage({
     type: 'list',
     nonce: 0,
@@ -355,7 +355,7 @@ wire('the largest message of each kind fits', () => {
   }
 })
 
-wire('each message belongs to one of three conversations', () => {
+wire('no message is both gossip and anti-entropy', () => {
   for (const type of Object.keys(MESSAGES)) {
     const said = { type } as Message
     assert.not.ok(isGossip(said) && isCompare(said))

@@ -1,5 +1,5 @@
 // limit: 180 s
-/** Several members leave at once, for good: whoever goes leaves N copies of everything behind. */
+/** Concurrent graceful leaves: every block must keep N replicas on the remaining members. */
 import { type Random, seeded, shuffle } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -25,10 +25,10 @@ import { seedsOr } from './support/seeds.ts'
 const N = 3
 const LOOK_MS = 100
 const LIMIT_MS = 90_000
-/** Members may hand over all that they hold before they hear that another leaves. */
+/** Slow gossip, so that a member may finish its handoff before it hears that another is leaving. */
 const SLOW_NEWS = { newsIntervalMs: 8_000, probeIntervalMs: 4_000, suspicionMinMs: 8_000 }
 
-/** Lets some of the members leave, one soon after the other, and returns those that went. */
+/** Starts leaves of these nodes in quick succession, and returns those that left. */
 function leaveAtOnce(cluster: Cluster, nodes: readonly number[], random: Random): number[] {
   const leaving = new Set<Leaving>()
   const waiting = [...nodes]
@@ -54,7 +54,7 @@ function leaveAtOnce(cluster: Cluster, nodes: readonly number[], random: Random)
 
 const leaving = suite('leaving')
 
-leaving('as many go as can be spared, and each block keeps N copies on those that stay', () => {
+leaving('concurrent leaves keep N replicas of every block on the remaining members', () => {
   const [first, last] = seedsOr(30)
   for (let seed = first; seed <= last; seed++) {
     const nodes = N + 1 + (seed % 3)
@@ -77,7 +77,7 @@ leaving('as many go as can be spared, and each block keeps N copies on those tha
   }
 })
 
-leaving('one that leaves says to nobody that it stays', () => {
+leaving('a leaving member does not confirm that it is staying', () => {
   const four = simulateCluster({ seed: 1, nodes: 4, link: LAN })
   for (let node = 1; node < 4; node++) feed(four, node, { type: 'join', addresses: [peerOf(0)] })
   assert.ok(runUntil(four, 60_000, () => four.cores.every((core) => core.holders.placement.size === 4)))

@@ -1,4 +1,4 @@
-/** The command itself: what it prints, and how it ends. */
+/** The simulator's CLI: its output and exit code. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -25,19 +25,19 @@ async function simulate(trace: string, ...args: string[]): Promise<{ exit: numbe
   }
 }
 
-/** Five nodes; an hour after one restarted, all disks are gone at once. */
+/** Five nodes. One restarts, and an hour later all disks are lost at once. */
 const FATAL = ['60,0,down', '90,0,up', ...[0, 1, 2, 3, 4].map((node) => `3600,${node},lost`)].join('\n')
 
 const main = suite('simulate')
 
-main('a churn that loses all blocks says so unasked, and fails', async () => {
+main('reports data loss in a trace and exits with 1', async () => {
   const { exit, stdout } = await simulate(FATAL)
   assert.match(stdout, '200 acknowledged, 200 lost')
   assert.match(stdout, '1 with losses')
   assert.is(exit, 1)
 })
 
-main('cut before its end it loses nothing', async () => {
+main('a trace truncated before the loss succeeds', async () => {
   const { exit, stdout } = await simulate(FATAL, '--days', '0.01')
   assert.match(stdout, '200 acknowledged, 0 lost')
   assert.is(exit, 0)

@@ -29,7 +29,7 @@ import * as assert from 'uvu/assert'
 const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1)
 const replay = (sim: Members) => `seed ${sim.options.seed}`
 
-/** Five that know each other and have settled. */
+/** A converged network of five. */
 function five(seed: number): Members {
   const sim = simulateMembers({ seed, nodes: 5, link: LOSSY })
   gather(sim)
@@ -39,7 +39,7 @@ function five(seed: number): Members {
 
 const membership = suite('membership')
 
-membership('a killed process is dead for all within 5 s, and nobody else', () => {
+membership('all detect a killed process within 5 s, with no false deaths', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     kill(sim, 3)
@@ -50,7 +50,7 @@ membership('a killed process is dead for all within 5 s, and nobody else', () =>
   }
 })
 
-membership('a frozen one with its sockets open is dead for all within 15 s, and nobody else', () => {
+membership('all detect a frozen process within 15 s, with no false deaths', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     freeze(sim, 3)
@@ -60,7 +60,7 @@ membership('a frozen one with its sockets open is dead for all within 15 s, and 
   }
 })
 
-membership('one cut off with its sockets open is dead for all within 15 s, and back after it heals', () => {
+membership('all detect a partitioned member within 15 s, and it returns after the partition heals', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     partition(sim.network, [[3]])
@@ -73,12 +73,12 @@ membership('one cut off with its sockets open is dead for all within 15 s, and b
   }
 })
 
-/** All that are up see all that are up alive. */
+/** Whether all live nodes see each other as alive. */
 function agreed(sim: Members): boolean {
   return sim.nodes.every(({ up }, node) => !up || allSee(sim, node, 'alive'))
 }
 
-membership('one that can speak but not hear is found dead, and kills nobody', () => {
+membership('a member that can send but not receive is declared dead, and causes no false deaths', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     for (let other = 0; other < 5; other++) if (other !== 3) cut(sim.network, other, 3)
@@ -90,7 +90,7 @@ membership('one that can speak but not hear is found dead, and kills nobody', ()
   }
 })
 
-membership('two that cannot reach each other, but the others, stay alive', () => {
+membership('two members without a direct link stay alive through indirect probes', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     cut(sim.network, 1, 3)
@@ -132,7 +132,7 @@ membership('a machine that was suspended for an hour declares nobody dead', () =
   }
 })
 
-membership('a partition in two heals within 60 s, and each half keeps its own alive all along', () => {
+membership('a partition heals within 60 s, with no false deaths within either side', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     partition(sim.network, [
@@ -156,7 +156,7 @@ membership('a partition in two heals within 60 s, and each half keeps its own al
   }
 })
 
-membership('one that leaves is leaving, then left, for all, and never dead', () => {
+membership('all see a departing member as leaving, then left, and never dead', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     feed(sim, 3, { type: 'leave' })
@@ -172,30 +172,27 @@ membership('one that leaves is leaving, then left, for all, and never dead', () 
   }
 })
 
-membership(
-  'one that restarts with nothing but its identity is the same member, above its old incarnation',
-  () => {
-    for (const seed of SEEDS) {
-      for (const downMs of [100, 20_000]) {
-        const sim = five(seed)
-        feed(sim, 3, { type: 'describe', facts: { capacity: 5 } })
-        runTo(sim, sim.nowMs + 5_000)
-        kill(sim, 3)
-        runTo(sim, sim.nowMs + downMs)
-        restart(sim, 3)
-        feed(sim, 3, { type: 'join', addresses: [peerOf(1)] })
-        const back = () =>
-          agreed(sim) && sim.states.every((_, by) => memberAt(sim, by, 3)?.capacity === 2 ** 40)
-        assert.ok(runUntil(sim, 15_000, back) !== undefined, `${replay(sim)}, down for ${downMs} ms`)
-        assert.ok((memberAt(sim, 0, 3)?.incarnation ?? 0) > 1)
-        assert.is(memberAt(sim, 0, 3)?.id, peerOf(3))
-        assert.is(sim.states[0]?.table.known.size, 5)
-      }
+membership('a member that restarts with only its identity rejoins with a higher incarnation', () => {
+  for (const seed of SEEDS) {
+    for (const downMs of [100, 20_000]) {
+      const sim = five(seed)
+      feed(sim, 3, { type: 'describe', facts: { capacity: 5 } })
+      runTo(sim, sim.nowMs + 5_000)
+      kill(sim, 3)
+      runTo(sim, sim.nowMs + downMs)
+      restart(sim, 3)
+      feed(sim, 3, { type: 'join', addresses: [peerOf(1)] })
+      const back = () =>
+        agreed(sim) && sim.states.every((_, by) => memberAt(sim, by, 3)?.capacity === 2 ** 40)
+      assert.ok(runUntil(sim, 15_000, back) !== undefined, `${replay(sim)}, down for ${downMs} ms`)
+      assert.ok((memberAt(sim, 0, 3)?.incarnation ?? 0) > 1)
+      assert.is(memberAt(sim, 0, 3)?.id, peerOf(3))
+      assert.is(sim.states[0]?.table.known.size, 5)
     }
   }
-)
+})
 
-membership('all five restart from the addresses that they kept', () => {
+membership('all five rejoin from their persisted addresses', () => {
   for (const seed of SEEDS) {
     const sim = five(seed)
     for (let node = 0; node < 5; node++) kill(sim, node)
@@ -208,7 +205,7 @@ membership('all five restart from the addresses that they kept', () => {
   }
 })
 
-membership('any member is good to join through, and a wrong address beside it does no harm', () => {
+membership('a node can join through any member, even with a dead address in its list', () => {
   for (let through = 0; through < 5; through++) {
     const sim = simulateMembers({ seed: 1 + through, nodes: 7, link: LOSSY })
     for (let node = 1; node < 5; node++) feed(sim, node, { type: 'join', addresses: [peerOf(node - 1)] })
@@ -220,20 +217,20 @@ membership('any member is good to join through, and a wrong address beside it do
   }
 })
 
-membership('a hundred join through one address and come to agree', () => {
+membership('a hundred nodes join through one address and converge', () => {
   const sim = simulateMembers({ seed: 1, nodes: 100, link: LOSSY })
-  gather(sim, 10_000) // 11 s where newcomers do not spread word of themselves
+  gather(sim, 10_000) // takes 11 s if new members do not gossip their own records
   const same = () => sim.states.every((_, node) => tableOf(sim, node) === tableOf(sim, 0))
-  sim.network.link = { ...LOSSY, loss: 0 } // with loss there is always somebody under suspicion
+  sim.network.link = { ...LOSSY, loss: 0 } // with loss, some member is always under suspicion
   assert.ok(runUntil(sim, 30_000, same) !== undefined, replay(sim))
   assert.equal(falseDeaths(sim, 0), [])
 })
 
-membership('costs a member the same when all is quiet, among ten as among a hundred', () => {
+membership('idle traffic per member is the same with ten and a hundred members', () => {
   for (const nodes of [10, 100]) {
     const sim = simulateMembers({ seed: 1, nodes, link: LAN })
     gather(sim)
-    runTo(sim, 100_000) // the last news of the beginning goes on with probes for a while
+    runTo(sim, 100_000) // the initial rumours are piggybacked for a while
     const { bytes, messages } = sim
     runTo(sim, 130_000)
     assert.ok((sim.messages - messages) / 30 / nodes < 2.1, `${nodes}: messages`)

@@ -1,7 +1,6 @@
 /**
- * What moves when members come, go, or change what they offer, and when another N is wanted: at most 1.1
- * times the least possible, which is each copy that must be where it was not before, once. Counted in copies,
- * from the disks.
+ * Data movement after joins, departures, and changes of capacity, zone or replication factor. It may be at
+ * most 1.1 times the minimum, which is one transfer per replica that must be somewhere new.
  */
 import { type BlockKey, type Core, type Facts, leftToHandOver, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
@@ -26,20 +25,20 @@ import {
 
 const BLOCKS = 400
 const BYTES = 2 ** 18
-/** More of them than the least possible. */
+/** The allowed ratio to the minimum. */
 const MOST = 1.1
 const LIMIT_MS = 600_000
-/** Anything that would move to and fro, or twice, shows within this. */
+/** Observation time in which repeated transfers would show. */
 const AFTER_MS = 30_000
 
 /** The time between two updates of a name that several writers change. */
 const CLAIM_EVERY_MS = 150
-/** Half of what a member that leaves waits in vain. With nothing claimed it takes 5 s. */
+/** Half of a leaving member's timeout. Without concurrent claims, a handoff takes 5 s. */
 const LEFT_MS = 30_000
 
 const QUICK = { repairDelayMs: 5_000, releaseAfterMs: 20_000 }
 
-/** Ten members with blocks on three each; `spare` ones are up and have not joined. */
+/** Ten members with blocks at N = 3. The `spare` nodes are up but have not joined. */
 function tenWith(seed: number, spare = 0): { ten: Cluster; keys: BlockKey[]; done: Put } {
   const ten = simulateCluster({ seed, nodes: 10 + spare, link: LAN, config: QUICK, capacity: () => 2 ** 38 })
   for (let node = 1; node < 10; node++) feed(ten, node, { type: 'join', addresses: [peerOf(0)] })
@@ -52,7 +51,7 @@ function tenWith(seed: number, spare = 0): { ten: Cluster; keys: BlockKey[]; don
   return { ten, keys, done }
 }
 
-/** Copies that must be where they are not, by the placement that the first has now. */
+/** The number of missing replicas under node 0's current placement. */
 function lacking(cluster: Cluster, keys: readonly BlockKey[], wanted: number): number {
   let copies = 0
   const { placement } = (cluster.cores[0] as Cluster['cores'][0]).holders
@@ -63,7 +62,7 @@ function lacking(cluster: Cluster, keys: readonly BlockKey[], wanted: number): n
   return copies
 }
 
-/** Lets a change take its course. `changed`: all that are to see it do. */
+/** Applies a change and waits for rebalancing. `changed` is true once all members have seen it. */
 function moved(
   ten: Cluster,
   keys: readonly BlockKey[],
@@ -75,7 +74,7 @@ function moved(
   const least = lacking(ten, keys, wanted) + (ten.repaired - before)
   assert.ok(
     runUntil(ten, LIMIT_MS, () => lacking(ten, keys, wanted) === 0) !== undefined,
-    'all is where it must be'
+    'every replica is in place'
   )
   runTo(ten, ten.nowMs + AFTER_MS)
   for (const key of keys) assert.ok(copiesOf(ten, key).length >= wanted, `${key} has ${wanted} copies`)
@@ -91,15 +90,15 @@ function judge(what: string, { least, copies }: { least: number; copies: number 
 const sizes = (ten: Cluster, size: number) => () =>
   ten.cores.slice(0, size).every((core, node) => !ten.nodes[node]?.up || core.holders.placement.size === size)
 
-const moves = suite('moves')
+const moves = suite('rebalancing')
 
-moves('a join moves what the newcomer must hold, and nothing else', () => {
+moves('a join moves only the share of the new member', () => {
   const { ten, keys } = tenWith(1, 1)
   const change = () => feed(ten, 10, { type: 'join', addresses: [peerOf(0)] })
   judge('a join', moved(ten, keys, { change, changed: sizes(ten, 11) }))
 })
 
-moves('leaving moves what was held, once; a death no more than that', () => {
+moves('a leave or a death moves each replica once', () => {
   const { ten, keys } = tenWith(2)
   const nine = () => ten.cores.slice(0, 9).every(({ holders }) => holders.placement.size === 9)
   const leave = () => feed(ten, 9, { type: 'leave' })
@@ -111,7 +110,7 @@ moves('leaving moves what was held, once; a death no more than that', () => {
   judge('a death', moved(ten, keys, { change: () => kill(ten, 8), changed: eight }))
 })
 
-moves('a member has handed over all in time, though what it holds is claimed anew all the while', () => {
+moves('a handoff finishes in time while its blocks are claimed again continuously', () => {
   const { ten, keys, done } = tenWith(5)
   const held = keys.filter((key) => diskOf(ten, 9).blocks.has(key)).slice(0, 4)
   feed(ten, 9, { type: 'leave' })
@@ -126,7 +125,7 @@ moves('a member has handed over all in time, though what it holds is claimed ane
   assert.ok(tookMs <= LEFT_MS, `${tookMs} ms`)
 })
 
-moves('twice the capacity, or another zone, moves only what is placed otherwise by it', () => {
+moves('a change of capacity or zone moves only the affected replicas', () => {
   const { ten, keys } = tenWith(3)
   const told = (nodes: readonly number[], what: (said: Facts) => boolean) => () =>
     ten.cores.every(({ membership: { table } }) =>
@@ -143,7 +142,7 @@ moves('twice the capacity, or another zone, moves only what is placed otherwise 
   judge('three members in one zone', moved(ten, keys, { change: zone, changed: zoned }))
 })
 
-moves('another N of a pin moves the copies that it adds; one that takes some away moves none', () => {
+moves('raising N moves only the added replicas, and lowering it moves none', () => {
   const { ten, keys, done } = tenWith(4)
   let last = done
   const pinAgain = (wanted: number) => {
@@ -155,7 +154,7 @@ moves('another N of a pin moves the copies that it adds; one that takes some awa
   judge('five copies in place of three', pinAgain(5))
   assert.equal(pinAgain(3), { least: 0, copies: 0 })
   const isThree = () => keys.every((key) => copiesOf(ten, key).length === 3)
-  assert.ok(runUntil(ten, LIMIT_MS, isThree, 1_000) !== undefined, 'the others are let go of')
+  assert.ok(runUntil(ten, LIMIT_MS, isThree, 1_000) !== undefined, 'the surplus replicas are released')
 })
 
 moves.run()

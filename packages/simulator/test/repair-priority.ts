@@ -1,5 +1,5 @@
 // limit: 180 s
-/** Last copies among many members: who must make the next one hears of it before anybody else does. */
+/** Repair priority in a large network: blocks with one replica left are repaired first. */
 import { type BlockKey, type Core, safeInMs, type Tally } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -19,10 +19,10 @@ import {
 
 const MEMBERS = 100
 const BLOCKS = 3_000
-/** From when all know of the deaths: a comparison, a listing and a fetch. */
+/** Time limit after the deaths are known: one anti-entropy round, a listing and a fetch. */
 const SECOND_COPY_MS = 1_000
 
-/** A hundred members that share blocks with nearly all others each, at rest. */
+/** A quiescent network of a hundred members, each sharing blocks with nearly all others. */
 function hundred(): { cluster: Cluster; keys: BlockKey[] } {
   const cluster = simulateCluster({ seed: 1, nodes: MEMBERS, link: LAN })
   for (let node = 1; node < MEMBERS; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
@@ -35,7 +35,7 @@ function hundred(): { cluster: Cluster; keys: BlockKey[] } {
   return { cluster, keys }
 }
 
-/** The two members that have most blocks in common, and these. */
+/** The two members that share the most blocks, and those blocks. */
 function closest(cluster: Cluster, keys: readonly BlockKey[]): { pair: number[]; shared: BlockKey[] } {
   const byPair = new Map<string, { pair: number[]; shared: BlockKey[] }>()
   for (const key of keys) {
@@ -61,9 +61,9 @@ function surveyed(cluster: Cluster, by: number): Tally {
   return cluster.surveys.get(request)?.tally as Tally
 }
 
-const urgency = suite('last copies')
+const urgency = suite('repair priority')
 
-urgency('of a hundred members two die: what has one copy left has two within a second', () => {
+urgency('when two of a hundred members die, last replicas are copied within a second', () => {
   const { cluster, keys } = hundred()
   const { pair, shared } = closest(cluster, keys)
   assert.ok(shared.length >= 5, `${shared.length} blocks on both`)

@@ -36,7 +36,7 @@ function scene() {
 const claimed = (n: number, claims = DIGEST): Claimed => ({ key: keyIn(n), claims })
 const outcome = (n: number, said: TakeOutcome) => new Map([[keyIn(n), { outcome: said, replicas: 3 }]])
 
-const claiming = suite('claiming')
+const claiming = suite('claim sync')
 
 claiming('fetches differing claims with one request in flight per member', () => {
   const { state, around } = scene()

@@ -7,7 +7,7 @@ import { actingHolders } from '../../src/placement/holders.ts'
 import { compareFor, drop, first, group, keep, type Node, store } from '../support/anti-entropy.ts'
 import { become, keyIn } from '../support/data.ts'
 
-const offering = suite('offering')
+const offering = suite('handoff')
 
 offering('offers a surplus replica until its holders confirm it', () => {
   const four = group(4)

@@ -32,7 +32,7 @@ function digestsOf(all: ReturnType<typeof held>, known = createPeer(peer(1)), ha
   return digestsWith({ ...all, self: peer(0), sha256: hash, peers: new Map([[known.id, known]]) }, TWO, known)
 }
 
-const shared = suite('shared')
+const shared = suite('hash tree')
 
 shared('hashes do not depend on insertion order', () => {
   const places = [{ slot: 5 }, { slot: 300 }, { slot: 5, replicas: 2 }, { slot: 65_535 }]

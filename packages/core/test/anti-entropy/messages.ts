@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { GROUP_SLOTS, GROUPS, groupOf } from '../../src/anti-entropy/messages.ts'
 import { fromPlace, placeOf } from '../../src/placement/place.ts'
 
-const compare = suite('compare')
+const compare = suite('anti-entropy messages')
 
 compare('a place round-trips through its number', () => {
   const slot = fc.integer({ min: 0, max: 65_535 })

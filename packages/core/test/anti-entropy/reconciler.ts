@@ -42,7 +42,7 @@ function memoryOf(state: Reconciler): number {
   return sum
 }
 
-const comparing = suite('comparing')
+const comparing = suite('reconciler')
 
 comparing('members in sync exchange under 200 bytes per round', () => {
   const two = group(2)

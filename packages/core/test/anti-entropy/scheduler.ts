@@ -13,7 +13,7 @@ const waited = (...ms: number[]): Peer[] =>
 const differs = (one: Peer | undefined) => one?.differing.set(1, undefined)
 const next = (peers: readonly Peer[]) => nextPeer(STATE, peers, NOW_MS)?.id
 
-const turns = suite('turns')
+const turns = suite('anti-entropy scheduler')
 
 turns('prioritises a last replica, then the longest wait, weighted for differing peers', () => {
   const all = waited(5_000, 8_000, 2_500, 300)

@@ -88,7 +88,7 @@ function challenged(one: Scene, atMs = 2_000, some = (keys: BlockKey[]) => keys)
 
 const recordOf = ({ records }: Audits, id: Parameters<Audits['records']['get']>[0]) => records.get(id)
 
-const auditing = suite('audit')
+const auditing = suite('auditor')
 
 auditing('audits each member once per cycle, on shared blocks', () => {
   const one = scene(6)

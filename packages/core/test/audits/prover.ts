@@ -54,7 +54,7 @@ function messages<T extends AuditMessage['type']>(actions: AuditAction[], type: 
 const asks = (holding: Prover, keys: readonly BlockKey[], nowMs: number, from = peer(2)) =>
   messages(noteAsked(holding, { from, keys }, nowMs), 'retract')
 
-const holds = suite('holding')
+const holds = suite('prover')
 
 holds('attests exactly the stored blocks', () => {
   const holding = holdingOf()

@@ -34,7 +34,7 @@ function scene(members = 3) {
   return { state: createGc(peer(0), LIFE, CONFIG), around }
 }
 
-const freeing = suite('freeing')
+const freeing = suite('garbage collection')
 
 freeing('recognises its own events', () => {
   assert.ok(isGcEvent({ type: 'collect-now' }))

@@ -86,7 +86,7 @@ function opened(): Scene & { key: Copy['key'] } {
   return { ...one, key }
 }
 
-const strays = suite('strays')
+const strays = suite('surplus replicas')
 
 strays('has no deadline without surplus replicas', () => {
   const { state, around } = scene(0)

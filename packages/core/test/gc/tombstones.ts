@@ -31,7 +31,7 @@ function alike() {
   return { holders: HOLDERS, reconciler }
 }
 
-const ended = suite('isOutlived')
+const ended = suite('tombstone expiry')
 
 ended('a tombstone expires only after dead members are forgotten', () => {
   assert.ok(CONFIG.keepEndedMs > CONFIG.forgetMs)

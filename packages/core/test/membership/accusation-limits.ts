@@ -10,7 +10,7 @@ const facts = (of: string): Rumour => {
   return { type: 'facts', member: signFacts(alive(of), { sign: (bytes) => sealOf(of, bytes) }) }
 }
 
-const strangers = suite('strangers')
+const strangers = suite('untrusted gossip')
 
 strangers('in a large public network, only its neighbours dial a new member', () => {
   const self = scene(OTHERS, {}, 'me', { isPublic: true })

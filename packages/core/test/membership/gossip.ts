@@ -13,7 +13,7 @@ const suspect = (id: string, accuser: string, incarnation = 0): Rumour => ({
 })
 const dead = (id: string, incarnation = 0): Rumour => ({ type: 'dead', id: peer(id), incarnation })
 
-const view = suite('view')
+const view = suite('gossip state')
 const OTHERS = ['a', 'b', 'c', 'd']
 
 view('accepts metadata of a newer incarnation and reports the change', () => {

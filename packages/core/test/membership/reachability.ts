@@ -31,7 +31,7 @@ function runOn(self: Scene, untilMs: number, reached: (by: string) => boolean): 
   }
 }
 
-const reach = suite('reach')
+const reach = suite('reachability')
 
 reach('an undialable member advertises the NAT zone, and reverts when dialable', () => {
   const self = among(OTHERS)

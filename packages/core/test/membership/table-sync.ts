@@ -66,7 +66,7 @@ function exchange(a: Scene, b: Scene): number {
   return bytes
 }
 
-const exchanges = suite('exchange')
+const exchanges = suite('table sync')
 
 exchanges('costs under 4 kB where tables of 10,000 differ by one member', () => {
   for (const other of [undefined, alive('m77', 1), { ...alive('m77', 1), state: 'leaving' } as Member]) {

@@ -11,7 +11,7 @@ import { become, holdersOf, peer } from '../support/data.ts'
 
 const TEN_MINUTES_MS = 600_000
 
-/** So many members of one byte each die, `gapMs` apart, of so many in all. */
+/** Kills `count` of `all` members of equal capacity, `gapMs` apart. */
 function lose(brake: CircuitBreaker, count: number, all: number, gapMs = 1): number {
   let nowMs = 0
   for (let n = 0; n < count; n++) {
@@ -21,12 +21,12 @@ function lose(brake: CircuitBreaker, count: number, all: number, gapMs = 1): num
   return nowMs
 }
 
-const braking = suite('brake')
+const braking = suite('circuit breaker')
 
-braking('ten members with over a third of the capacity, within ten minutes', () => {
+braking('opens when ten members with over a third of the capacity die within ten minutes', () => {
   for (const [count, all, gapMs, isOn] of [
     [10, 29, 1, true],
-    [10, 30, 1, false], // a third, and not more
+    [10, 30, 1, false], // exactly a third
     [9, 12, 1, false],
     [10, 29, 60_000, true],
     [10, 29, 70_000, false], // the first is out of the window
@@ -39,7 +39,7 @@ braking('ten members with over a third of the capacity, within ten minutes', () 
   }
 })
 
-braking('is off as soon as enough are back', () => {
+braking('closes as soon as enough members return', () => {
   const brake = createCircuitBreaker()
   lose(brake, 12, 29)
   noteBack(brake, peer(0), 18)
@@ -50,7 +50,7 @@ braking('is off as soon as enough are back', () => {
   assert.is(brake.untilMs, Number.NEGATIVE_INFINITY)
 })
 
-braking('places are kept meanwhile, but for what is down to its last copy', () => {
+braking('while it is open, only slots with one live replica get new holders', () => {
   const holders = holdersOf(30, 15_000)
   const slots = Array.from({ length: 2_000 }, (_, i) => i * 31)
   const before = new Map(slots.map((slot) => [slot, actingHolders(holders, slot, 3)]))
@@ -73,7 +73,7 @@ braking('places are kept meanwhile, but for what is down to its last copy', () =
   for (const slot of slots) assert.is(actingHolders(holders, slot, 3).filter((id) => !isDead(id)).length, 3)
 })
 
-braking('those that come back have their places, and the rest is repaired then', () => {
+braking('returning members keep their places, and the rest are then replaced', () => {
   const holders = holdersOf(30, 15_000)
   for (let n = 0; n < 12; n++) become(holders, n, { state: 'dead' }, 1_000)
   for (let n = 0; n < 8; n++) become(holders, n, { state: 'alive' }, 60_000)

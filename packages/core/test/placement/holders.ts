@@ -14,14 +14,14 @@ import { become, holdersOf, peer } from '../support/data.ts'
 
 const SLOT = 4_711
 
-/** The numbers of the members in a slot's order. */
+/** The member numbers of a slot's preference list. */
 function orderOf(holders: ReturnType<typeof holdersOf>, slot = SLOT): number[] {
   return holders.placement.order(slot, holders.placement.size).map((id) => Number(id.slice(5)))
 }
 
 const holding = suite('holders')
 
-holding('the first N of the order act', () => {
+holding('the acting holders are the first N of the preference list', () => {
   const six = holdersOf(6)
   for (const n of [1, 2, 3, 6, 32]) {
     assert.equal(
@@ -33,7 +33,7 @@ holding('the first N of the order act', () => {
   }
 })
 
-holding('with two living copies the place of a dead member waits, then goes to the next', () => {
+holding('with two live replicas, a dead holder is replaced after the repair delay', () => {
   const six = holdersOf(6, 15_000)
   const [a, b, c, d] = orderOf(six) as [number, number, number, number]
   become(six, b, { state: 'dead' }, 1_000)
@@ -46,7 +46,7 @@ holding('with two living copies the place of a dead member waits, then goes to t
   assert.is(vacancyDeadline(six), Number.POSITIVE_INFINITY)
 })
 
-holding('with one living copy left the next in the order act at once', () => {
+holding('with one live replica, dead holders are replaced at once', () => {
   const six = holdersOf(6)
   const [a, b, c, d, e] = orderOf(six) as [number, number, number, number, number]
   become(six, a, { state: 'dead' })
@@ -54,7 +54,7 @@ holding('with one living copy left the next in the order act at once', () => {
   assert.equal(actingHolders(six, SLOT, 3), [peer(b), peer(d), peer(e)])
 })
 
-holding('a member that returns within the delay has its place back', () => {
+holding('a member that returns within the delay keeps its place', () => {
   const six = holdersOf(6)
   const before = actingHolders(six, SLOT, 3)
   const [a] = orderOf(six) as [number]
@@ -64,7 +64,7 @@ holding('a member that returns within the delay has its place back', () => {
   assert.equal(actingHolders(six, SLOT, 3), before)
 })
 
-holding('a full member keeps its place, and the next in the order acts beside it', () => {
+holding('a full member stays a holder, and the next member is added', () => {
   const six = holdersOf(6)
   const [a, b, c, d] = orderOf(six) as [number, number, number, number]
   become(six, a, { full: true })
@@ -77,7 +77,7 @@ holding('a full member keeps its place, and the next in the order acts beside it
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(b), peer(c)])
 })
 
-holding('leaving and left members have no place, and leaving needs no delay', () => {
+holding('leaving and departed members lose their places at once', () => {
   const six = holdersOf(6)
   const [a, b, c, d] = orderOf(six) as [number, number, number, number]
   become(six, a, { state: 'leaving' })
@@ -86,44 +86,41 @@ holding('leaving and left members have no place, and leaving needs no delay', ()
   assert.not.ok(livingMembers(six).includes(peer(b)))
 })
 
-holding('a suspect acts: suspicion moves nothing', () => {
+holding('a suspicion does not change placement', () => {
   const six = holdersOf(6)
   const before = actingHolders(six, SLOT, 3)
   const [a] = orderOf(six) as [number]
   const { version } = six
   become(six, a, { state: 'suspect' })
   assert.equal(actingHolders(six, SLOT, 3), before)
-  assert.is(six.version, version, 'and makes nobody look again')
+  assert.is(six.version, version, 'the version is unchanged')
 })
 
-holding('one of N dead in three zones leaves the places of the others', () => {
+holding('three holders are spread over three zones', () => {
   const six = holdersOf(0)
   for (let n = 0; n < 6; n++) become(six, n, { zone: `z${n % 3}` })
   const zones = actingHolders(six, SLOT, 3).map((id) => Number(id.slice(5)) % 3)
   assert.equal(zones.sort(), [0, 1, 2])
 })
 
-holding(
-  'who is left is written to, however far down the order, while the many that are gone keep their places',
-  () => {
-    const many = holdersOf(40)
-    for (let n = 1; n < 40; n++) if (n !== 20) become(many, n, { state: 'dead' }, 1_000)
-    vacatePlaces(many, 100_000)
-    assert.is(many.placement.size, 40, 'braked')
-    for (let slot = 0; slot < 200; slot++) {
-      assert.equal(writeOrder(many, slot, 3).toSorted(), [peer(0), peer(20)], `slot ${slot}`)
-    }
+holding('writes reach live members far down the list while the circuit breaker is open', () => {
+  const many = holdersOf(40)
+  for (let n = 1; n < 40; n++) if (n !== 20) become(many, n, { state: 'dead' }, 1_000)
+  vacatePlaces(many, 100_000)
+  assert.is(many.placement.size, 40, 'braked')
+  for (let slot = 0; slot < 200; slot++) {
+    assert.equal(writeOrder(many, slot, 3).toSorted(), [peer(0), peer(20)], `slot ${slot}`)
   }
-)
+})
 
-holding('nobody acts where there is nobody', () => {
+holding('an empty network has no holders', () => {
   const none = holdersOf(0)
   assert.equal(actingHolders(none, SLOT, 3), [])
   assert.equal(writeOrder(none, SLOT, 3), [])
   assert.equal(readOrder(none, SLOT), [])
 })
 
-holding('news of one that was dead when first heard of changes nothing', () => {
+holding('ignores a member that is first seen as dead', () => {
   const two = holdersOf(2)
   const { version } = two
   become(two, 7, { state: 'dead' }, 5)
@@ -131,13 +128,13 @@ holding('news of one that was dead when first heard of changes nothing', () => {
   assert.is(vacancyDeadline(two), Number.POSITIVE_INFINITY)
 })
 
-holding('a member that is not trusted keeps its place, and the next acts beside it', () => {
+holding('a distrusted member stays a holder, and the next member is added', () => {
   const six = holdersOf(6)
   const [a, b, c, d] = orderOf(six) as [number, number, number, number]
   distrust(six, peer(b), true)
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(b), peer(c), peer(d)])
   assert.not.ok(writeOrder(six, SLOT, 3).includes(peer(b)), 'nothing new is sent to it')
-  assert.ok(readOrder(six, SLOT).includes(peer(b)), 'what it gives is verified anyway')
+  assert.ok(readOrder(six, SLOT).includes(peer(b)), 'reads are verified anyway')
   const { version } = six
   distrust(six, peer(b), true)
   assert.is(six.version, version, 'nothing changed')

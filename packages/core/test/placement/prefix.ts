@@ -33,7 +33,7 @@ function idsOf(roster: Roster, { list, length }: Prefix): PeerId[] {
 }
 
 for (const zones of [0, 1, 2, 5, 30]) {
-  prefixes(`a join keeps a full prefix full and true, ${zones} zones`, () => {
+  prefixes(`a join keeps a full prefix full and correct, ${zones} zones`, () => {
     const roster = emptyRoster()
     const members: PlacedMember[] = []
     const prefix = filled(roster)
@@ -45,7 +45,7 @@ for (const zones of [0, 1, 2, 5, 30]) {
     }
   })
 
-  prefixes(`a departure leaves a true prefix, one shorter unless its zone is cut, ${zones} zones`, () => {
+  prefixes(`a departure leaves a correct prefix, one shorter unless truncated, ${zones} zones`, () => {
     const random = seeded(zones)
     for (let round = 0; round < 200; round++) {
       const roster = emptyRoster()

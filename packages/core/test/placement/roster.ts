@@ -18,7 +18,7 @@ const placed = (n: number, zone?: string) => ({ id: peer(n), weight: 1 + n, zone
 
 const roster = suite('roster')
 
-roster('a member has its index until it leaves, and the next newcomer takes it over', () => {
+roster('a member keeps its index until it leaves, and the index is then reused', () => {
   const all = emptyRoster()
   for (let n = 0; n < 40; n++) assert.is(enter(all, placed(n)), n)
   leave(all, indexIn(all, peer(7)))
@@ -28,7 +28,7 @@ roster('a member has its index until it leaves, and the next newcomer takes it o
   assert.is(all.weights[7], 51)
 })
 
-roster('twice the same member, or one that is not there, is a bug of the caller', () => {
+roster('throws RangeError for a duplicate or unknown member', () => {
   const all = emptyRoster()
   enter(all, placed(1))
   for (const wrong of [() => enter(all, placed(1)), () => indexIn(all, peer(2))]) {
@@ -36,7 +36,7 @@ roster('twice the same member, or one that is not there, is a bug of the caller'
   }
 })
 
-roster('a zone is there while it has members, and its index is used again', () => {
+roster('a zone exists while it has members, and its index is reused', () => {
   const all = emptyRoster()
   for (const [n, zone] of ['a', 'b', 'a', undefined].entries()) enter(all, placed(n, zone))
   assert.equal([...all.zones.slice(0, 4)], [0, 1, 0, NONE])
@@ -53,7 +53,7 @@ roster('a zone is there while it has members, and its index is used again', () =
   )
 })
 
-roster('scoring all is scoring each', () => {
+roster('scoreAll equals scoreOne for each member', () => {
   const all = emptyRoster()
   for (let n = 0; n < 20; n++) enter(all, placed(n))
   scoreAll(all, seedOf(99))
@@ -62,7 +62,7 @@ roster('scoring all is scoring each', () => {
   assert.equal([...all.costs.slice(0, 20)], costs)
 })
 
-roster('before is a strict order, by id where scores tie; rank within the zone comes first', () => {
+roster('orders by rank within the zone, then by score, then by id', () => {
   const all = emptyRoster()
   for (const n of [2, 1]) enter(all, { ...placed(n), weight: 1 })
   all.costs.set([5, 5])

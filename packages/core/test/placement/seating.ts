@@ -15,7 +15,7 @@ import { become, member, peer } from '../support/data.ts'
 
 const SLOTS = Array.from({ length: 500 }, (_, i) => i * 131)
 
-/** So many seated members, of which the first are elders, then newcomers, each in a range of its own. */
+/** `seated` members, the first of them elders, followed by newcomers. Each has its own address range. */
 function seatingOf(seated: number, elders: number, newcomers = 0): Seating {
   const place = (n: number) => [peer(n), { id: peer(n), weight: 16, zone: `range ${n}` }] as const
   const all = Array.from({ length: seated + newcomers }, (_, n) => place(n))
@@ -34,28 +34,25 @@ function seatedHolders(seating: Seating, members: number): Holders {
 
 const seats = suite('seating')
 
-seats(
-  'an elder is among the holders of every slot, and the order for fewer copies begins that for more',
-  () => {
-    const holders = seatedHolders(seatingOf(40, 4), 40)
-    for (const slot of SLOTS) {
-      for (const n of [1, 2, 3, 5]) {
-        const acting = actingHolders(holders, slot, n)
-        assert.is(acting.length, n)
-        assert.ok(acting.some((id) => holders.seating?.elders.has(id)))
-        assert.equal(acting, actingHolders(holders, slot, n + 1).slice(0, n))
-      }
+seats('every slot has an elder among its holders, and the prefix property holds', () => {
+  const holders = seatedHolders(seatingOf(40, 4), 40)
+  for (const slot of SLOTS) {
+    for (const n of [1, 2, 3, 5]) {
+      const acting = actingHolders(holders, slot, n)
+      assert.is(acting.length, n)
+      assert.ok(acting.some((id) => holders.seating?.elders.has(id)))
+      assert.equal(acting, actingHolders(holders, slot, n + 1).slice(0, n))
     }
   }
-)
+})
 
-seats('an elder that is full or distrusted does not stand for the others', () => {
+seats('a full elder does not count as the elder of a slot', () => {
   const holders = seatedHolders(seatingOf(40, 2), 40)
   become(holders, 0, { full: true })
   for (const slot of SLOTS) assert.ok(actingHolders(holders, slot, 3).includes(peer(1)))
 })
 
-seats('a member without a seat holds nothing, whatever it offers and however many come', () => {
+seats('unseated members hold nothing, whatever their number and capacity', () => {
   const before = seatedHolders(seatingOf(10, 5), 10)
   const after = seatedHolders(seatingOf(10, 5), 10)
   for (let n = 10; n < 500; n++) become(after, n, { capacity: 2 ** 48, zone: `z${n}` })
@@ -63,7 +60,7 @@ seats('a member without a seat holds nothing, whatever it offers and however man
   for (const slot of SLOTS) assert.equal(actingHolders(after, slot, 3), actingHolders(before, slot, 3))
 })
 
-seats('a newcomer holds a copy besides those that count, where it would be a holder with a seat', () => {
+seats('a newcomer holds an uncounted replica where it would be a holder if seated', () => {
   const seating = seatingOf(20, 10, 1)
   const holders = seatedHolders(seating, 21)
   const then = seatedHolders(seatingOf(21, 10), 21)
@@ -75,13 +72,13 @@ seats('a newcomer holds a copy besides those that count, where it would be a hol
     assert.is(acting.filter((one) => !isUncounted(holders, one)).length, 3)
     assert.not(writeOrder(holders, slot, 3).includes(id))
     if (acting.includes(id)) held++
-    // Nothing has to be fetched on the day on which it gets its seat.
+    // It need not fetch anything when it gets its seat.
     if (actingHolders(then, slot, 3).includes(id)) assert.ok(acting.includes(id))
   }
   assert.ok(held > 0 && held < SLOTS.length / 3, `${held} slots`)
 })
 
-seats('a seating is the same only if all count for as much as before', () => {
+seats('seatings are equal only if members, weights, ranges and roles are', () => {
   const seating = seatingOf(5, 3, 2)
   const heavier = new Map(seating.members).set(peer(4), { id: peer(4), weight: 17, zone: 'range 4' })
   const moved = new Map(seating.newcomers).set(peer(5), { id: peer(5), weight: 16, zone: 'range 9' })
@@ -94,7 +91,7 @@ seats('a seating is the same only if all count for as much as before', () => {
   assert.not(isSameSeating(undefined, seating))
 })
 
-seats('a seat is given, taken and given again with the next seating', () => {
+seats('a new seating grants and revokes seats', () => {
   const holders = seatedHolders(seatingOf(5, 3, 1), 6)
   const members = Array.from({ length: 6 }, (_, n) => member(n))
   const has = (id: PeerId) => SLOTS.some((slot) => writeOrder(holders, slot, 3).includes(id))
@@ -105,7 +102,7 @@ seats('a seat is given, taken and given again with the next seating', () => {
   assert.not(has(peer(5)) || holders.standing.has(peer(5)))
 })
 
-seats('elders vote on names, and others only where there are too few', () => {
+seats('elders are the voters, and others only if elders are too few', () => {
   const holders = seatedHolders(seatingOf(60, 8), 60)
   for (const slot of SLOTS.slice(0, 50)) {
     const voters = votersIn(holders, slot, 5)
@@ -115,7 +112,7 @@ seats('elders vote on names, and others only where there are too few', () => {
   }
 })
 
-seats('many that die without a seat do not set off the circuit breaker', () => {
+seats('deaths of unseated members do not open the circuit breaker', () => {
   const holders = seatedHolders(seatingOf(12, 6, 20), 32)
   for (let n = 12; n < 32; n++) become(holders, n, { state: 'dead' }, 1_000)
   assert.is(holders.brake.gone.size, 0)

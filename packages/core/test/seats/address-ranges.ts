@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rangeOf } from '../../src/seats/address-ranges.ts'
 
-test('an address range is 24 bits of an IPv4 or 48 of an IPv6 address, however it is written', () => {
+test('an address range is an IPv4 /24 or IPv6 /48, in any notation', () => {
   for (const [address, range] of [
     ['/ip4/203.0.113.7/tcp/4101', '203.0.113.0/24'],
     ['/ip4/127.3.2.1/tcp/4101/p2p/abc', '127.3.2.0/24'],

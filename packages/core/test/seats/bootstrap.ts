@@ -16,7 +16,7 @@ const listOf = (from: number, count = 20): Voucher[] =>
 const HONEST = listOf(0)
 const INVENTED = listOf(500, 400)
 
-/** A member that starts, asks, and hears from each what `tells` says. Returns whom it asked, and the log. */
+/** Runs a bootstrap in which each source replies with `tells`. Returns the sources, outcome and log count. */
 function start(
   seats: Seats,
   others: readonly PeerId[],
@@ -46,9 +46,9 @@ function start(
 }
 
 const others = [1, 2, 3, 4, 5].map(peer)
-const learns = suite('learning')
+const learns = suite('seat bootstrap')
 
-learns('what two of five sources invent is not believed, and it is said that they differ', () => {
+learns('ignores seats invented by two of five sources, and logs the disagreement', () => {
   const seats = createSeats(RULES, [], 0)
   const liars = [peer(2), peer(4)]
   const { done, logs } = start(seats, others, (id) => (liars.includes(id) ? INVENTED : HONEST))
@@ -57,7 +57,7 @@ learns('what two of five sources invent is not believed, and it is said that the
   assert.is(logs, 1)
 })
 
-learns('sources that agree need no comment; one that is silent is not waited for', () => {
+learns('tolerates a silent source, and logs nothing when the others agree', () => {
   const seats = createSeats(RULES, [], 0)
   const { done, logs } = start(seats, others, (id) => (id === peer(3) ? undefined : HONEST))
   assert.ok(done)
@@ -65,7 +65,7 @@ learns('sources that agree need no comment; one that is silent is not waited for
   assert.is(logs, 0)
 })
 
-learns('whoever gets no answers asks less and less often', () => {
+learns('backs off without replies', () => {
   const seats = createSeats(RULES, [], 0)
   const learning = createBootstrap()
   let asked = 0
@@ -74,13 +74,13 @@ learns('whoever gets no answers asks less and less often', () => {
   assert.is(asked, 6 * others.length)
 })
 
-learns('too few answers decide nothing', () => {
+learns('does not decide on too few replies', () => {
   const seats = createSeats(RULES, [], 0)
   assert.not(start(seats, others, (id) => (id === peer(3) ? INVENTED : undefined)).done)
   assert.is(seats.seated.size, 0)
 })
 
-learns('where those that were asked agree on nobody, others are asked', () => {
+learns('asks again if the sources agree on no seat', () => {
   const seats = createSeats(RULES, [], 0)
   const actions: SeatAction[] = []
   const learning = createBootstrap()
@@ -102,7 +102,7 @@ learns('where those that were asked agree on nobody, others are asked', () => {
   assert.is(seats.seated.size, HONEST.length)
 })
 
-learns('whoever has fallen behind asks as many as a panel has, and needs two thirds of them', () => {
+learns('a resync asks as many members as a panel has, and needs two thirds', () => {
   const known = listOf(1, 60).map(({ id, range = '' }) => [id, { sinceMs: -100 * DAY_MS, range }] as const)
   const many = known.map(([id]) => id)
   for (const liars of [5, 6]) {
@@ -111,11 +111,11 @@ learns('whoever has fallen behind asks as many as a panel has, and needs two thi
     const { asked, done } = start(seats, many, () => (heard++ < liars ? INVENTED : HONEST), true)
     assert.is(asked.length, RULES.witnesses)
     assert.is(done, liars === 5)
-    assert.is(seats.seated.size, liars === 5 ? HONEST.length : known.length, 'else it goes by what it knew')
+    assert.is(seats.seated.size, liars === 5 ? HONEST.length : known.length, 'otherwise it keeps its seats')
   }
 })
 
-learns('after a restart those are asked that had a seat, however many others there are', () => {
+learns('after a restart, asks only previously seated members', () => {
   const known = HONEST.map(({ id, range = '' }) => [id, { sinceMs: -100 * DAY_MS, range }] as const)
   const seats = createSeats(RULES, known, 0)
   const swarm = Array.from({ length: 900 }, (_, n) => peer(n + 500))

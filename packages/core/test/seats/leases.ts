@@ -40,7 +40,7 @@ leases('a lease is as long as its owner took part, from 30 to 180 days', () => {
   assert.equal(days, [30, 30, 31, 100, 180, 180])
 })
 
-leases('who is back a moment before the end has a whole lease again', () => {
+leases('an owner that returns gets a full lease again', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, -100 * DAY_MS, 0)
   assert.not(isExpired(all, OWNER, 100 * DAY_MS - 1))
@@ -51,7 +51,7 @@ leases('who is back a moment before the end has a whole lease again', () => {
   assert.ok(isExpired(all, OWNER, 280 * DAY_MS))
 })
 
-leases('time in which a member was cut off counts against nobody', () => {
+leases('leases do not advance during a partition', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0)
   for (let day = 1; day <= 50; day++) advanceLeases(all, { isTogether: day <= 20 }, day * DAY_MS)
@@ -59,7 +59,7 @@ leases('time in which a member was cut off counts against nobody', () => {
   assert.ok(isExpired(all, OWNER, 60 * DAY_MS))
 })
 
-leases('who went while a member was cut off is sent to others as away since then', () => {
+leases('reports an owner that went offline during a partition with no negative age', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0.75 * DAY_MS)
   advanceLeases(all, { isTogether: false }, DAY_MS)
@@ -68,7 +68,7 @@ leases('who went while a member was cut off is sent to others as away since then
   assert.equal(decodeMessage(encodeMessage(told)), told)
 })
 
-leases('an age that could not be told a day later is refused', () => {
+leases('caps ages on encoding, and rejects larger ones on decoding', () => {
   const all = createLeases(RULES, 0)
   takeAbsences(all, [{ id: OWNER, tookPartMs: 0, awayMs: AGE_MAX_MS }], 0)
   const told = encodeMessage({ type: 'absences', absences: absences(all, DAY_MS) })
@@ -85,7 +85,7 @@ leases('an age that could not be told a day later is refused', () => {
   )
 })
 
-leases('a swarm that comes and goes displaces nobody who took part for longer', () => {
+leases('a transient swarm does not evict long-standing owners', () => {
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, -DAY_MS, 0)
   for (let n = 0; n < 50_000; n++) ownerWent(all, `swarm-${n}` as PeerId, 0, 0)
@@ -99,7 +99,7 @@ leases('a swarm that comes and goes displaces nobody who took part for longer', 
   assert.ok(encodeMessage(message).length < 64 * 1024)
 })
 
-leases('what was counted goes on after a restart', () => {
+leases('offline times survive a restart', () => {
   const before = createLeases(RULES, 0)
   ownerWent(before, OWNER, -40 * DAY_MS, 0.25)
   const after = createLeases(RULES, 7_000)
@@ -108,7 +108,7 @@ leases('what was counted goes on after a restart', () => {
   assert.ok(isExpired(after, OWNER, DAY_MS + 7_001))
 })
 
-/** A member of five that holds a block of the owner, who has been offline for longer than its lease. */
+/** One of five members, holding a block of an owner whose lease has expired. */
 function holder() {
   const holders = holdersOf(5)
   const slot = 7
@@ -125,14 +125,14 @@ function holder() {
   const nowMs = 31 * DAY_MS
   const claims = [{ claimant: '01', sequence: 1, live: true }]
   const copy: OwnedCopy = { key: keyIn(slot), replicas: 3, claims, owners: [OWNER] }
-  /** Looks, and tells of the copy when it is asked. */
+  /** Runs a tick, and answers its listing with these replicas. */
   const walk = (copies: readonly OwnedCopy[] = [copy], atMs = nowMs): SeatAction[] => {
     const asked = expiryTick(lapses, scene, atMs).flatMap((one) => (one.type === 'list-owned' ? [one] : []))
     return asked.flatMap(({ token }) => {
       return onOwned(lapses, scene, { type: 'owned', token, owners: [OWNER], copies }, atMs)
     })
   }
-  /** Whose leases are over, as each of the others is told. */
+  /** The expired owners reported to each of the other members. */
   const told = (atMs: number): PeerId[][] =>
     expiryTick(lapses, scene, atMs).flatMap((one) =>
       one.type === 'send' && one.message.type === 'lapsed' ? [one.message.owners] : []
@@ -140,20 +140,17 @@ function holder() {
   return { lapses, others, copy, walk, told, nowMs }
 }
 
-leases(
-  'a block goes once each of its holders has said that the lease is over, and not on the word of one',
-  () => {
-    const { lapses, others, copy, walk, nowMs } = holder()
-    const everyMs = checkIntervalMs(lapses.leases)
-    assert.equal(walk(), [])
-    onExpiryReport(lapses.leases, others[0] as PeerId, [OWNER], nowMs)
-    assert.equal(walk([copy], nowMs + everyMs), [])
-    onExpiryReport(lapses.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
-    assert.equal(walk([copy], nowMs + 2 * everyMs), [{ type: 'drop-lapsed', copies: [copy] }])
-  }
-)
+leases('deletes a block only after all its holders report the expiry', () => {
+  const { lapses, others, copy, walk, nowMs } = holder()
+  const everyMs = checkIntervalMs(lapses.leases)
+  assert.equal(walk(), [])
+  onExpiryReport(lapses.leases, others[0] as PeerId, [OWNER], nowMs)
+  assert.equal(walk([copy], nowMs + everyMs), [])
+  onExpiryReport(lapses.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
+  assert.equal(walk([copy], nowMs + 2 * everyMs), [{ type: 'drop-lapsed', copies: [copy] }])
+})
 
-leases('owners whose blocks others keep do not hold up those of an owner who went later', () => {
+leases('reports owners of deletable blocks before other expired owners', () => {
   const { lapses, others, copy, walk, told, nowMs } = holder()
   const last = peer(98)
   for (let n = 0; n < LAPSED_MAX; n++) ownerWent(lapses.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
@@ -167,13 +164,13 @@ leases('owners whose blocks others keep do not hold up those of an owner who wen
   }
 })
 
-leases('a block that somebody else claims, too, stays', () => {
+leases('keeps a block that another owner also claims', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
   for (const by of others) onExpiryReport(lapses.leases, by, [OWNER, peer(1)], nowMs)
   assert.equal(walk([{ ...copy, owners: [OWNER, peer(1)] }]), [])
 })
 
-leases('what went is not fetched again from a holder that is later, unless somebody claims it anew', () => {
+leases('does not refetch a deleted block from a slower holder, unless it is claimed again', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
   for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
   assert.is(walk().length, 1)
@@ -185,7 +182,7 @@ leases('what went is not fetched again from a holder that is later, unless someb
   assert.not(isDropped(lapses, listed))
 })
 
-leases('what an owner still has when it is back late is fetched again at once', () => {
+leases('refetches deleted blocks at once when their owner returns', () => {
   const { lapses, others, copy, walk, nowMs } = holder()
   for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
   walk()

@@ -11,7 +11,7 @@ import { peer } from '../support/data.ts'
 const MIB = 2 ** 20
 const OWNER = peer(0)
 
-/** A network in which the owner gives so many bytes, as each of its holders sees it. */
+/** A network in which the owner contributes `given` bytes, with each holder's view of it. */
 function network(given: number, random = seeded(1)) {
   const members = new Map<PeerId, PlacedMember>()
   for (let n = 0; n < 60; n++) {
@@ -24,7 +24,7 @@ function network(given: number, random = seeded(1)) {
     const at = charged.get(self) ?? new Map()
     return { rules: RULES, seating, self, replicas: 3, capacity: 2 ** 40, charged: at }
   }
-  /** Puts a block of a MiB in a slot. Returns how many of the first N take it. */
+  /** Puts a 1 MiB block in a slot. Returns how many of the first N holders accept it. */
   const put = (slot: number, owner: PeerId): number => {
     let taken = 0
     for (const id of order(slot, [...members.values()]).slice(0, 3)) {
@@ -40,7 +40,7 @@ function network(given: number, random = seeded(1)) {
 
 const quota = suite('quota')
 
-quota('who keeps as much as it may is refused nowhere; a cheat gets little more', () => {
+quota('an owner within its quota is never refused, and can exceed it only slightly', () => {
   const { sceneOf, put } = network(2 ** 36)
   const random = seeded(9)
   const blocks = Math.floor(quotaOf(sceneOf(OWNER), OWNER) / MIB)
@@ -52,7 +52,7 @@ quota('who keeps as much as it may is refused nowhere; a cheat gets little more'
   assert.ok(taken < 1.4 * 3 * blocks, `${taken / blocks / 3} times the quota`)
 })
 
-quota('a stranger may try things out, and all strangers together fill a twentieth of no disk', () => {
+quota('unseated owners together fill at most a twentieth of a disk', () => {
   const { sceneOf } = network(2 ** 36)
   const scene = sceneOf(peer(1))
   const charged = new Map<PeerId, number>()
@@ -63,10 +63,10 @@ quota('a stranger may try things out, and all strangers together fill a twentiet
   }
   const sum = [...charged.values()].reduce((all, bytes) => all + bytes, 0)
   assert.ok(sum <= 0.05 * scene.capacity && sum > 0.049 * scene.capacity)
-  assert.is(overQuota({ ...scene, charged }, OWNER, MIB), undefined, 'members with a seat go on')
+  assert.is(overQuota({ ...scene, charged }, OWNER, MIB), undefined, 'seated members are unaffected')
 })
 
-quota('a small block costs room for its claim, and a member keeps of its own what it likes', () => {
+quota('small blocks have a minimum charge, and a member has no quota on its own disk', () => {
   assert.is(chargeOf(1), 65_536)
   assert.is(chargeOf(2 * MIB), 2 * MIB)
   const { sceneOf } = network(2 ** 36)

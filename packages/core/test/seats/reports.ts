@@ -26,7 +26,7 @@ const cryptoOf = (id: PeerId) => ({
 })
 const seats = createSeats(RULES, [[peer(0), { sinceMs: -RULES.ageingMs, range: RANGE }]], 0)
 
-/** What a member says, as it comes from another one that passes it on. */
+/** A member's reports after a round trip through the wire format. */
 function told(by: PeerId, vouchers: readonly Voucher[], { life = 1, times = 1 } = {}): Report[] {
   const reports = createReports()
   for (let i = 0; i < times; i++) report(reports, vouchers, { by, life, crypto: cryptoOf(by) }, 0)
@@ -41,7 +41,7 @@ function told(by: PeerId, vouchers: readonly Voucher[], { life = 1, times = 1 } 
 const reports = suite('reports')
 const found = [{ id: peer(5), knownMs: 7, range: RANGE }]
 
-reports('what a witness signed is taken once, whoever passes it on, and goes on to others', () => {
+reports('accepts and forwards each signed report once', () => {
   const own = createReports()
   const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
   const [first, second] = told(peer(0), found, { times: 2 }) as [Report, Report]
@@ -63,7 +63,7 @@ reports('what a witness signed is taken once, whoever passes it on, and goes on 
   assert.equal(forwardReports(own, { near: () => [peer(2)], random: seeded(2) }, 2_000), [], 'only once')
 })
 
-reports('none is taken that was changed, or of a member without a seat', () => {
+reports('rejects an altered report, or one from an unseated member', () => {
   const own = createReports()
   const crypto = cryptoOf(peer(1))
   const [one] = told(peer(0), found) as [Report]
@@ -77,7 +77,7 @@ reports('none is taken that was changed, or of a member without a seat', () => {
   assert.equal(onReport(own, seats, nonsense, { crypto: { verify: () => true }, nowMs: 0 }), [])
 })
 
-reports('a witness that says ever more is heard again in the next round', () => {
+reports('limits the reports of a witness per round', () => {
   const own = createReports()
   const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
   const flood = told(peer(0), found, { times: 100 })
@@ -99,18 +99,15 @@ reports('the largest report fits a message', () => {
   )
 })
 
-reports(
-  'what all agree on is told again in the first rounds, and in two of eight, and whatever is new at once',
-  () => {
-    const lengthMs = 10_000
-    const round = (n: number, range?: string) =>
-      isNews(seats, { id: peer(0), knownMs: 0, range }, { lengthMs, nowMs: -RULES.ageingMs + n * lengthMs })
-    const told = Array.from({ length: 32 }, (_, n) => n).filter((n) => round(n, RANGE))
-    assert.equal(told, [0, 1, 2, 3, 8, 9, 16, 17, 24, 25])
-    assert.ok(round(5, undefined), 'it is gone')
-    assert.ok(round(5, '10.0.1.0/24'), 'it has moved')
-    assert.ok(isNews(seats, { id: peer(7), knownMs: 0, range: RANGE }, { lengthMs, nowMs: 0 }), 'it is new')
-  }
-)
+reports('publishes new vouchers at once, and agreed ones in the first rounds and two of eight', () => {
+  const lengthMs = 10_000
+  const round = (n: number, range?: string) =>
+    isNews(seats, { id: peer(0), knownMs: 0, range }, { lengthMs, nowMs: -RULES.ageingMs + n * lengthMs })
+  const told = Array.from({ length: 32 }, (_, n) => n).filter((n) => round(n, RANGE))
+  assert.equal(told, [0, 1, 2, 3, 8, 9, 16, 17, 24, 25])
+  assert.ok(round(5, undefined), 'it is gone')
+  assert.ok(round(5, '10.0.1.0/24'), 'it has moved')
+  assert.ok(isNews(seats, { id: peer(7), knownMs: 0, range: RANGE }, { lengthMs, nowMs: 0 }), 'it is new')
+})
 
 reports.run()

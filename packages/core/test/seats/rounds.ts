@@ -19,7 +19,7 @@ const vouchers: Voucher[] = Array.from({ length: SEATED }, (_, n) => {
   return { id: peer(n), knownMs: 100 * DAY_MS, range: rangeOf(n) }
 })
 
-/** One of the seated members of a large network, which has just learned what the others know. */
+/** A seated member of a large network that has just restored its seats. */
 function settled() {
   const self = peer(0)
   const members: Member[] = Array.from({ length: SEATED + NEWCOMERS }, (_, n) => alive(peer(n)))
@@ -40,10 +40,10 @@ function settled() {
 
 const rounds = suite('rounds')
 
-rounds('who has fallen behind asks once in a round, and judges what it heard before and after', () => {
+rounds('a member that has fallen behind resyncs once, and keeps the vouchers of the round', () => {
   const { rounds, scene } = settled()
   const asked: number[] = []
-  /** Lets time pass. Who is asked for the seats says the same as this member knows. */
+  /** Advances time. Every source replies with the seats that this member knows. */
   const runTo = (untilMs: number) => {
     while (roundsDeadline(rounds) <= untilMs) {
       const nowMs = roundsDeadline(rounds)
@@ -62,7 +62,7 @@ rounds('who has fallen behind asks once in a round, and judges what it heard bef
   runTo(1_000)
   const startMs = rounds.endMs
   const witnesses = witnessesAmong(rounds.seats.seated, () => true)
-  /** Some of its panel say of each newcomer that they reached it. */
+  /** Delivers vouchers for each newcomer from a slice of its panel. */
   const tell = (from: number, to: number, nowMs: number) => {
     for (let n = SEATED; n < SEATED + NEWCOMERS; n++) {
       const found = { id: peer(n), knownMs: 1_000, range: rangeOf(n) }
@@ -71,7 +71,7 @@ rounds('who has fallen behind asks once in a round, and judges what it heard bef
       }
     }
   }
-  /** So many report that have a seat as all others know it. */
+  /** Delivers reports from `count` members that are seated in every view but ours. */
   const hearUnseated = (count: number, nowMs: number) => {
     for (let n = SEATED; n < SEATED + count; n++) {
       const said = { by: peer(n), life: 1, number: 1, vouchers: Uint8Array.of(0) }

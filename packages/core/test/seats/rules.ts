@@ -2,16 +2,16 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from '../../src/seats/rules.ts'
 
-test('the rules that ship are rules that a network can have', () => {
+test('the built-in rules are valid', () => {
   assert.equal(checkSeatRules(SEAT_RULES), SEAT_RULES)
   assert.equal(checkSeatRules(TESTNET_RULES), TESTNET_RULES)
 })
 
-test('rules that a stranger tells are taken without what does not belong there', () => {
+test('strips unknown fields', () => {
   assert.equal(checkSeatRules({ ...SEAT_RULES, more: 1 } as SeatRules), SEAT_RULES)
 })
 
-test('a rule that no network can have is refused by the name and in the units that people write', () => {
+test('rejects an invalid rule, using its CLI name and units', () => {
   const wrong: [keyof SeatRules, unknown, string][] = [
     ['witnesses', 0, 'witnesses must be a whole number from 1 to 63, not 0'],
     ['witnesses', 1e9, 'from 1 to 63'],

@@ -23,7 +23,7 @@ const lives = () => true
 const rangeFor = (n: number) => `10.0.${n}.0/24`
 const DAY_MS = RULES.roundMs
 
-/** Members that are known for a year, each in a range of its own. */
+/** A network of members known for a year, each in its own address range. */
 function network(count: number): Seats {
   const known = Array.from({ length: count }, (_, n) => {
     return [peer(n), { sinceMs: -400 * DAY_MS + n, range: rangeFor(n) }] as const
@@ -31,7 +31,7 @@ function network(count: number): Seats {
   return createSeats(RULES, known, 0)
 }
 
-/** All witnesses say that they reached a member there, or what `said` makes of it. */
+/** Delivers every witness's vouchers, with the range that `said` gives. */
 function report(
   seats: Seats,
   nowMs: number,
@@ -45,7 +45,7 @@ function report(
 
 const seats = suite('seats')
 
-seats('a stranger that is reached has a seat after two weeks, and only then', () => {
+seats('a reachable newcomer gets a seat after exactly two weeks', () => {
   const all = network(30)
   meet(all, peer(99), rangeFor(99), 0)
   for (let day = 1; day <= 15; day++) {
@@ -59,7 +59,7 @@ seats('a stranger that is reached has a seat after two weeks, and only then', ()
   assert.not(all.seated.has(peer(99)))
 })
 
-seats('the first stranger in a new network can not have the seat of its founder taken away', () => {
+seats('the first newcomer cannot revoke the seat of the founder', () => {
   const young = createSeats(RULES, [[peer(0), { sinceMs: 0, range: rangeFor(0) }]], 0)
   meet(young, peer(1), rangeFor(1), 1)
   for (const nowMs of [10, 20]) {
@@ -69,7 +69,7 @@ seats('the first stranger in a new network can not have the seat of its founder 
   assert.equal([...young.seated.keys()], [peer(0), peer(1)])
 })
 
-seats('a voucher can be sent whatever the clock shows', () => {
+seats('a voucher can be encoded when the clock has fractional milliseconds', () => {
   const all = network(3)
   meet(all, peer(99), rangeFor(99), 0.25)
   for (const id of [peer(0), peer(99), peer(100)]) {
@@ -79,7 +79,7 @@ seats('a voucher can be sent whatever the clock shows', () => {
   }
 })
 
-seats('a third of a panel can neither give a seat nor take one, nor make anybody older', () => {
+seats('a third of a panel cannot block or revoke a member, or make it older', () => {
   const all = network(30)
   meet(all, peer(99), rangeFor(99), 0)
   const panel = panelOf(peer(99), witnessesAmong(all.seated, lives), RULES)
@@ -95,7 +95,7 @@ seats('a third of a panel can neither give a seat nor take one, nor make anybody
   assert.ok(all.vouched.has(peer(99)))
 })
 
-seats('who hears the same in another order gives the same seats', () => {
+seats('seats do not depend on the order of vouchers', () => {
   const random = seeded(7)
   for (let run = 0; run < 20; run++) {
     const [one, two] = [network(40), network(40)]
@@ -113,7 +113,7 @@ seats('who hears the same in another order gives the same seats', () => {
   }
 })
 
-seats('in a young network a member waits for as long as the network was old when it came', () => {
+seats('in a young network, a member waits as long as the age of the network when it joined', () => {
   const HOUR_MS = DAY_MS / 24
   const young = createSeats(RULES, [[peer(0), { sinceMs: 0, range: rangeFor(0) }]], 0)
   assert.ok(young.seated.has(peer(0)))
@@ -125,7 +125,7 @@ seats('in a young network a member waits for as long as the network was old when
   }
 })
 
-seats('no key among 20,000 has a panel on which the members of a tenth of all ranges decide', () => {
+seats('with a tenth of all ranges, none of 20,000 ground keys captures a panel', () => {
   const witnesses = Array.from({ length: 250 }, (_, n): Witness => {
     return { id: peer(n), range: rangeFor(n), seed: Math.imul(n + 1, 0x9e3779b1) }
   })
@@ -137,20 +137,20 @@ seats('no key among 20,000 has a panel on which the members of a tenth of all ra
   }
 })
 
-seats('a swarm, or members that were made up, cost a witness no more than some newcomers do', () => {
+seats('a swarm of invented members costs each witness a bounded amount of work', () => {
   const all = network(100)
   for (let n = 1_000; n < 9_000; n++) meet(all, peer(n), `192.0.${n % 256}.0/24`, 0)
   assert.is(candidates(all, lives).length, 200)
   const duties = [...all.seated.keys()].map((id) => dutiesOf(all, id, lives).length)
   assert.ok(Math.max(...duties) < 100, `${Math.max(...duties)}`)
-  // Nobody reaches them, so that others get their turn.
+  // They are unreachable, so other candidates get their turn.
   const first = candidates(all, lives).slice(100)
   report(all, DAY_MS, (id) => (first.includes(id) ? undefined : all.met.get(id)?.range))
   endRound(all, lives, DAY_MS)
   assert.not(candidates(all, lives).some((id) => first.includes(id)))
 })
 
-seats('many of one range, or one that says it offers everything, weigh no more than the rules say', () => {
+seats('the weight of an address range is capped, whatever its members advertise', () => {
   const shared = Array.from({ length: 9 }, (_, n) => {
     return [peer(n), { sinceMs: n - 4_000 * DAY_MS, range: n < 6 ? 'shared' : rangeFor(n) }] as const
   })

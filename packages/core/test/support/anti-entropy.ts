@@ -1,4 +1,4 @@
-/** Some reconcilers with a store in memory each, and every message between them by hand. */
+/** Test harness: reconcilers with in-memory stores and synchronous message delivery. */
 
 import { onListed, onLookedUp } from '../../src/anti-entropy/listing.ts'
 import type {
@@ -23,7 +23,7 @@ import { fromPlace, placeOf } from '../../src/placement/place.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, holdersOf, peer, sha256 } from './data.ts'
 
-/** A block as these stores keep it: N, and a digest of its claims. */
+/** A stored block: its replication factor and claims digest. */
 export interface Kept {
   replicas: number
   claims: string
@@ -45,20 +45,20 @@ export function node(n: number, holders: Holders): Node {
   return { id: peer(n), state, holders, store: new Map(), slots: new Map() }
 }
 
-/** So many nodes. Up to three of them all hold every block at N = 3. */
+/** `count` nodes. With up to three, each holds every block at N = 3. */
 export function group(count: number): Node[] {
   return Array.from({ length: count }, (_, n) => node(n, holdersOf(count)))
 }
 
 export const first = (nodes: readonly Node[]) => nodes[0] as Node
 
-/** Stores a block without telling the reconciler. */
+/** Stores a block without notifying the reconciler. */
 export function store(to: Node, key: BlockKey, kept: Kept): void {
   to.store.set(key, kept)
   to.slots.set(slotOf(key), (to.slots.get(slotOf(key)) ?? new Set()).add(key))
 }
 
-/** Stores blocks and tells the reconciler. */
+/** Stores blocks and notifies the reconciler. */
 export function keep(
   to: Node,
   blocks: readonly { key: BlockKey; replicas?: number; claims?: string }[],
@@ -108,16 +108,16 @@ function summaryOf({ store }: Node, place: number, keys: readonly BlockKey[]): S
 
 export interface Traffic {
   messages: CompareMessage[]
-  /** What was told of claims. */
+  /** The `more-claims` notices sent. */
   told?: ClaimSyncMessage[]
   bytes: number
-  /** Actions `missing`, and whether blocks that are missing are fetched at once. */
+  /** The `missing` actions emitted. */
   missing: Extract<CompareAction, { type: 'missing' }>[]
-  /** Actions `differing`: of two digests the greater stands for the claims of both. */
+  /** The `differing` actions emitted. The greater of two digests stands for the merged claims. */
   differing: Extract<CompareAction, { type: 'differing' }>[]
 }
 
-/** Performs actions of one node and all that follows from them. */
+/** Performs one node's actions and all their consequences. */
 export function settle(
   nodes: readonly Node[],
   from: Node,
@@ -130,7 +130,7 @@ export function settle(
     for (const action of more) queue.push({ node, action })
   }
   for (let steps = 0; queue.length > 0; steps++) {
-    if (steps > 200_000) throw new Error('they never come to an end')
+    if (steps > 200_000) throw new Error('the exchange does not terminate')
     const { node, action } = queue.shift() as (typeof queue)[0]
     switch (action.type) {
       case 'send': {
@@ -199,7 +199,7 @@ function took(replicas: number, { key, claims }: Listed) {
   return { key, claims, replicas }
 }
 
-/** Lets all nodes take their turns for so long. Returns when none differs from another any more. */
+/** Ticks all nodes for `forMs`. Returns the traffic and the final time. */
 export function compareFor(
   nodes: readonly Node[],
   forMs: number,

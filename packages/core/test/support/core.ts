@@ -1,4 +1,4 @@
-/** A core to talk to, among members that are numbers. */
+/** Test harness: one core among numbered members. */
 
 import { seeded } from '../../src/base/random.ts'
 import { coreStep } from '../../src/core.ts'

@@ -1,4 +1,4 @@
-/** What the tests of the data half share: members, keys, hashes, and a configuration. */
+/** Shared fixtures: members, keys, hashes and a configuration. */
 import { createHash } from 'node:crypto'
 import { type BlockKey, blockKey, type PeerId } from '../../src/base/block.ts'
 import { equalBytes, fromHex, toUtf8 } from '../../src/base/bytes.ts'
@@ -37,7 +37,7 @@ export function keyIn(slot: number, i = 0): BlockKey {
   return blockKey(fromHex(`1220${digest}`))
 }
 
-/** A key that signs as this member, and knows the seals of all. */
+/** Fake cryptography that signs as this member and verifies any member's signature. */
 export function sealed(id: PeerId) {
   const seal = (by: PeerId, bytes: Uint8Array) =>
     Uint8Array.from([...sha256(toUtf8(by)), ...sha256(bytes)].slice(0, 64))

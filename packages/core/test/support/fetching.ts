@@ -1,4 +1,4 @@
-/** A member that fetches, and what is asked of others for it: answered by hand. */
+/** Test harness: a fetch scheduler whose requests are answered by hand. */
 import * as assert from 'uvu/assert'
 import type { BlockKey } from '../../src/base/block.ts'
 import { actingHolders, type Holders } from '../../src/placement/holders.ts'
@@ -52,7 +52,7 @@ export function keysHeldBy0(holders: Holders, count: number, held = true): Block
   return keys
 }
 
-/** Counters are what they count, in every state. */
+/** Asserts that all counters and indexes match the transfers and wants. */
 export function adds(fetches: Fetches): void {
   const byPeer = new Map<string, number>()
   const reading = new Map<string, number>()

@@ -1,8 +1,8 @@
 /**
- * All that can happen to one block while its holders let go of their copies: every interleaving of
- * requests, answers, readings, deletions, timeouts and restarts, with views that differ (anybody may ask
- * everyone at any time) and a network that delays, repeats, reorders and loses. Breadth first over the real
- * functions of `release.ts`, with the bugs that a test plants.
+ * Model checker for the release protocol on one block. It explores every interleaving of requests, replies,
+ * verifications, deletions, timeouts and restarts, with differing views (any member may ask all others at any
+ * time) and a network that delays, duplicates, reorders and loses messages. The search is breadth-first over
+ * the real functions of `release.ts`, optionally with a deliberate bug.
  */
 import type { PeerId } from '../../src/base/block.ts'
 import {
@@ -21,43 +21,43 @@ import {
 import { CONFIG, keyIn, peer } from './data.ts'
 
 export type Bug =
-  /** Numbers of attempts begin again with each run. */
+  /** Attempt numbers restart with each run. */
   | 'numbers-repeat'
-  /** Promises are given while one's own attempt is open. */
+  /** A member promises while its own attempt is open. */
   | 'promise-in-attempt'
   /** A promise counts for whatever attempt is open. */
   | 'promise-for-any-attempt'
-  /** A promise is kept for a while, by its giver's clock and memory, and given in an attempt too. */
+  /** A promise is an in-memory lease by the promiser's clock, and is given even during its own attempt. */
   | 'leases'
 
 export interface Scope {
   members: number
   replicas: number
-  /** Attempts, restarts, and fetches by who let a copy go, in all; without end if left out. */
+  /** Total limits on attempts, restarts and refetches after a release. Unlimited by default. */
   attempts?: number
   restarts?: number
   fetches?: number
   /**
-   * Mail of attempts that are over is looked at when they end, found to change nothing, and not carried
-   * along: so that any number of attempts has finitely many states.
+   * Drop the messages of finished attempts, after checking that they would change nothing. This makes the
+   * state space finite for any number of attempts.
    */
   forgetful: boolean
   bug?: Bug
-  /** More states than this are not looked at. */
+  /** The search fails beyond this many states. */
   statesMax: number
 }
 
 interface Member {
   releases: Releases
   has: boolean
-  /** It will delete; the store has not done so yet. */
+  /** Deletion is requested but not yet done. */
   deleting: boolean
   leased: boolean
 }
 
 interface State {
   members: readonly Member[]
-  /** Whatever was ever sent may arrive at any time, any number of times, or never. By name, in order. */
+  /** Every message ever sent, sorted by name. Each may arrive at any time, any number of times, or never. */
   sent: readonly Mail[]
   left: { attempts: number; restarts: number; fetches: number }
   trace: Step | undefined
@@ -80,8 +80,7 @@ const lifeOf = (n: number) => String(n).padStart(16, '0')
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 1, live: true }]
 
 /**
- * Looks at every state, states that differ only in names once. `lost` is the way to one with fewer than N
- * copies, if there is any.
+ * Explores all states, up to renaming of members. `lost` is a trace to a state with fewer than N replicas.
  */
 export function explore(scope: Scope): { states: number; lost: string[] | undefined; letGo: number } {
   const first = initial(scope)
@@ -133,7 +132,7 @@ function initial(scope: Scope): State {
   }
 }
 
-/** A state after this one, and the member that may be changed in it. */
+/** A successor state, with a mutable copy of member `n`. */
 function after(state: State, n: number, what: string): { next: State; own: Member } {
   const before = state.members[n] as Member
   const own = { ...before, releases: copyReleases(before.releases) }
@@ -160,11 +159,11 @@ function copyReleases(releases: Releases): Releases {
 const looks = new WeakMap<Member, string>()
 
 /**
- * The same text only for states from which the same can happen. Members are alike, so they are sorted by all
- * that is not a name, and called by their places. Most states that differ only in names get one text.
+ * A canonical form that is equal only for equivalent states. Members are symmetric, so they are sorted by
+ * everything except their names and then numbered. This merges most states that differ only in names.
  */
 function fingerprint({ members, sent, left }: State, { forgetful }: Scope): string {
-  // Without mail of old attempts, a number tells only that an attempt is open.
+  // Without messages of old attempts, a number shows only that an attempt is open.
   const kindOf = ({ name, message }: Mail): string =>
     forgetful ? message.type : name.slice(0, name.indexOf(' ', name.indexOf('.')))
   const seen = members.map((member) => {
@@ -198,7 +197,7 @@ function printOf(
   return [attempt, checks.join(), ...numbers, has, deleting, leased].join()
 }
 
-/** Drops what is about attempts that are over. @throws Error when some of it would still change something */
+/** Drops the messages of finished attempts. @throws Error if one of them would still have an effect */
 function forgetOld(state: State): void {
   const isOpen = (n: number, { life, attempt }: ReleaseMessage): boolean => {
     const { releases } = state.members[n] as Member
@@ -237,13 +236,13 @@ function* successors(state: State, scope: Scope): Generator<State> {
   for (const mail of state.sent) yield* arrival(state, scope, mail)
 }
 
-/** What a member does by itself: begins, gives up, starts again, fetches. */
+/** A member's spontaneous steps: open an attempt, cancel, restart, refetch. */
 function* ownSteps(state: State, scope: Scope, n: number): Generator<State> {
   const { releases, has, leased } = state.members[n] as Member
   const { attempts, restarts, fetches } = state.left
   const isIn = releases.copies.has(KEY)
   if (has && attempts > 0 && !isIn && !leased) {
-    // Everyone: to ask fewer is as if what the others say never arrived.
+    // Ask everyone: asking fewer is equivalent to losing the other replies.
     yield asks(state, scope, n)
   }
   if (isIn && !(state.members[n] as Member).deleting) {
@@ -280,7 +279,7 @@ function asks(state: State, { members, replicas }: Scope, n: number): State {
   return next
 }
 
-/** What the disk does in its time: tells what it has read, deletes. */
+/** The store's asynchronous steps: report a verification, or delete. */
 function* storeSteps(state: State, { bug, replicas }: Scope, n: number): Generator<State> {
   const { releases, deleting } = state.members[n] as Member
   for (const token of releases.checks.keys()) {
@@ -308,7 +307,7 @@ function* arrival(state: State, scope: Scope, { name, from, to, message }: Mail)
     yield next
     return
   }
-  // It reads its copy now; later, or a second time, is as if the request came later. Nothing is read of none.
+  // Verify now; a later or second verification equals a later request. A missing replica is not verified.
   if (!has || releases.checks.size > 0) return
   for (const yields of releases.copies.has(KEY) ? [false, true] : [false]) {
     const { next, own } = after(state, to, `hears: ${name}${yields ? ', and gives way' : ''}`)
@@ -323,7 +322,7 @@ function* arrival(state: State, scope: Scope, { name, from, to, message }: Mail)
 
 type Promised = ReleaseMessage & { type: 'promise' }
 
-/** As it is, but for the bug that does not look at numbers. */
+/** The promise unchanged, unless the bug that ignores attempt numbers is active. */
 function counted(releases: Releases, message: Promised, { bug }: Scope): Promised {
   const { attempt } = releases.copies.get(KEY) ?? message
   return bug === 'promise-for-any-attempt' ? { ...message, life: releases.life, attempt } : message

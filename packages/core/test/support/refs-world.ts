@@ -1,4 +1,4 @@
-/** Members with refs, and what passes between them: actions are performed at once, unless a disk is slow. */
+/** Test harness for refs: members whose actions are performed at once, unless the disk is slow. */
 import { type PeerId, type RefRecord, type RefWant, signRef } from '@cairn/core'
 import { setClock } from '../../src/refs/gc.ts'
 import { createRefs, onRefEvent, onRefMessage, refsTick } from '../../src/refs/refs.ts'
@@ -12,12 +12,12 @@ export interface World {
   holders: ReturnType<typeof holdersOf>
   nowMs: number
   told: RefAction[]
-  /** Keeps wait while set. */
+  /** While set, disk writes are queued in `waiting`. */
   slowDisk: boolean
   waiting: (() => void)[]
-  /** Members that can't write. */
+  /** Members whose writes fail. */
   failing: Set<number>
-  /** By each. */
+  /** The number of disk writes of each member. */
   writes: number[]
   down: Set<number>
   sent: string[]
@@ -83,7 +83,7 @@ export function draft(at: World, n: number, root: number): RefRecord | undefined
   return draftOf(at, n, { owner: OWNER, name: 'photos', root: Uint8Array.of(root) })
 }
 
-/** Long enough for others to be asked than the first, which may be down. */
+/** Long enough for a request to fall back to other members if the first is down. */
 const LATE_MS = 50
 
 export function draftOf(at: World, n: number, want: RefWant): RefRecord | undefined {
@@ -102,7 +102,7 @@ export function propose(at: World, n: number, record: RefRecord): string | undef
   return outcome(at)
 }
 
-/** Each member begins its own record while it reaches nobody else: the votes are split. */
+/** Each member proposes its own record while isolated, which splits the vote. */
 export function proposeApart(at: World, records: readonly (readonly [n: number, record: RefRecord])[]): void {
   const { down } = at
   for (const [n, record] of records) {

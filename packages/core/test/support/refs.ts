@@ -1,4 +1,4 @@
-/** Refs of a test: records signed with seals, receipts, entries. */
+/** Fixtures for refs: records with fake signatures, receipts and entries. */
 import {
   type KeptMirror,
   MIRROR_LAG_MS,
@@ -17,7 +17,7 @@ import { sha256 } from './data.ts'
 
 export const NETWORK = '7'.repeat(32)
 
-/** Signs by naming the signer and a hash of what is signed. */
+/** A fake signature: a hash of the signer and the bytes. */
 export function seal(by: string, bytes: Uint8Array): Uint8Array {
   const sealed = new Uint8Array(SIGNATURE_BYTES)
   sealed.set(sha256(new Uint8Array([...toUtf8(`${by}\0`), ...bytes])))
@@ -39,13 +39,13 @@ export const OWNER = 'owner' as PeerId
 export const PHOTOS = { owner: OWNER, name: 'photos' }
 export const PHOTOS_ID = refId(PHOTOS, sha256)
 
-/** A mirror of it that has nothing yet, unless told. */
+/** A mirror of that ref, empty by default. */
 export function keptMirror(more: Partial<KeptMirror> = {}): KeptMirror {
   const none = { leaseMs: undefined, generation: 0, whole: undefined }
   return { ref: PHOTOS, lagMs: MIRROR_LAG_MS, ...none, ...more }
 }
 
-/** A record that follows these; its electorate is a, b and c unless told. */
+/** A successor of these records. Its electorate is a, b and c by default. */
 export function record(follows: readonly RefRecord[], more: Partial<RefBody> = {}): RefRecord {
   const electorate = more.electorate ?? ids('a', 'b', 'c')
   const sequence = Math.max(0, ...follows.map((one) => one.sequence)) + 1

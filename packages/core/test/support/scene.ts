@@ -1,4 +1,4 @@
-/** One membership and its script: events in, actions out, by hand. Used by the tests of `step`. */
+/** Test harness: one membership state machine, driven by hand. */
 import { createHash } from 'node:crypto'
 import {
   type Config,
@@ -31,7 +31,7 @@ export function alive(name: string, incarnation = 0): LivingMember {
   return { id: peer(name), incarnation, state: 'alive', ...factsOf(name) }
 }
 
-/** Stands for a signature: it has the same length, and differs for each signer and statement. */
+/** A fake signature of the real length, distinct for each signer and statement. */
 export function sealOf(name: string, bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(createHash('sha512').update(`${name}\n`).update(bytes).digest())
 }
@@ -39,15 +39,15 @@ export function sealOf(name: string, bytes: Uint8Array): Uint8Array {
 export interface Scene {
   state: Membership
   nowMs: number
-  /** The actions of the event, given at the present time. */
+  /** Applies an event at the current time and returns its actions. */
   on(event: MembershipEvent): MembershipAction[]
   hear(from: string, message: Gossip): MembershipAction[]
-  /** Ticks on time until then; the actions of all ticks. */
+  /** Ticks until `untilMs` and returns all actions. */
   runTo(untilMs: number): MembershipAction[]
   member(name: string): Member | undefined
 }
 
-/** `me`, or another, knowing `others` and having told all of them. */
+/** A member, `me` by default, that knows and is connected to `others`. */
 export function scene(
   others: string[] = [],
   config: Partial<Config> = {},

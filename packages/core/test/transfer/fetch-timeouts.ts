@@ -14,7 +14,7 @@ import { type Loads, loadOf } from '../../src/transfer/peer-load.ts'
 import { createRtoEstimator, recordGap } from '../../src/transfer/rto.ts'
 import { CONFIG, peer } from '../support/data.ts'
 
-const lateness = suite('lateness')
+const lateness = suite('fetch timeouts')
 const asked: Asked = {
   from: peer(1),
   purpose: 'read',
@@ -35,35 +35,35 @@ const fresh = () => {
 }
 const { hedgeAfterMs, repairHedgeMs, fetchTimeoutMs } = CONFIG
 
-lateness('before anything is known, the times are those of the configuration', () => {
+lateness('uses the configured timeouts before any sample', () => {
   const now = currentTimeouts(fresh())
   assert.is(silentAtMs(now, asked), 1_000 + hedgeAfterMs)
   assert.is(silentAtMs(now, repair), 1_000 + hedgeAfterMs)
-  assert.is(lateAtMs(now, repair), 1_000 + 3 * repairHedgeMs, 'as pace.ts has it')
+  assert.is(lateAtMs(now, repair), 1_000 + 3 * repairHedgeMs, 'the initial timeout of rto.ts')
   assert.is(lateAtMs(now, asked), Number.POSITIVE_INFINITY)
   assert.is(givenUpAtMs(now, asked), 1_000 + fetchTimeoutMs)
 })
 
-lateness('a read of which nothing was heard is silent after the p95, if the allowance has it', () => {
+lateness('a read without a reply is hedged after the p95, if the budget allows', () => {
   const pacing = fresh()
   answeredAfter(pacing.hedge, 30)
-  assert.is(silentAtMs(currentTimeouts(pacing), asked), 1_090, 'three times a first answer')
+  assert.is(silentAtMs(currentTimeouts(pacing), asked), 1_090, 'three times the first sample')
   assert.is(failedAtMs(currentTimeouts(pacing), asked), 1_000 + hedgeAfterMs)
   const two = { ...asked, keys: { size: 2 } }
-  assert.is(silentAtMs(currentTimeouts(pacing), two), 1_000 + hedgeAfterMs, 'two are not allowed')
+  assert.is(silentAtMs(currentTimeouts(pacing), two), 1_000 + hedgeAfterMs, 'no budget for two blocks')
   askedOnce(pacing.hedge, 20)
   assert.is(silentAtMs(currentTimeouts(pacing), two), 1_090)
   assert.is(silentAtMs(currentTimeouts(pacing), { ...asked, heardMs: 1_010 }), 1_000 + hedgeAfterMs)
 })
 
-lateness('where members are slow to answer a reader, they are waited for', () => {
+lateness('slow replies to reads lengthen the read timeout', () => {
   const pacing = fresh()
   recordGap(pacing.readPace, 1_000)
   assert.ok(failedAtMs(currentTimeouts(pacing), asked) > 2_000)
-  assert.is(failedAtMs(currentTimeouts(pacing), repair), 1_000 + hedgeAfterMs, 'for readers')
+  assert.is(failedAtMs(currentTimeouts(pacing), repair), 1_000 + hedgeAfterMs, 'repairs are unaffected')
 })
 
-lateness('one that answers others meanwhile has more time, but not for ever', () => {
+lateness('a member that replies to other transfers gets more time, up to a limit', () => {
   const pacing = fresh()
   const load = loadOf(pacing.loads, peer(1))
   load.heardMs = 1_300

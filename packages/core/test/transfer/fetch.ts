@@ -21,7 +21,7 @@ import { adds, keysHeldBy0, script } from '../support/fetching.ts'
 
 const fetching = suite('fetching')
 
-fetching('a read goes to one holder, and its block ends it', () => {
+fetching('a read asks one holder and ends when the block arrives', () => {
   const one = script()
   const key = keyIn(5)
   one.read(key)
@@ -33,7 +33,7 @@ fetching('a read goes to one holder, and its block ends it', () => {
   assert.is(one.fetches.wants.byKey.size, 0)
 })
 
-fetching('absent, corrupt and failed answers go on to the next, past N too, and then it is over', () => {
+fetching('a read tries the next member after each failure, beyond N too, and then gives up', () => {
   const one = script()
   one.read(keyIn(5))
   one.tick()
@@ -49,7 +49,7 @@ fetching('absent, corrupt and failed answers go on to the next, past N too, and 
   assert.is(over?.type === 'read-over' && over.tried.length, 5)
 })
 
-fetching('a silent member is hedged once, and the one that loses is cancelled', () => {
+fetching('hedges a silent member once, and cancels the loser', () => {
   const one = script()
   one.read(keyIn(5))
   one.tick()
@@ -63,7 +63,7 @@ fetching('a silent member is hedged once, and the one that loses is cancelled', 
   adds(one.fetches)
 })
 
-/** So many reads of other blocks, each answered after `tookMs`. Returns the time then. */
+/** Runs `count` reads, each answered after `tookMs`. Returns the final time. */
 function reads(one: ReturnType<typeof script>, count: number, tookMs: number): number {
   let nowMs = 0
   for (let i = 0; i < count; i++) {
@@ -75,7 +75,7 @@ function reads(one: ReturnType<typeof script>, count: number, tookMs: number): n
   return nowMs
 }
 
-fetching('one that is later than nearly all were is asked of the next too, so often and no more', () => {
+fetching('hedges reads that exceed the p95, within the budget', () => {
   const one = script()
   let nowMs = reads(one, 40, 20)
   const late = (i: number): number => {
@@ -91,12 +91,12 @@ fetching('one that is later than nearly all were is asked of the next too, so of
   }
   const [first, second, third, fourth] = [late(1), late(2), late(3), late(4)] as const
   for (const tookMs of [first, second, third]) assert.ok(tookMs < 100, `${tookMs} ms`)
-  assert.is(fourth, CONFIG.hedgeAfterMs, 'the allowance of 44 reads is used up')
+  assert.is(fourth, CONFIG.hedgeAfterMs, 'the budget of 44 reads is used up')
   assert.equal(one.fetches.asked, { first: 44, hedged: 3, again: 1 })
   adds(one.fetches)
 })
 
-fetching('where all are slow nobody is taken for silent', () => {
+fetching('no member counts as silent when all are slow', () => {
   const one = script()
   const nowMs = reads(one, 30, 1_000)
   one.read(keyIn(1), nowMs)
@@ -105,7 +105,7 @@ fetching('where all are slow nobody is taken for silent', () => {
   assert.ok(fetchDeadline(one.fetches) - nowMs >= 1_000)
 })
 
-fetching('reads go before repairs, and repairs with fewer known copies before others', () => {
+fetching('prioritises reads, then repairs with the fewest known replicas', () => {
   const one = script()
   const keys = keysHeldBy0(one.holders, 40)
   const few = keys.slice(35)
@@ -117,11 +117,11 @@ fetching('reads go before repairs, and repairs with fewer known copies before ot
   one.tick()
   assert.is(one.sent[0]?.purpose, 'read')
   const asked = one.sent.flatMap((sent) => (sent.purpose === 'repair' ? sent.keys : []))
-  assert.is(asked.length, DATA_LIMITS.repairWindowBytes / (BLOCK_BYTES_MAX / 2), 'of a size that none said')
+  assert.is(asked.length, DATA_LIMITS.repairWindowBytes / (BLOCK_BYTES_MAX / 2), 'blocks of unknown size')
   for (const key of few) assert.ok(asked.includes(key), 'a block with one known copy is not kept waiting')
 })
 
-fetching('so many small blocks are under way, and room is given out again in pieces', () => {
+fetching('fills the repair window with small blocks, and refills it in batches', () => {
   const one = script()
   const keys = keysHeldBy0(one.holders, 2 * DATA_LIMITS.repairWindow)
   for (const key of keys) one.repair(key, 1, 0, 100)
@@ -140,38 +140,35 @@ fetching('so many small blocks are under way, and room is given out again in pie
   )
 })
 
-fetching(
-  'a source that fails is asked again only after a wait that doubles, however often it is named',
-  () => {
-    const one = script(2)
-    const key = keyIn(3)
-    let nowMs = 0
-    one.repair(key, 1)
-    one.tick()
-    for (let i = 0; i < DATA_LIMITS.repairAttempts; i++) {
-      one.answer(i, 'corrupt', nowMs)
-      one.tick(nowMs)
-      for (let again = 0; again < 5; again++) one.repair(key, 1, nowMs)
-      one.tick(nowMs)
-      assert.is(one.sent.length, i + 1, `not at once after failure ${i + 1}`)
-      nowMs += Math.min(CONFIG.retryMs * 2 ** i, CONFIG.retryMaxMs)
-      assert.is(fetchDeadline(one.fetches), nowMs)
-      one.tick(nowMs)
-      assert.is(one.sent.length, i + 2)
-    }
-    one.answer(DATA_LIMITS.repairAttempts, 'absent', nowMs)
+fetching('retries a failed source with backoff, however often it reports the block', () => {
+  const one = script(2)
+  const key = keyIn(3)
+  let nowMs = 0
+  one.repair(key, 1)
+  one.tick()
+  for (let i = 0; i < DATA_LIMITS.repairAttempts; i++) {
+    one.answer(i, 'corrupt', nowMs)
     one.tick(nowMs)
-    assert.is(one.fetches.wants.byKey.size, 0, 'then it is for comparing to find again')
+    for (let again = 0; again < 5; again++) one.repair(key, 1, nowMs)
+    one.tick(nowMs)
+    assert.is(one.sent.length, i + 1, `not at once after failure ${i + 1}`)
+    nowMs += Math.min(CONFIG.retryMs * 2 ** i, CONFIG.retryMaxMs)
+    assert.is(fetchDeadline(one.fetches), nowMs)
+    one.tick(nowMs)
+    assert.is(one.sent.length, i + 2)
   }
-)
+  one.answer(DATA_LIMITS.repairAttempts, 'absent', nowMs)
+  one.tick(nowMs)
+  assert.is(one.fetches.wants.byKey.size, 0, 'anti-entropy must then find it again')
+})
 
-fetching('a block that comes by another way ends both its read and its repair', () => {
+fetching('a block stored by other means ends both its read and its repair', () => {
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   one.repair(key, 1)
   one.read(key)
   one.tick()
-  assert.is(one.sent[0]?.purpose, 'repair', 'what is wanted for both is kept')
+  assert.is(one.sent[0]?.purpose, 'repair', 'a block wanted for both is stored')
   one.take(unwant(one.fetches, key))
   assert.equal(
     one.others.map(({ type }) => type),
@@ -180,7 +177,7 @@ fetching('a block that comes by another way ends both its read and its repair', 
   adds(one.fetches)
 })
 
-fetching('a reader that goes away ends its read and no repair', () => {
+fetching('cancelling a read does not cancel the repair', () => {
   const one = script()
   const [key, other] = keysHeldBy0(one.holders, 2) as [BlockKey, BlockKey]
   one.repair(key, 1)
@@ -200,7 +197,7 @@ fetching('a reader that goes away ends its read and no repair', () => {
   adds(one.fetches)
 })
 
-fetching('bytes that went to a reader alone do not end a repair', () => {
+fetching('a read transfer does not complete a repair', () => {
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   one.read(key)
@@ -212,7 +209,7 @@ fetching('bytes that went to a reader alone do not end a repair', () => {
   assert.is(one.sent[1]?.purpose, 'repair')
 })
 
-fetching('a repair is dropped when the block is no longer ours to hold', () => {
+fetching('drops a repair when the member may no longer fetch the block', () => {
   const one = script(4)
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   one.repair(key, 1, 0)
@@ -221,7 +218,7 @@ fetching('a repair is dropped when the block is no longer ours to hold', () => {
   assert.equal([one.sent.length, one.fetches.wants.byKey.size], [0, 0])
 })
 
-fetching('a transfer of which nothing is ever heard is given up and its room given back', () => {
+fetching('cancels a transfer without progress and frees its window space', () => {
   const one = script(2)
   one.repair(keyIn(1), 1)
   one.tick()
@@ -234,34 +231,31 @@ fetching('a transfer of which nothing is ever heard is given up and its room giv
   assert.is(one.fetches.repairing, 0)
 })
 
-fetching(
-  'a repair that does not come is asked of another source, and whoever is first has brought it',
-  () => {
-    for (const first of [0, 1]) {
-      const one = script(4)
-      const keys = keysHeldBy0(one.holders, 20)
-      for (const key of keys) one.repair(key, 1, 0, BLOCK_BYTES_MAX / 4)
-      one.tick()
-      for (const key of keys) one.repair(key, 2, 0, BLOCK_BYTES_MAX / 4)
-      one.tick()
-      assert.is(one.sent.length, 1)
-      one.tick(3 * CONFIG.repairHedgeMs - 1)
-      assert.is(one.sent.length, 1)
-      one.tick(3 * CONFIG.repairHedgeMs)
-      assert.is(one.sent.length, 2)
-      assert.is.not(one.sent[1]?.from, one.sent[0]?.from)
-      assert.equal([...(one.sent[1]?.keys ?? [])].sort(), [...keys].sort())
-      adds(one.fetches)
-      assert.is(one.fetches.repairing, 20, 'who is late takes nothing of the window')
-      for (const which of keys.keys()) one.answer(first, 'held', 9_000, which)
-      assert.equal(one.others, [{ type: 'cancel-fetch', transfer: one.sent[1 - first]?.transfer }])
-      assert.equal([one.fetches.repairing, one.fetches.wants.byKey.size], [0, 0])
-      adds(one.fetches)
-    }
+fetching('requests a late repair from another source, and the first delivery wins', () => {
+  for (const first of [0, 1]) {
+    const one = script(4)
+    const keys = keysHeldBy0(one.holders, 20)
+    for (const key of keys) one.repair(key, 1, 0, BLOCK_BYTES_MAX / 4)
+    one.tick()
+    for (const key of keys) one.repair(key, 2, 0, BLOCK_BYTES_MAX / 4)
+    one.tick()
+    assert.is(one.sent.length, 1)
+    one.tick(3 * CONFIG.repairHedgeMs - 1)
+    assert.is(one.sent.length, 1)
+    one.tick(3 * CONFIG.repairHedgeMs)
+    assert.is(one.sent.length, 2)
+    assert.is.not(one.sent[1]?.from, one.sent[0]?.from)
+    assert.equal([...(one.sent[1]?.keys ?? [])].sort(), [...keys].sort())
+    adds(one.fetches)
+    assert.is(one.fetches.repairing, 20, 'the late transfer no longer occupies the window')
+    for (const which of keys.keys()) one.answer(first, 'held', 9_000, which)
+    assert.equal(one.others, [{ type: 'cancel-fetch', transfer: one.sent[1 - first]?.transfer }])
+    assert.equal([one.fetches.repairing, one.fetches.wants.byKey.size], [0, 0])
+    adds(one.fetches)
   }
-)
+})
 
-fetching('while blocks come fast, one that stops is passed by soon', () => {
+fetching('bypasses a stalled source quickly when blocks were arriving fast', () => {
   const one = script(4)
   const keys = keysHeldBy0(one.holders, 40)
   for (const key of keys) one.repair(key, 1, 0, 1_000)
@@ -275,7 +269,7 @@ fetching('while blocks come fast, one that stops is passed by soon', () => {
   assert.equal([one.sent.length, one.sent[1]?.keys.length], [2, 10])
 })
 
-fetching('nobody can fill the queue with blocks that there are not', () => {
+fetching('one member cannot fill the repair queue with invented blocks', () => {
   const one = script(3)
   for (let i = 0; i < 2 * DATA_LIMITS.repairQueue; i++) one.repair(keyIn(i), 1)
   assert.is(one.fetches.wants.byKey.size, DATA_LIMITS.repairQueuePerSource)
@@ -285,7 +279,7 @@ fetching('nobody can fill the queue with blocks that there are not', () => {
   adds(one.fetches)
 })
 
-fetching('nothing leaks and every read ends, whatever happens in whatever order', () => {
+fetching('nothing leaks and every read ends, for any sequence of events', () => {
   const whats = [
     'read',
     'repair',
@@ -346,17 +340,17 @@ fetching('nothing leaks and every read ends, whatever happens in whatever order'
         }
       }
       adds(one.fetches)
-      assert.is(one.fetches.wants.byKey.size, 0, 'all ends')
+      assert.is(one.fetches.wants.byKey.size, 0, 'all wants end')
       for (const [key, count] of reading) {
         const overs = one.others.filter((action) => action.type === 'read-over' && action.key === key)
-        assert.is(overs.length, count, 'a read is over once')
+        assert.is(overs.length, count, 'each read ends exactly once')
       }
     }),
     { numRuns: 500 }
   )
 })
 
-fetching('while people are served, repair takes one small piece at a time, but last copies at once', () => {
+fetching('throttles repair while serving clients, except for last replicas', () => {
   const one = script()
   const keys = keysHeldBy0(one.holders, 4)
   const size = DATA_LIMITS.busyWindowBytes
@@ -370,7 +364,7 @@ fetching('while people are served, repair takes one small piece at a time, but l
   assert.equal([one.sent[0]?.keys.length, one.sent[0]?.yields], [1, true])
   one.answer(0, 'held', 100)
   one.tick(100)
-  assert.is(one.sent.length, 1, 'it rests')
+  assert.is(one.sent.length, 1, 'it pauses')
   assert.is(fetchDeadline(one.fetches), 300)
   one.tick(300)
   assert.is(one.sent.length, 2)
@@ -383,7 +377,7 @@ fetching('while people are served, repair takes one small piece at a time, but l
   adds(one.fetches)
 })
 
-fetching('a block of which no other holder lives than the one that told of it is a last copy at once', () => {
+fetching('a block whose only live holder reported it counts as a last replica at once', () => {
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   const [second, third] = actingHolders(one.holders, slotOf(key), 3).filter((id) => id !== peer(0))

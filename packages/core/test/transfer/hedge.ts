@@ -5,11 +5,11 @@ import { answeredAfter, askedOnce, askedTwice, createHedge, hedgeAfter } from '.
 
 const hedge = suite('hedge')
 
-hedge('before anything answered nothing is asked twice', () => {
+hedge('does not hedge before the first sample', () => {
   assert.is(hedgeAfter(createHedge(), 1), undefined)
 })
 
-hedge('it comes to what 19 of 20 come within, and follows it', () => {
+hedge('the estimate converges to the p95 and tracks it', () => {
   const one = createHedge()
   const random = seeded(1)
   for (const [low, high] of [
@@ -24,7 +24,7 @@ hedge('it comes to what 19 of 20 come within, and follows it', () => {
   }
 })
 
-hedge('a twentieth of what was asked may be asked twice, and little is saved up', () => {
+hedge('hedges at most one block in twenty, with a bounded burst', () => {
   const one = createHedge()
   answeredAfter(one, 10)
   let twice = 0
@@ -35,13 +35,13 @@ hedge('a twentieth of what was asked may be asked twice, and little is saved up'
     twice++
   }
   for (let i = 0; i < 1_000; i++) ask()
-  assert.is(twice, 51) // one to begin with
+  assert.is(twice, 51) // the initial budget allows one more
   askedOnce(one, 1_000_000)
   assert.is(hedgeAfter(one, 17), undefined)
   assert.is(hedgeAfter(one, 16), 30)
 })
 
-hedge('what comes at once is not taken for the rule', () => {
+hedge('the hedge delay has a minimum', () => {
   const one = createHedge()
   for (let i = 0; i < 100; i++) answeredAfter(one, 0)
   assert.is(hedgeAfter(one, 1), 10)

@@ -12,7 +12,7 @@ import { peer } from '../support/data.ts'
 
 const loads = suite('load')
 
-loads('the first answer says how far a member is; later ones are smoothed', () => {
+loads('the first sample sets the latency, and later ones are smoothed', () => {
   const known: Loads = new Map()
   recordLatency(known, peer(1), 80)
   assert.is(latencyScore(known, peer(1)), 80)
@@ -20,7 +20,7 @@ loads('the first answer says how far a member is; later ones are smoothed', () =
   assert.is(latencyScore(known, peer(1)), 90)
 })
 
-loads('one never asked is nearest, one with much under way farther', () => {
+loads('an unmeasured member scores best, and outstanding blocks worsen a score', () => {
   const known: Loads = new Map()
   recordLatency(known, peer(1), 10)
   assert.ok(latencyScore(known, peer(2)) < latencyScore(known, peer(1)))
@@ -28,7 +28,7 @@ loads('one never asked is nearest, one with much under way farther', () => {
   assert.is(latencyScore(known, peer(1)), 20)
 })
 
-loads('silence only ever makes a member farther', () => {
+loads('a timeout only ever raises the latency', () => {
   const known: Loads = new Map()
   raiseLatency(known, peer(1), 400)
   raiseLatency(known, peer(1), 100)

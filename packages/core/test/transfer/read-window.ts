@@ -6,7 +6,7 @@ const MOST = 64
 
 const windows = suite('window')
 
-/** A link that brings a block in so many ms, with as many under way as the window lets be. */
+/** Simulates a link that delivers a block every `blockMs`, with a full window in flight. */
 function drive(window: Window, { blockMs, delayMs }: { blockMs: number; delayMs: number }, count: number) {
   for (let i = 0; i < count; i++) {
     const tookMs = delayMs + window.blocks * blockMs
@@ -14,21 +14,21 @@ function drive(window: Window, { blockMs, delayMs }: { blockMs: number; delayMs:
   }
 }
 
-windows('on a slow link it shrinks until blocks hardly wait, and fills the link all the same', () => {
+windows('shrinks on a slow link until queueing is low, and keeps the link busy', () => {
   const window = createWindow()
   adaptWindow(window, { tookMs: 55, underWay: 1 }, MOST, 1)
   drive(window, { blockMs: 50, delayMs: 5 }, 100)
   assert.ok(window.blocks >= 4 && window.blocks <= 5, `${window.blocks} blocks`)
 })
 
-windows('on a long link it grows until the link is full', () => {
+windows('grows on a high-latency link until the link is full', () => {
   const window = createWindow()
   adaptWindow(window, { tookMs: 110, underWay: 1 }, MOST, 1)
   drive(window, { blockMs: 4, delayMs: 106 }, 200)
   assert.ok(window.blocks * 4 >= 110, `${window.blocks} blocks`)
 })
 
-windows('it does not grow while fewer are asked for, and never past the most', () => {
+windows('grows only when it is full, and never beyond the maximum', () => {
   const window = createWindow()
   const { blocks } = window
   for (let i = 1; i < 100; i++) adaptWindow(window, { tookMs: 1, underWay: blocks - 1 }, MOST, i)
@@ -37,7 +37,7 @@ windows('it does not grow while fewer are asked for, and never past the most', (
   assert.is(window.blocks, MOST)
 })
 
-windows('after a pause the link is measured anew', () => {
+windows('resets its measurements after an idle period', () => {
   const window = createWindow()
   adaptWindow(window, { tookMs: 1, underWay: 1 }, MOST, 1)
   for (let i = 0; i < 100; i++) adaptWindow(window, { tookMs: 400, underWay: 4 }, MOST, 2 + i)

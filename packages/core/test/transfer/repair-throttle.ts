@@ -8,18 +8,18 @@ import {
   windowFor
 } from '../../src/transfer/repair-throttle.ts'
 
-const ration = suite('ration')
+const ration = suite('repair throttle')
 
-ration('with nobody served, and of last copies, repair takes its whole window', () => {
+ration('repair is unthrottled when the node is idle, and for last replicas', () => {
   const one = createRepairThrottle()
   assert.is(windowFor(one, 2, 0), LIMITS.repairWindowBytes)
   noteServed(one, 0)
   assert.is(windowFor(one, 1, 1), LIMITS.repairWindowBytes)
   assert.is(windowFor(one, 2, 1), LIMITS.busyWindowBytes)
-  assert.is(windowFor(one, 2, 3_000), LIMITS.repairWindowBytes, 'they are gone')
+  assert.is(windowFor(one, 2, 3_000), LIMITS.repairWindowBytes, 'the node is idle again')
 })
 
-ration('after a piece it rests twice as long with two copies left, longer with more, and never long', () => {
+ration('the pause after a batch grows with its duration and replica count, up to a cap', () => {
   for (const [copies, tookMs, restMs] of [
     [2, 40, 80],
     [3, 40, 120],
@@ -42,7 +42,7 @@ ration('after a piece it rests twice as long with two copies left, longer with m
   }
 })
 
-ration('what was begun at full speed asks for no rest as long as itself', () => {
+ration('time spent unthrottled does not count towards the pause', () => {
   const one = createRepairThrottle()
   one.copies = 2
   updateThrottle(one, true, 0)
@@ -50,7 +50,7 @@ ration('what was begun at full speed asks for no rest as long as itself', () => 
   updateThrottle(one, false, 910)
   assert.is(one.restUntilMs, 930)
   updateThrottle(one, false, 950)
-  assert.is(one.restUntilMs, 930, 'and what rests already does not rest longer')
+  assert.is(one.restUntilMs, 930, 'a running pause is not extended')
 })
 
 ration.run()

@@ -9,7 +9,7 @@ import { adds, keysHeldBy0, script } from '../support/fetching.ts'
 
 const selection = suite('replica selection')
 
-selection('a member that was silent or broke off is asked after those that answer', () => {
+selection('prefers responsive members over one that was silent', () => {
   const one = script(3)
   const [slow] = (() => {
     one.read(keyIn(1))
@@ -27,7 +27,7 @@ selection('a member that was silent or broke off is asked after those that answe
   }
 })
 
-selection('a repair asks whom it knows to have the block', () => {
+selection('a repair asks the member that reported the block', () => {
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   one.repair(key, 5)
@@ -35,7 +35,7 @@ selection('a repair asks whom it knows to have the block', () => {
   assert.is(one.sent[0]?.from, peer(5))
 })
 
-selection('repair leaves room for reads, and reads for repair', () => {
+selection('a full read window does not block repair', () => {
   const one = script(2)
   for (let i = 0; i < 100; i++) one.read(keyIn(i))
   one.tick()
@@ -45,7 +45,7 @@ selection('repair leaves room for reads, and reads for repair', () => {
   assert.is(one.sent.at(-1)?.purpose, 'repair')
 })
 
-/** Reads blocks that so many members have, each of which brings one in 50 ms. Blocks a second. */
+/** The read throughput in blocks per second from `members` sources that each deliver one per 50 ms. */
 function readThrough(members: number): number {
   const [blockMs, count, ahead] = [50, 400, 24]
   const holders = holdersOf(1 + members)
@@ -78,7 +78,7 @@ function readThrough(members: number): number {
   return (1_000 * count) / nowMs
 }
 
-selection('members with slow links bring together what each brings alone', () => {
+selection('read throughput scales with the number of slow sources', () => {
   const alone = readThrough(1)
   assert.ok(alone > 19, `${alone} a second`)
   for (const members of [2, 4]) {
@@ -87,7 +87,7 @@ selection('members with slow links bring together what each brings alone', () =>
   }
 })
 
-selection('a member that should have a block is waited for, and those past N are left alone', () => {
+selection('waits for busy holders, and asks members beyond N only when they are silent', () => {
   const one = script(8)
   const acting = actingHolders(one.holders, 5, 3).filter((holder) => holder !== peer(0))
   const room = acting.length * createWindow().blocks

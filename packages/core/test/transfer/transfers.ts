@@ -21,7 +21,7 @@ function begun(state: Transfers, purpose: FetchPurpose, sizes: readonly number[]
   return beginTransfer(state, { from: FROM, purpose, keys }, 0)
 }
 
-/** Blocks asked of the member, those for reads, and what the window of repair holds. */
+/** The member's outstanding blocks and reads, and the blocks and bytes in the repair window. */
 function taken({ loads, repairing, repairingBytes }: Transfers): number[] {
   const load = loads.get(FROM)
   return [load?.pending ?? 0, load?.reading ?? 0, repairing, repairingBytes]
@@ -29,7 +29,7 @@ function taken({ loads, repairing, repairingBytes }: Transfers): number[] {
 
 const transfers = suite('transfers')
 
-transfers('reads take nothing of the window of repair', () => {
+transfers('reads do not occupy the repair window', () => {
   const state = createTransfers()
   const read = begun(state, 'read', [10, 20])
   assert.equal(taken(state), [2, 2, 0, 0])
@@ -39,7 +39,7 @@ transfers('reads take nothing of the window of repair', () => {
   assert.equal(taken(state), [3, 0, 3, 6])
 })
 
-transfers('a block that is answered gives back its own room, and the last one ends the transfer', () => {
+transfers('each answered block frees its window space, and the last ends the transfer', () => {
   const state = createTransfers()
   const repair = begun(state, 'repair', [10, 20])
   releaseWindow(state, repair, keyIn(0))
@@ -48,13 +48,13 @@ transfers('a block that is answered gives back its own room, and the last one en
   assert.equal([...taken(state), state.transfers.size], [0, 0, 0, 0, 0])
 })
 
-transfers('one that is late gives back its part of the window once, however it ends', () => {
+transfers('a late transfer frees its window space exactly once, however it ends', () => {
   for (const end of ['answered', 'dropped']) {
     const state = createTransfers()
     const repair = begun(state, 'repair', [10, 20])
     leaveWindow(state, repair)
     leaveWindow(state, repair)
-    assert.equal(taken(state), [2, 0, 0, 0], 'the member still has both to answer')
+    assert.equal(taken(state), [2, 0, 0, 0], 'both blocks are still outstanding')
     if (end === 'dropped') dropTransfer(state, repair)
     else for (const key of [...repair.keys.keys()]) releaseWindow(state, repair, key)
     assert.equal([...taken(state), state.transfers.size], [0, 0, 0, 0, 0], end)

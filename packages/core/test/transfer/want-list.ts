@@ -35,7 +35,7 @@ function wantOf(i: number, notBeforeMs: number): Want {
 
 const wants = suite('wants')
 
-wants('what waits becomes ready in its time, whatever the order in which it came', () => {
+wants('delayed repairs become ready on time, in any insertion order', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(50), { maxLength: 80 }), fc.array(fc.nat(60)), (times, looks) => {
       const all = createWants()
@@ -54,7 +54,7 @@ wants('what waits becomes ready in its time, whatever the order in which it came
   )
 })
 
-wants('one brought forward or dropped is not made ready by its former time', () => {
+wants('ignores the stale timer of a rescheduled or dropped want', () => {
   const all = createWants()
   const [sooner, gone] = [wantOf(1, 100), wantOf(2, 100)]
   for (const known of [sooner, gone]) {
@@ -74,23 +74,20 @@ wants('one brought forward or dropped is not made ready by its former time', () 
   assert.is(sooner.rank, 1)
 })
 
-wants(
-  'with one more copy known it stands behind those with fewer; after a rest all may be asked again',
-  () => {
-    const all = createWants()
-    const known = wantOf(1, 0)
-    all.byKey.set(known.key, known)
-    queueWant(all, known, 0)
-    known.sources.add(peer(2))
-    queueWant(all, known, 0)
-    assert.equal([all.ready[1]?.size, all.ready[2]?.size], [0, 1])
-    known.resting = true
-    known.notBeforeMs = 10
-    queueWant(all, known, 0)
-    assert.equal([known.rank, known.asked.size], [undefined, 1])
-    wakeWants(all, 10)
-    assert.equal([known.rank, known.asked.size, known.resting], [2, 0, false])
-  }
-)
+wants('another known replica lowers the priority; after a backoff all sources are tried again', () => {
+  const all = createWants()
+  const known = wantOf(1, 0)
+  all.byKey.set(known.key, known)
+  queueWant(all, known, 0)
+  known.sources.add(peer(2))
+  queueWant(all, known, 0)
+  assert.equal([all.ready[1]?.size, all.ready[2]?.size], [0, 1])
+  known.resting = true
+  known.notBeforeMs = 10
+  queueWant(all, known, 0)
+  assert.equal([known.rank, known.asked.size], [undefined, 1])
+  wakeWants(all, 10)
+  assert.equal([known.rank, known.asked.size, known.resting], [2, 0, false])
+})
 
 wants.run()

@@ -20,7 +20,7 @@ import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 type Send = WriteAction & { type: 'send-blocks' }
 
-/** One put of one block to N = 3 of six members, by hand. */
+/** A put of one block at N = 3, by default among six members, answered by hand. */
 function script(
   count = 6,
   { ack = 'all', bytes = true }: { ack?: 'all' | 'quorum' | 'one'; bytes?: boolean } = {}
@@ -56,7 +56,7 @@ function script(
   }
 }
 
-/** The node that puts. It is none of those that it puts on. */
+/** The coordinator, which is not one of the holders. */
 const SELF = peer(99)
 const writing = suite('writing')
 
@@ -78,7 +78,7 @@ writing('a block goes to its N holders at once, and the put settles at N receipt
   assert.is(put.block()?.reason, undefined)
 })
 
-writing('a full, refusing or failing holder is stood in for at once', () => {
+writing('a full, refusing or failing holder gets a stand-in at once', () => {
   for (const outcome of ['full', 'refused', 'failed'] as const) {
     const put = script()
     put.answer(0, outcome)
@@ -86,35 +86,32 @@ writing('a full, refusing or failing holder is stood in for at once', () => {
   }
 })
 
-writing(
-  'a holder that is silent while others answer is stood in for once, and its late answer counts',
-  () => {
-    const put = script()
-    put.answer(0, 'held')
-    put.answer(1, 'held')
-    assert.is(writesDeadline(put.writes), CONFIG.standInLeastMs)
-    put.tick(CONFIG.standInLeastMs)
-    put.tick(CONFIG.standInLeastMs + 1)
-    assert.is(put.sent.length, 4)
-    put.answer(2, 'held', CONFIG.standInLeastMs + 2)
-    assert.is(put.block()?.receipts.length, 3)
-    assert.is(put.ends.length, 1, 'the stand-in is still at it')
-    put.answer(3, 'held', CONFIG.standInLeastMs + 3)
-    assert.is(put.ends.length, 2)
-    assert.is(put.writes.transfers.size, 0)
-  }
-)
+writing('a silent holder gets one stand-in, and its late receipt still counts', () => {
+  const put = script()
+  put.answer(0, 'held')
+  put.answer(1, 'held')
+  assert.is(writesDeadline(put.writes), CONFIG.standInLeastMs)
+  put.tick(CONFIG.standInLeastMs)
+  put.tick(CONFIG.standInLeastMs + 1)
+  assert.is(put.sent.length, 4)
+  put.answer(2, 'held', CONFIG.standInLeastMs + 2)
+  assert.is(put.block()?.receipts.length, 3)
+  assert.is(put.ends.length, 1, 'the transfer to the stand-in is still running')
+  put.answer(3, 'held', CONFIG.standInLeastMs + 3)
+  assert.is(put.ends.length, 2)
+  assert.is(put.writes.transfers.size, 0)
+})
 
-writing('where nobody answers, or all take long, a stand-in waits for longer', () => {
+writing('waits longer for a stand-in when no holder replies or all are slow', () => {
   const alone = script()
   assert.is(writesDeadline(alone.writes), CONFIG.standInAfterMs)
   const slow = script()
   slow.answer(0, 'held', 900)
   slow.answer(1, 'held', 1_000)
-  assert.ok(writesDeadline(slow.writes) > 1_000, 'a third as slow as they are is waited for')
+  assert.ok(writesDeadline(slow.writes) > 1_000, 'an equally slow third holder is awaited')
 })
 
-writing('where most members are slow nobody is stood in for; where one is, it soon is', () => {
+writing('the stand-in timeout follows the median response time', () => {
   const silentAfterMs = (usual: readonly number[]) => {
     const put = script()
     const entries = [{ key: put.key, replicas: 3, bytes: true }]
@@ -133,45 +130,46 @@ writing('where most members are slow nobody is stood in for; where one is, it so
   }
   assert.is(silentAfterMs([2_000, 2_500, 3_000]), 5_000)
   assert.is(silentAfterMs([20, 30, 3_000]), CONFIG.standInAfterMs)
-  assert.is(silentAfterMs([9_000, 9_000, 9_000]), 10_000, 'nobody is waited for without end')
+  assert.is(silentAfterMs([9_000, 9_000, 9_000]), 10_000, 'the timeout is capped')
 })
 
-writing('the only one that has not answered is silent as soon as if others still did', () => {
+writing('the last awaited holder gets the short timeout', () => {
   const put = script()
   for (const holder of [0, 1, 2]) put.answer(holder, 'held')
   const entries = [{ key: put.key, replicas: 3, bytes: true }]
   const sent = startPut(put.writes, put.holders, { put: 2, ack: 'all', entries }, 500) as Send[]
   const items = [{ key: put.key, outcome: 'held' as const }]
   onAnswered(put.writes, put.holders, { transfer: (sent[0] as Send).transfer, items }, 500)
-  assert.is(writesDeadline(put.writes), 500 + CONFIG.standInAfterMs, 'of two, it may be us')
+  assert.is(
+    writesDeadline(put.writes),
+    500 + CONFIG.standInAfterMs,
+    'with two silent holders, the fault may be local'
+  )
   onAnswered(put.writes, put.holders, { transfer: (sent[1] as Send).transfer, items }, 500)
   assert.is(writesDeadline(put.writes), 500 + CONFIG.standInLeastMs)
 })
 
-writing(
-  'who is known to be silent is asked after all others, until it answers or some time has passed',
-  () => {
-    const put = script()
-    put.answer(0, 'held')
-    put.answer(1, 'held')
-    put.tick(CONFIG.standInLeastMs)
-    const [a, b, silent, other] = put.order
-    assert.is(put.sent[2]?.to, silent)
-    const again = (nowMs: number, replicas = 3) => {
-      const entries = [{ key: put.key, replicas, bytes: true }]
-      const actions = startPut(put.writes, put.holders, { put: 2, ack: 'all', entries }, nowMs)
-      cancelPut(put.writes, 2)
-      return actions.flatMap((action) => (action.type === 'send-blocks' ? [action.to] : []))
-    }
-    assert.equal(again(700), [a, b, other])
-    assert.is(again(700, 6).length, 6, 'it too, where all are needed')
-    assert.equal(again(CONFIG.standInLeastMs + 5_000), [a, b, silent])
-    put.answer(2, 'held', 800)
-    assert.equal(again(900), [a, b, silent])
+writing('a silent member is asked last until it replies or the bypass expires', () => {
+  const put = script()
+  put.answer(0, 'held')
+  put.answer(1, 'held')
+  put.tick(CONFIG.standInLeastMs)
+  const [a, b, silent, other] = put.order
+  assert.is(put.sent[2]?.to, silent)
+  const again = (nowMs: number, replicas = 3) => {
+    const entries = [{ key: put.key, replicas, bytes: true }]
+    const actions = startPut(put.writes, put.holders, { put: 2, ack: 'all', entries }, nowMs)
+    cancelPut(put.writes, 2)
+    return actions.flatMap((action) => (action.type === 'send-blocks' ? [action.to] : []))
   }
-)
+  assert.equal(again(700), [a, b, other])
+  assert.is(again(700, 6).length, 6, 'it is asked if all members are needed')
+  assert.equal(again(CONFIG.standInLeastMs + 5_000), [a, b, silent])
+  put.answer(2, 'held', 800)
+  assert.equal(again(900), [a, b, silent])
+})
 
-writing('a put that is cancelled is over at once: nothing of it is sent, answered or waited for', () => {
+writing('a cancelled put ends at once and ignores later events', () => {
   const put = script()
   put.answer(0, 'held')
   assert.equal(cancelPut(put.writes, 1), [
@@ -185,13 +183,13 @@ writing('a put that is cancelled is over at once: nothing of it is sent, answere
   assert.equal(cancelPut(put.writes, 1), [])
 })
 
-writing('a member that dies is stood in for at once', () => {
+writing('a dead member gets a stand-in at once', () => {
   const put = script()
   put.die(Number(put.order[1]?.slice(5)), 10)
   assert.is(put.sent.length, 4)
 })
 
-writing('an answer given twice, by another transfer or for another block counts once', () => {
+writing('ignores duplicate replies, and replies for another transfer or block', () => {
   const put = script()
   put.answer(0, 'held')
   put.answer(0, 'held')
@@ -202,7 +200,7 @@ writing('an answer given twice, by another transfer or for another block counts 
   assert.is(put.ends.length, 0)
 })
 
-writing('quorum and one settle early, and the rest goes on', () => {
+writing('ack quorum and one settle early, and the other transfers continue', () => {
   for (const [ack, needed] of [
     ['quorum', 2],
     ['one', 1]
@@ -217,7 +215,7 @@ writing('quorum and one settle early, and the rest goes on', () => {
   }
 })
 
-writing('with fewer members than N all that there are is enough, and it says so', () => {
+writing('with fewer than N members, all of them suffice and the shortfall is reported', () => {
   const put = script(2)
   assert.is(put.sent.length, 2)
   put.answer(0, 'held')
@@ -226,7 +224,7 @@ writing('with fewer members than N all that there are is enough, and it says so'
   assert.is(put.block()?.reason, 'waiting for a member')
 })
 
-writing('a member that fails again and again is named once', () => {
+writing('names a repeatedly failing member once', () => {
   const put = script(1)
   const [only = peer(0)] = put.order
   let ended = 0
@@ -238,7 +236,7 @@ writing('a member that fails again and again is named once', () => {
   assert.is(put.block()?.reason, `${only} did not answer`)
 })
 
-writing('alone and full there is nobody to ask: it ends at once, with no receipt, and says why', () => {
+writing('fails at once with a reason when the only member is full', () => {
   const holders = holdersOf(1)
   become(holders, 0, { full: true })
   const writes = createWrites(SELF, CONFIG)
@@ -250,7 +248,7 @@ writing('alone and full there is nobody to ask: it ends at once, with no receipt
   assert.is(over?.type, 'put-over')
 })
 
-/** An end of a claim, N = 3, told to four members that are full in part. */
+/** A put of a tombstone at N = 3 among four members, some of which are full. */
 function ending(full: readonly number[]) {
   const holders = holdersOf(4)
   for (const n of full) become(holders, n, { full: true })
@@ -263,7 +261,7 @@ function ending(full: readonly number[]) {
   return { holders, writes, sent, answer, acting: actingHolders(holders, slotOf(key), 3) }
 }
 
-writing('an end needs no room: it is told to all that hold the block, also where everybody is full', () => {
+writing('a tombstone goes to all holders, even full ones', () => {
   for (const full of [[0, 1, 2, 3], [2], []]) {
     const { sent, answer, acting } = ending(full)
     assert.equal(
@@ -276,23 +274,20 @@ writing('an end needs no room: it is told to all that hold the block, also where
   }
 })
 
-writing('an end is not done by one that lacks the block while others may have it', () => {
+writing('a holder that lacks the block does not end a tombstone write', () => {
   const { sent, answer, acting } = ending([0, 1, 2, 3].slice(0, 1))
   const asked = answer(sent[0] as Send, 'absent') as Send[]
   assert.equal(
     asked.map(({ to }) => to),
     acting.slice(3),
-    'the next is told in its place'
+    'the next holder is asked instead'
   )
   const rest = [...sent.slice(1), ...asked].flatMap((one) => answer(one, 'absent'))
   const settled = rest.find(({ type }) => type === 'put-settled')
-  assert.ok(
-    settled?.type === 'put-settled' && settled.blocks[0]?.absent,
-    'nobody has it: nothing is left to end'
-  )
+  assert.ok(settled?.type === 'put-settled' && settled.blocks[0]?.absent, 'no holder has the block')
 })
 
-writing('an end that a holder could not be told of is not done', () => {
+writing('a tombstone write does not report absence if a holder was unreachable', () => {
   const { writes, holders, sent, answer } = ending([])
   for (const one of sent.slice(0, 2)) answer(one, 'absent')
   let actions: WriteAction[] = []
@@ -306,7 +301,7 @@ writing('an end that a holder could not be told of is not done', () => {
   assert.is(settled?.type === 'put-settled' && settled.blocks[0]?.absent, false)
 })
 
-writing('a put of nothing is over at once', () => {
+writing('an empty put ends at once', () => {
   const actions = startPut(createWrites(SELF, CONFIG), holdersOf(3), { put: 1, ack: 'all', entries: [] }, 0)
   assert.equal(
     actions.map(({ type }) => type),
@@ -314,20 +309,20 @@ writing('a put of nothing is over at once', () => {
   )
 })
 
-writing('a claim on a block that a holder lacks is the sender to mend; for bytes it is a failure', () => {
+writing('an absent block is reported for a claim-only put, and is a failure if bytes were sent', () => {
   const claim = script(6, { bytes: false })
   claim.answer(0, 'held')
   claim.answer(1, 'absent')
-  assert.is(claim.block()?.absent, true, 'and the third is not waited for: it may have stopped')
+  assert.is(claim.block()?.absent, true, 'the third holder is not awaited')
   claim.answer(2, 'held')
-  assert.is(claim.sent.length, 3, 'nobody stands in for it')
+  assert.is(claim.sent.length, 3, 'no stand-in is used')
   assert.is(claim.ends.length, 2)
   const bytes = script()
   bytes.answer(1, 'absent')
   assert.is(bytes.sent.length, 4)
 })
 
-writing('a transfer that broke off is tried again when nobody can stand in, with the wait doubled', () => {
+writing('retries a broken transfer with backoff when no stand-in exists', () => {
   const put = script(3)
   put.answer(0, 'held')
   put.answer(1, 'held')
@@ -343,7 +338,7 @@ writing('a transfer that broke off is tried again when nobody can stand in, with
   assert.is(put.ends.length, 2)
 })
 
-writing('when the one that broke off dies, what the others gave is enough', () => {
+writing('the remaining receipts suffice once the unreachable holder is declared dead', () => {
   const put = script(3)
   put.answer(0, 'held')
   put.answer(1, 'held')
@@ -353,7 +348,7 @@ writing('when the one that broke off dies, what the others gave is enough', () =
   assert.equal([put.block()?.receipts.length, put.block()?.needed], [2, 2])
 })
 
-writing('a member that comes while a put waits is asked', () => {
+writing('a waiting put uses a member that joins', () => {
   const put = script(2)
   put.answer(0, 'held')
   become(put.holders, 5, {})
@@ -361,13 +356,15 @@ writing('a member that comes while a put waits is asked', () => {
   assert.is(put.sent[2]?.to, peer(5))
 })
 
-writing('the bytes of two entries with one key are sent once, for the larger N', () => {
+writing('duplicate keys are sent once, with the larger N', () => {
   const entries = [3, 2].map((replicas) => ({ key: keyIn(1), replicas }))
   const actions = startPut(createWrites(SELF, CONFIG), holdersOf(6), { put: 1, ack: 'all', entries }, 0)
   assert.is(actions.length, 3)
 })
 
-/** Found by chance: once one silent member is stood in for, the other is the last and silent, too. */
+/**
+ * A counterexample from this test: once one silent member has a stand-in, the other is last and silent too.
+ */
 const ONE_IS_LEFT = {
   members: 3,
   replicas: 2,
@@ -381,7 +378,7 @@ const ONE_IS_LEFT = {
   ]
 }
 
-writing('every put settles once and is over once, whatever happens in whatever order', () => {
+writing('every put settles and ends exactly once, for any sequence of events', () => {
   const event = fc.record({
     what: fc.constantFrom('held', 'absent', 'full', 'failed', 'end', 'die', 'live', 'wait', 'leave'),
     which: fc.nat(20),
@@ -436,7 +433,7 @@ writing('every put settles once and is over once, whatever happens in whatever o
       assert.is(writesDeadline(writes), Number.POSITIVE_INFINITY)
       const settled = seen.find((action) => action.type === 'put-settled')
       for (const block of settled?.type === 'put-settled' ? settled.blocks : []) {
-        assert.is(new Set(block.receipts).size, block.receipts.length, 'a receipt of each')
+        assert.is(new Set(block.receipts).size, block.receipts.length, 'one receipt per member')
       }
     }),
     { numRuns: 500, examples: [[ONE_IS_LEFT]] }

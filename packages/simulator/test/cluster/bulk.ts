@@ -17,7 +17,7 @@ const SIZE = 1_048_576
 const SLOW = 100 // bytes a millisecond: the block takes ten seconds
 const LONG_MS = 60_000
 
-/** Two that do not know each other, and a block that one begins to fetch from the other. */
+/** Two unconnected nodes, one of which has started to fetch a block from the other. */
 function fetching(): { cluster: Cluster; arrived: () => boolean } {
   const cluster = simulateCluster({ seed: 1, nodes: 2, link: LAN })
   const [key] = freshKeys(cluster, 1)
@@ -33,14 +33,14 @@ function fetching(): { cluster: Cluster; arrived: () => boolean } {
 
 const bulk = suite('bulk transfers')
 
-bulk('a block that is fetched arrives as soon as the link has carried it', () => {
+bulk('a fetched block arrives after its transfer time', () => {
   const { cluster, arrived } = fetching()
   assert.not(arrived())
   runTo(cluster, LONG_MS)
   assert.ok(arrived())
 })
 
-bulk('what is on its way when its fetch is cancelled is taken by nobody', () => {
+bulk('a block in flight is discarded when its fetch is cancelled', () => {
   const { cluster, arrived } = fetching()
   cluster.cancelled.add(`0 0 ${TRANSFER}`)
   runTo(cluster, LONG_MS)

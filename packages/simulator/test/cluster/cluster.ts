@@ -27,7 +27,7 @@ import {
   stall
 } from '../../src/index.ts'
 
-/** Nodes that know each other, all joined through the first. */
+/** A cluster whose nodes have all joined through the first. */
 function gathered(options: Parameters<typeof simulateCluster>[0]): Cluster {
   const cluster = simulateCluster(options)
   for (let node = 1; node < options.nodes; node++)
@@ -51,7 +51,7 @@ function putAll(
   for (const { key, receipts, needed } of done.settled ?? []) {
     assert.ok(receipts.length >= needed, `${key} has ${receipts.length} receipts of ${needed}`)
     for (const holder of receipts)
-      assert.ok(copiesOf(cluster, key).map(peerOf).includes(holder), 'a receipt is true')
+      assert.ok(copiesOf(cluster, key).map(peerOf).includes(holder), 'each receipt is backed by a replica')
   }
   return keys
 }
@@ -67,15 +67,15 @@ function heals(cluster: Cluster, keys: readonly BlockKey[], copies: number, limi
   return took
 }
 
-const cluster = suite('five cores under virtual time')
+const cluster = suite('simulated cluster')
 
-cluster('a put has three receipts for each block, and three copies at rest', () => {
+cluster('a put yields three receipts and three replicas per block', () => {
   const five = gathered({ seed: 1, nodes: 5, link: LAN })
   const keys = putAll(five, 0, 200)
   for (const key of keys) assert.is(copiesOf(five, key).length, 3)
 })
 
-cluster('with fewer members than N a put says what it has, and heals when one comes', () => {
+cluster('a put with fewer than N members succeeds, and is repaired when one joins', () => {
   const three = simulateCluster({ seed: 2, nodes: 3, link: LAN })
   feed(three, 1, { type: 'join', addresses: [peerOf(0)] })
   assert.ok(runUntil(three, 10_000, () => three.cores[0]?.holders.placement.size === 2) !== undefined)
@@ -85,7 +85,7 @@ cluster('with fewer members than N a put says what it has, and heals when one co
   heals(three, keys, 3)
 })
 
-cluster('a killed member is stood in for at once, and its copies are made again elsewhere', () => {
+cluster('a killed member gets a stand-in at once, and its blocks are re-replicated', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const five = gathered({ seed, nodes: 5, link: LOSSY, config: { repairDelayMs: 3_000 } })
     const before = putAll(five, 0, 100)
@@ -96,7 +96,7 @@ cluster('a killed member is stood in for at once, and its copies are made again 
   }
 })
 
-cluster('a put through a frozen holder has its receipts from stand-ins', () => {
+cluster('stand-ins supply the receipts of a frozen holder', () => {
   const five = gathered({ seed: 3, nodes: 5, link: LAN })
   freeze(five, 2)
   const keys = freshKeys(five, 50)
@@ -120,7 +120,7 @@ cluster('a restart within the repair delay moves nothing', () => {
   assert.is(five.repaired, moved)
 })
 
-cluster('two members killed at once lose nothing, and reads go on meanwhile', () => {
+cluster('killing two members at once loses nothing, and reads continue', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const five = gathered({ seed, nodes: 5, link: LOSSY, config: { repairDelayMs: 3_000 } })
     const keys = putAll(five, 0, 100)
@@ -133,7 +133,7 @@ cluster('two members killed at once lose nothing, and reads go on meanwhile', ()
   }
 })
 
-cluster('a member whose disk was replaced by an empty one is filled again', () => {
+cluster('a member with a replaced disk is refilled', () => {
   const five = gathered({ seed: 5, nodes: 5, link: LAN, config: { repairDelayMs: 3_000 } })
   const keys = putAll(five, 0, 200)
   kill(five, 2)
@@ -143,7 +143,7 @@ cluster('a member whose disk was replaced by an empty one is filled again', () =
   heals(five, keys, 3)
 })
 
-cluster('a damaged copy is fetched again from another holder', () => {
+cluster('a corrupt replica is fetched again from another holder', () => {
   const five = gathered({ seed: 6, nodes: 5, link: LAN })
   const keys = putAll(five, 0, 20)
   for (const key of keys) quarantine(five, copiesOf(five, key)[0] ?? 0, key)
@@ -151,7 +151,7 @@ cluster('a damaged copy is fetched again from another holder', () => {
   assert.ok(took < 2_000, `healed in ${took} ms`)
 })
 
-cluster('a newcomer takes its share, and what it takes stays where it was too', () => {
+cluster('a new member takes its share without reducing redundancy', () => {
   const six = simulateCluster({ seed: 7, nodes: 6, link: LAN })
   for (let node = 1; node < 5; node++) feed(six, node, { type: 'join', addresses: [peerOf(0)] })
   assert.ok(
@@ -166,7 +166,7 @@ cluster('a newcomer takes its share, and what it takes stays where it was too', 
   for (const key of keys) assert.ok(copiesOf(six, key).length >= 3)
 })
 
-cluster('a member that leaves hands over first', () => {
+cluster('a leaving member hands its blocks over first', () => {
   const five = gathered({ seed: 8, nodes: 5, link: LAN })
   const keys = putAll(five, 0, 200)
   feed(five, 4, { type: 'leave' })
@@ -174,7 +174,7 @@ cluster('a member that leaves hands over first', () => {
   assert.ok(runUntil(five, 60_000, others) !== undefined, 'the others hold N without it')
 })
 
-cluster('a member that began to leave and is started again takes part again', () => {
+cluster('a leaving member that restarts rejoins placement', () => {
   const five = gathered({ seed: 11, nodes: 5, link: LAN })
   const keys = putAll(five, 0, 50)
   feed(five, 4, { type: 'leave' })
@@ -187,7 +187,7 @@ cluster('a member that began to leave and is started again takes part again', ()
   heals(five, keys, 3)
 })
 
-cluster('a put waits out a broken connection when nobody can stand in', () => {
+cluster('a put retries a broken connection when no stand-in exists', () => {
   const three = gathered({ seed: 12, nodes: 3, link: LAN })
   kill(three, 2)
   const keys = freshKeys(three, 10)
@@ -200,7 +200,7 @@ cluster('a put waits out a broken connection when nobody can stand in', () => {
   for (const { receipts } of done.settled ?? []) assert.is(receipts.length, 3)
 })
 
-cluster('with a holder dead for good a put of three members ends with the two receipts there are', () => {
+cluster('with one of three members dead, a put settles with two receipts', () => {
   const three = gathered({ seed: 13, nodes: 3, link: LAN })
   kill(three, 2)
   const done = put(three, 0, freshKeys(three, 10))
@@ -209,7 +209,7 @@ cluster('with a holder dead for good a put of three members ends with the two re
   for (const { receipts, needed } of done.settled ?? []) assert.is(receipts.length, needed)
 })
 
-cluster('a node stalled in the middle of a put and a read fails neither', () => {
+cluster('a stall of the coordinator fails neither its put nor its reads', () => {
   const five = gathered({
     seed: 14,
     nodes: 5,
@@ -226,7 +226,7 @@ cluster('a node stalled in the middle of a put and a read fails neither', () => 
   for (const { found } of reads) assert.is(found, true)
 })
 
-cluster('a full holder moves nothing to and fro, and the next in the order holds what it can not', () => {
+cluster('the next member stands in for a full holder, without repeated transfers', () => {
   const five = simulateCluster({ seed: 15, nodes: 5, link: LAN })
   diskOf(five, 3).limit = 20
   for (let node = 1; node < 5; node++) feed(five, node, { type: 'join', addresses: [peerOf(0)] })
@@ -240,7 +240,7 @@ cluster('a full holder moves nothing to and fro, and the next in the order holds
   assert.is(five.repaired, moved)
 })
 
-cluster('what the members say of safety is so: all at N, then below, then at N again', () => {
+cluster('the survey reports full replication, then a loss, then recovery', () => {
   const five = gathered({ seed: 9, nodes: 5, link: LAN, config: { repairDelayMs: 5_000 } })
   putAll(five, 0, 300)
   runTo(five, five.nowMs + 10_000)
@@ -261,7 +261,7 @@ cluster('what the members say of safety is so: all at N, then below, then at N a
   assert.is(survey()?.blocks, 300)
 })
 
-/** Surveys from the death of one of five on, each with what it foretells and what it takes from there, ms. */
+/** Surveys after one of five members dies, each with the predicted and the actual repair time, ms. */
 function forecasts(bytesPerMs: number, blocks: number): { saidMs: number; tookMs: number; rate: number }[] {
   const five = gathered({ seed: 3, nodes: 5, link: LAN, config: { repairDelayMs: 5_000 } })
   putAll(five, 0, blocks)
@@ -283,20 +283,23 @@ function forecasts(bytesPerMs: number, blocks: number): { saidMs: number; tookMs
   return said.map(({ atMs, ...rest }) => ({ ...rest, tookMs: five.nowMs - atMs }))
 }
 
-cluster('when all will be safe is foretold, as soon as something has come even on slow links', () => {
+cluster('the repair ETA is accurate once a rate is known, even on slow links', () => {
   const onLan = forecasts(100_000, 400)
   const onSlow = forecasts(2_000, 200).filter(({ rate }) => rate > 0)
   assert.ok(onLan.length >= 3 && onSlow.length >= 10)
   for (const { saidMs, tookMs } of [...onLan, ...onSlow]) {
-    // what is being waited for is known to the delay
-    assert.ok(saidMs < 2 * tookMs + 5_000 && saidMs > 0.5 * tookMs - 5_000, `${saidMs} said, ${tookMs} took`)
+    // the tolerance is the repair delay
+    assert.ok(
+      saidMs < 2 * tookMs + 5_000 && saidMs > 0.5 * tookMs - 5_000,
+      `predicted ${saidMs}, took ${tookMs}`
+    )
   }
 })
 
-/** A tenth of the put's own limit. */
+/** A tenth of the put timeout. */
 const SOON_MS = 6_000
 
-cluster('who is left of twenty takes writes at once, and when the others are known to be gone', () => {
+cluster('a small minority of twenty accepts writes, before and after detecting the partition', () => {
   for (const left of [1, 3]) {
     const twenty = gathered({ seed: 11, nodes: 20, link: LAN })
     partition(twenty.network, [[...Array(left).keys()]])

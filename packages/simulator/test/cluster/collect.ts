@@ -1,6 +1,6 @@
 /**
- * Collecting, and members that were away for longer than the others remember them: for a year, for good, or
- * until all who knew them are gone. Times are scaled: a member is forgotten after half a minute, not a week,
+ * Garbage collection with members that are offline for longer than `forgetMs`: for a year, for good, or until
+ * all that knew them are gone. Times are scaled: a member is forgotten after half a minute instead of a week,
  * and a year is twenty times that.
  */
 // limit: 180 s
@@ -42,7 +42,7 @@ const BLOCKS = 20
 const AWAY = 4
 const LINKS = [LAN, LOSSY]
 
-/** Nodes of which the first `joined` are members. */
+/** A cluster whose first `joined` nodes are members. */
 function start(seed: number, nodes = 5, joined = nodes, keepEndedMs = FOR_EVER_MS): Cluster {
   const times = { repairDelayMs: 3_000, releaseAfterMs: 2_000, releaseRetryMs: 5_000, forgetMs: FORGET_MS }
   const config = { ...times, collectGraceMs: 3_000, collectedTellMs: 10_000, keepEndedMs }
@@ -67,23 +67,23 @@ interface Kept {
 function keep(cluster: Cluster, node: number, count = BLOCKS): Kept {
   const keys = freshKeys(cluster, count)
   const record = put(cluster, node, keys)
-  within(cluster, 'what was put has N copies', () => hasCopies(cluster, keys))
+  within(cluster, 'the put has N replicas', () => hasCopies(cluster, keys))
   return { record, keys }
 }
 
 const hasCopies = (cluster: Cluster, keys: readonly BlockKey[]): boolean =>
   keys.every((key) => copiesOf(cluster, key).length >= 3)
 
-/** Ends it through a node; over once none that is up has any of it. */
+/** Removes a put through a node, and waits until no live node has its blocks. */
 function end(cluster: Cluster, node: number, { record, keys }: Kept): void {
   endPut(cluster, node, record, keys)
-  within(cluster, 'what ended is collected', () => isGone(cluster, keys))
+  within(cluster, 'the removed blocks are collected', () => isGone(cluster, keys))
 }
 
 const isGone = (cluster: Cluster, keys: readonly BlockKey[]): boolean =>
   keys.every((key) => copiesOf(cluster, key).length === 0)
 
-/** A year passes; the others know a member that is offline no longer. */
+/** Lets a year pass, after which offline members are forgotten. */
 function aYear(cluster: Cluster): void {
   runTo(cluster, cluster.nowMs + YEAR_MS)
   for (const [node, { membership }] of cluster.cores.entries()) {
@@ -105,48 +105,48 @@ function sparesLive({ collected }: Cluster, keys: readonly BlockKey[], sinceMs =
   }
 }
 
-const collecting = suite('collecting, and members that were away')
-
-collecting('who was offline for a year collects what ended meanwhile, and nothing else', () => {
-  for (let seed = 1; seed <= 2; seed++) {
-    const five = start(seed)
-    const [live, over] = [keep(five, 0), keep(five, 1)]
-    const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
-    assert.ok(brings.length > 0)
-    kill(five, AWAY)
-    end(five, 0, over)
-    const later = keep(five, 2)
-    aYear(five)
-    comeBack(five, AWAY, 0)
-    within(five, 'it is a member again', () => five.cores[0]?.holders.placement.size === 5)
-    const all = [...live.keys, ...later.keys]
-    within(five, 'nothing that ended is left', () => isGone(five, over.keys) && hasCopies(five, all))
-    runTo(five, five.nowMs + 2 * FORGET_MS)
-    assert.ok(isGone(five, over.keys) && hasCopies(five, all), `seed ${seed}: and so it stays`)
-    sparesLive(five, all)
-  }
-})
+const collecting = suite('garbage collection with offline members')
 
 collecting(
-  'a member that never returns keeps nothing from being collected, however much comes and goes',
+  'with permanent tombstones, a member back after a year collects exactly the removed blocks',
   () => {
-    const five = start(3)
-    const live = keep(five, 0)
-    const first = keep(five, 1)
-    kill(five, AWAY)
-    end(five, 0, first)
-    for (let round = 0; round < 3; round++) {
-      end(five, round, keep(five, (round + 1) % 4))
+    for (let seed = 1; seed <= 2; seed++) {
+      const five = start(seed)
+      const [live, over] = [keep(five, 0), keep(five, 1)]
+      const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
+      assert.ok(brings.length > 0)
+      kill(five, AWAY)
+      end(five, 0, over)
+      const later = keep(five, 2)
       aYear(five)
+      comeBack(five, AWAY, 0)
+      within(five, 'it is a member again', () => five.cores[0]?.holders.placement.size === 5)
+      const all = [...live.keys, ...later.keys]
+      within(five, 'no removed block is left', () => isGone(five, over.keys) && hasCopies(five, all))
+      runTo(five, five.nowMs + 2 * FORGET_MS)
+      assert.ok(isGone(five, over.keys) && hasCopies(five, all), `seed ${seed}: and so it stays`)
+      sparesLive(five, all)
     }
-    assert.ok(hasCopies(five, live.keys))
-    const held = five.disks.slice(0, AWAY).flatMap(({ blocks }) => [...blocks.keys()])
-    assert.equal([...new Set(held)].sort(), [...live.keys].sort())
-    sparesLive(five, live.keys)
   }
 )
 
-collecting('ends outlive those that made them: all others are replaced before it comes back', () => {
+collecting('a member that never returns does not block garbage collection', () => {
+  const five = start(3)
+  const live = keep(five, 0)
+  const first = keep(five, 1)
+  kill(five, AWAY)
+  end(five, 0, first)
+  for (let round = 0; round < 3; round++) {
+    end(five, round, keep(five, (round + 1) % 4))
+    aYear(five)
+  }
+  assert.ok(hasCopies(five, live.keys))
+  const held = five.disks.slice(0, AWAY).flatMap(({ blocks }) => [...blocks.keys()])
+  assert.equal([...new Set(held)].sort(), [...live.keys].sort())
+  sparesLive(five, live.keys)
+})
+
+collecting('permanent tombstones survive the replacement of all members that wrote them', () => {
   const nine = start(4, 9, 5)
   const [live, over] = [keep(nine, 0), keep(nine, 1)]
   kill(nine, AWAY)
@@ -156,18 +156,18 @@ collecting('ends outlive those that made them: all others are replaced before it
     within(nine, 'the newcomer is a member', () => nine.cores[3]?.holders.placement.size === 5)
     runTo(nine, nine.nowMs + FORGET_MS)
     kill(nine, node)
-    within(nine, 'what lives has N copies again', () => hasCopies(nine, live.keys))
+    within(nine, 'live blocks have N replicas again', () => hasCopies(nine, live.keys))
     runTo(nine, nine.nowMs + FORGET_MS)
   }
   aYear(nine)
   comeBack(nine, AWAY, 5)
   within(nine, 'it is a member again', () => nine.cores[5]?.holders.placement.size === 5)
-  within(nine, 'nothing that ended is left', () => isGone(nine, over.keys))
+  within(nine, 'no removed block is left', () => isGone(nine, over.keys))
   assert.ok(hasCopies(nine, live.keys))
   sparesLive(nine, live.keys)
 })
 
-collecting('what only the one that was offline has comes back with it', () => {
+collecting('blocks that only an offline member has are replicated when it returns', () => {
   for (let seed = 5; seed <= 6; seed++) {
     const five = start(seed)
     partition(five.network, [[AWAY]])
@@ -183,7 +183,7 @@ collecting('what only the one that was offline has comes back with it', () => {
   }
 })
 
-collecting('where every disk is full, what ends makes room, and puts go on by themselves', () => {
+collecting('removal frees space when every disk is full, and puts resume', () => {
   for (let seed = 15; seed <= 18; seed++) {
     const five = start(seed)
     const [live, over] = [keep(five, 0), keep(five, 1)]
@@ -196,14 +196,14 @@ collecting('where every disk is full, what ends makes room, and puts go on by th
     const isFull = ({ holders }: Core) => [...holders.standing.values()].every(({ full }) => full)
     within(five, 'each knows that all are full', () => five.cores.every(isFull))
     end(five, 3, over)
-    within(five, 'each knows that there is room', () => !five.cores.some(isFull))
+    within(five, 'each knows that there is free space', () => !five.cores.some(isFull))
     keep(five, 4, BLOCKS / 4)
     assert.ok(hasCopies(five, live.keys))
     sparesLive(five, live.keys)
   }
 })
 
-collecting('what was put again while it was offline lives, until that ends too', () => {
+collecting('a block that was put again survives a returning member, until it is removed again', () => {
   const five = start(7)
   const first = keep(five, 0)
   kill(five, AWAY)
@@ -219,7 +219,7 @@ collecting('what was put again while it was offline lives, until that ends too',
   end(five, AWAY, { record: again, keys: first.keys })
 })
 
-/** Every claim that any node that is up knows to have ended. */
+/** The number of tombstones on all live nodes. */
 function endsKnown({ disks, nodes }: Cluster): number {
   let ends = 0
   for (const [node, { blocks, collected }] of disks.entries()) {
@@ -231,8 +231,8 @@ function endsKnown({ disks, nodes }: Cluster): number {
 }
 
 /**
- * Ends while one is away for less than the others remember it, and newcomers take the places of others: what
- * of it any node has in the end.
+ * Removes blocks while one member is offline for less than `forgetMs` and new members join. Returns the
+ * removed blocks that any node still has at the end.
  */
 function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[]; cluster: Cluster } {
   const cluster = start(seed, 7, 5, KEEP_MS)
@@ -249,7 +249,7 @@ function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[];
   kill(cluster, AWAY)
   endPut(cluster, 0, over.record, over.keys)
   feed(cluster, 5, { type: 'join', addresses: [peerOf(2)] })
-  // Not once all is collected: where messages are lost, that may take longer than it is remembered.
+  // Do not wait for collection: with message loss, that may take longer than `forgetMs`.
   runTo(cluster, cluster.nowMs + FORGET_MS / 2)
   comeBack(cluster, AWAY, 2)
   feed(cluster, 6, { type: 'join', addresses: [peerOf(1)] })
@@ -260,24 +260,24 @@ function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[];
   return { left, cluster }
 }
 
-collecting('ends are known until nobody who missed them is remembered, and then by nobody', () => {
+collecting('tombstones outlast a short absence, and then expire everywhere', () => {
   for (let seed = 8; seed <= 11; seed++) {
     const { left, cluster } = awayForLess(seed)
-    assert.equal(left, [], `seed ${seed}: who was away for less brings nothing back`)
+    assert.equal(left, [], `seed ${seed}: a short absence resurrects nothing`)
     assert.ok(endsKnown(cluster) > 0)
     runTo(cluster, cluster.nowMs + KEEP_MS)
-    within(cluster, 'no end is known', () => endsKnown(cluster) === 0)
+    within(cluster, 'all tombstones have expired', () => endsKnown(cluster) === 0)
     runTo(cluster, cluster.nowMs + 2 * KEEP_MS)
     assert.is(endsKnown(cluster), 0, `seed ${seed}: and none comes back`)
   }
 })
 
 /**
- * Unclaimed blocks count in no slot, so members compare as if they had the same, whatever they know of them.
- * Only the question about a block tells a new holder that it ended. Without it, the new holder would take the
- * block from whoever returns with it.
+ * Unclaimed blocks are in no fingerprint, so members look in sync whatever tombstones they have. Only the
+ * garbage collection query gives a new holder the tombstone. Without it, that holder would accept the block
+ * from a returning member.
  */
-collecting('who holds a slot since a block ended hears of that end when the block goes', () => {
+collecting('a member that became a holder after a removal gets the tombstone at collection', () => {
   for (const seed of [21, 22]) {
     const config = { collectGraceMs: 300_000, repairDelayMs: 3_000 }
     const five = simulateCluster({ seed, nodes: 5, link: LAN, config })
@@ -287,19 +287,19 @@ collecting('who holds a slot since a block ended hears of that end when the bloc
     endPut(five, 0, over.record, over.keys)
     runTo(five, five.nowMs + 5_000)
     kill(five, AWAY)
-    // What went before is told because a member left. What goes later would be told after an hour.
+    // Earlier collections are broadcast because the holders changed. Later ones would wait for an hour.
     runTo(five, five.nowMs + 200_000)
     assert.not(isGone(five, over.keys))
-    within(five, 'what ended is collected', () => isGone(five, over.keys))
+    within(five, 'the removed blocks are collected', () => isGone(five, over.keys))
     const { holders } = five.cores[0] as Core
     const knows = (id: string, key: BlockKey): boolean => diskOf(five, Number(id.slice(5))).collected.has(key)
     const isKnown = (key: BlockKey): boolean =>
       actingHolders(holders, slotOf(key), 3).every((id) => knows(id, key))
-    within(five, 'each holder knows of the end', () => over.keys.every(isKnown))
+    within(five, 'each holder has the tombstone', () => over.keys.every(isKnown))
   }
 })
 
-collecting('who has kept a copy besides for long hears that nobody wants it any more', () => {
+collecting('a long-retained surplus replica is collected after its removal', () => {
   const config = { collectGraceMs: 3_000, repairDelayMs: 3_000 }
   const six = simulateCluster({ seed: 14, nodes: 6, link: LAN, config })
   for (let node = 1; node < 4; node++) feed(six, node, { type: 'join', addresses: [peerOf(0)] })
@@ -315,11 +315,11 @@ collecting('who has kept a copy besides for long hears that nobody wants it any 
   assert.ok(runUntil(six, 400_000, () => isGone(six, over.keys), 1_000) !== undefined, 'all copies are gone')
 })
 
-collecting('the check finds a mutant: ends dropped too early', () => {
+collecting('the check detects tombstones that expire too early', () => {
   assert.ok([8, 9, 10, 11].some((seed) => awayForLess(seed, 'dropped at once').left.length > 0))
 })
 
-collecting('ends that are known stay within bounds while as much comes as goes', () => {
+collecting('the number of tombstones stays bounded under steady puts and removals', () => {
   const five = start(12, 5, 5, KEEP_MS)
   const live = keep(five, 0)
   const most: number[] = []
@@ -332,30 +332,27 @@ collecting('ends that are known stay within bounds while as much comes as goes',
     most.push(endsKnown(five))
   }
   runTo(five, five.nowMs + 2 * KEEP_MS)
-  within(five, 'no end is known', () => endsKnown(five) < 2 * 3 * BLOCKS)
+  within(five, 'most tombstones have expired', () => endsKnown(five) < 2 * 3 * BLOCKS)
   assert.ok((most.at(-1) ?? 0) <= 1.5 * (most[3] ?? 0), `${most}`)
   assert.ok(hasCopies(five, live.keys))
   sparesLive(five, live.keys)
 })
 
-collecting(
-  'one that was forgotten comes back as new: what it has lives again, until it is ended again',
-  () => {
-    const five = start(13, 5, 5, KEEP_MS)
-    const [live, over] = [keep(five, 0), keep(five, 1)]
-    const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
-    kill(five, AWAY)
-    end(five, 0, over)
-    aYear(five)
-    assert.is(endsKnown(five), 0)
-    comeBack(five, AWAY, 0)
-    within(five, 'what it has is offered, and kept', () => hasCopies(five, brings))
-    const rest = over.keys.filter((key) => !brings.includes(key))
-    assert.ok(isGone(five, rest), 'and nothing else')
-    end(five, 2, over)
-    assert.ok(hasCopies(five, live.keys))
-    sparesLive(five, live.keys)
-  }
-)
+collecting('a member back after its tombstones expired resurrects its blocks, until removed again', () => {
+  const five = start(13, 5, 5, KEEP_MS)
+  const [live, over] = [keep(five, 0), keep(five, 1)]
+  const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
+  kill(five, AWAY)
+  end(five, 0, over)
+  aYear(five)
+  assert.is(endsKnown(five), 0)
+  comeBack(five, AWAY, 0)
+  within(five, 'its blocks are replicated again', () => hasCopies(five, brings))
+  const rest = over.keys.filter((key) => !brings.includes(key))
+  assert.ok(isGone(five, rest), 'and nothing else')
+  end(five, 2, over)
+  assert.ok(hasCopies(five, live.keys))
+  sparesLive(five, live.keys)
+})
 
 collecting.run()

@@ -1,5 +1,5 @@
 // limit: 180 s
-/** A public network of more members than each can be connected to. */
+/** A public network too large for a full mesh. */
 import { actingHolders, type CoreAction, TESTNET_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,13 +10,13 @@ import { feed, kill, nodeOf, peerOf, restart, runTo, runUntil } from '../../src/
 
 const MINUTE_MS = 60_000
 const MEMBERS = 70
-/** What nodes are told that share one machine, where all have little time. */
+/** The settings of nodes that share one busy machine. */
 const CONFIG = { newsIntervalMs: 1_000, probeIntervalMs: 3_000, suspicionMinMs: 7_500, gapMs: 3_000 }
 
 const members = Array.from({ length: MEMBERS }, (_, node) => node)
 const coresOf = (cluster: Cluster) => members.map((node) => cluster.cores[node] as Cluster['cores'][number])
 
-/** To how many others each speaks in a minute. */
+/** The number of peers that each member sends to within a minute. */
 function spokenTo(cluster: Cluster): number[] {
   const others = members.map(() => new Set<number>())
   const { observe } = cluster.options
@@ -35,7 +35,7 @@ function knowGone(cluster: Cluster, gone: readonly number[]): boolean {
   })
 }
 
-/** How many pings go to some nodes while something is done. */
+/** The number of pings sent to these nodes during `act`. */
 function pingsTo(cluster: Cluster, nodes: readonly number[], act: () => void): number {
   const { observe } = cluster.options
   let pings = 0
@@ -48,9 +48,9 @@ function pingsTo(cluster: Cluster, nodes: readonly number[], act: () => void): n
   return pings
 }
 
-const many = suite('many strangers')
+const many = suite('large public network')
 
-many('all know all, agree on the seats, speak to their neighbours alone, and bury many at once', () => {
+many('members agree on seats, contact mostly neighbours, and detect many deaths cheaply', () => {
   const nodes = MEMBERS + 1
   const cluster = simulateCluster({ seed: 3, nodes, link: LAN, seats: TESTNET_RULES, config: CONFIG })
   kill(cluster, MEMBERS)

@@ -29,7 +29,7 @@ const NAME = 'photos'
 const SEEDS = [1, 2]
 const OWNER = peerOf(0)
 const ID = refId({ owner: OWNER, name: NAME }, hash256)
-/** Copies are released within the test. */
+/** Short delays, so that replicas are released within the test. */
 const HASTY = { releaseAfterMs: 3_000, repairDelayMs: 3_000 }
 
 const mirrors = suite('mirrors in virtual time')
@@ -42,7 +42,7 @@ function joined(cluster: Cluster, nodes: readonly number[]): void {
 
 let roots = 0
 
-/** Puts new blocks beside some of old ones, and points the ref to a root of all of them. */
+/** Puts new blocks, and points the ref to a root of these and the `old` ones. */
 function point(cluster: Cluster, old: readonly BlockKey[], fresh: number): BlockKey[] {
   const keys = freshKeys(cluster, fresh)
   const done = put(cluster, 0, keys)
@@ -75,7 +75,7 @@ function follows(cluster: Cluster, node: number, keys: readonly BlockKey[], sequ
   for (const key of keys) assert.ok(isMirroredAt(cluster, node, ID, key), `seed ${seed}: ${node} ${key}`)
 }
 
-/** Copies that count: held under a claim that others know of. */
+/** The number of replicas that count: those under a live shared claim. */
 function sharedCopies(cluster: Cluster, key: BlockKey): number {
   return copiesOf(cluster, key).filter((node) => {
     const claims = diskOf(cluster, node).blocks.get(key)?.claims ?? []
@@ -83,7 +83,7 @@ function sharedCopies(cluster: Cluster, key: BlockKey): number {
   }).length
 }
 
-mirrors('a mirror follows a ref through losses and restarts, and frees what its root does not need', () => {
+mirrors('a mirror follows a ref through failures and restarts, and frees unneeded blocks', () => {
   for (const seed of SEEDS) {
     const six = simulateCluster({ seed, nodes: 6, link: LOSSY, config: HASTY })
     joined(six, [0, 1, 2, 3, 4, 5])
@@ -107,7 +107,7 @@ mirrors('a mirror follows a ref through losses and restarts, and frees what its 
   }
 })
 
-mirrors('no copy of a mirror is counted, when others let theirs go', () => {
+mirrors('copies held by mirrors do not count when replicas are released', () => {
   for (const seed of SEEDS) {
     const eight = simulateCluster({ seed, nodes: 8, link: LAN, config: HASTY })
     joined(eight, [0, 1, 2, 3, 4])
@@ -117,7 +117,7 @@ mirrors('no copy of a mirror is counted, when others let theirs go', () => {
     assert.ok(keys.every((key) => copiesOf(eight, key).length === 5))
     joined(eight, [0, 1, 2, 3, 4, 5, 6, 7])
     runTo(eight, eight.nowMs + 60_000)
-    // Each that joined holds its share, and nobody's mirror let a copy go meanwhile.
+    // Each new member holds its share, and no mirror has released a copy.
     assert.ok(keys.every((key) => copiesOf(eight, key).length >= 5))
     for (const node of [0, 1, 2, 3, 4]) feed(eight, node, { type: 'unmirror', id: ID })
     const spare = () => keys.every((key) => sharedCopies(eight, key) === 3)
@@ -127,7 +127,7 @@ mirrors('no copy of a mirror is counted, when others let theirs go', () => {
       return spare()
     })
     assert.ok(took !== undefined, `seed ${seed}: three copies each in the end`)
-    assert.ok(eight.letGo.length > 0, 'copies were let go of')
+    assert.ok(eight.letGo.length > 0, 'replicas were released')
     for (const { promised } of eight.letGo) assert.ok(promised.length >= 3)
     assert.ok(
       keys.every((key) => copiesOf(eight, key).length === 3),
@@ -136,42 +136,39 @@ mirrors('no copy of a mirror is counted, when others let theirs go', () => {
   }
 })
 
-mirrors(
-  'members that are willing take copies of a ref while it is read much, as many as that is worth',
-  () => {
-    const seed = 1
-    const eight = simulateCluster({ seed, nodes: 8, link: LAN })
-    joined(eight, [0, 1, 2, 3, 4, 5, 6, 7])
-    const keys = point(eight, [], 30)
-    const willing = [4, 5, 6, 7]
-    for (const node of willing) mirror(eight, node, 20_000)
-    const having = () => willing.filter((node) => mirrorAt(eight, node).whole !== undefined)
-    /** Two readers, for so long: at so many blocks a second together. */
-    const read = (forMs: number, perSecond: number) => {
-      for (const untilMs = eight.nowMs + forMs; eight.nowMs < untilMs; ) {
-        for (let i = 0; i < perSecond; i++) {
-          const key = keys[(eight.nowMs + i) % keys.length] as BlockKey
-          feed(eight, 1 + (i % 2), { type: 'want', keys: [key], replicas: 3, ref: ID })
-        }
-        runTo(eight, eight.nowMs + 1_000)
+mirrors('the number of on-demand mirrors follows the read rate', () => {
+  const seed = 1
+  const eight = simulateCluster({ seed, nodes: 8, link: LAN })
+  joined(eight, [0, 1, 2, 3, 4, 5, 6, 7])
+  const keys = point(eight, [], 30)
+  const willing = [4, 5, 6, 7]
+  for (const node of willing) mirror(eight, node, 20_000)
+  const having = () => willing.filter((node) => mirrorAt(eight, node).whole !== undefined)
+  /** Runs two readers for `forMs`, at a combined rate in blocks per second. */
+  const read = (forMs: number, perSecond: number) => {
+    for (const untilMs = eight.nowMs + forMs; eight.nowMs < untilMs; ) {
+      for (let i = 0; i < perSecond; i++) {
+        const key = keys[(eight.nowMs + i) % keys.length] as BlockKey
+        feed(eight, 1 + (i % 2), { type: 'want', keys: [key], replicas: 3, ref: ID })
       }
-    }
-    runTo(eight, eight.nowMs + 10_000)
-    assert.equal(having(), [], 'nobody reads it')
-    read(50_000, 25)
-    assert.is(having().length, 2, '25 a second are worth two')
-    read(50_000, 12)
-    assert.is(having().length, 1, '12 one')
-    runTo(eight, eight.nowMs + 50_000)
-    assert.equal(having(), [], 'and none is kept')
-    for (const node of willing) {
-      assert.is(mirrorAt(eight, node).phase, 'waiting')
-      for (const key of keys) assert.not.ok(isMirroredAt(eight, node, ID, key), `${node} keeps none of it`)
+      runTo(eight, eight.nowMs + 1_000)
     }
   }
-)
+  runTo(eight, eight.nowMs + 10_000)
+  assert.equal(having(), [], 'nobody reads it')
+  read(50_000, 25)
+  assert.is(having().length, 2, '25 blocks a second justify two mirrors')
+  read(50_000, 12)
+  assert.is(having().length, 1, '12 one')
+  runTo(eight, eight.nowMs + 50_000)
+  assert.equal(having(), [], 'and none is kept')
+  for (const node of willing) {
+    assert.is(mirrorAt(eight, node).phase, 'waiting')
+    for (const key of keys) assert.not.ok(isMirroredAt(eight, node, ID, key), `${node} keeps none of it`)
+  }
+})
 
-mirrors('who read the ref asks its mirrors as it asks the holders, the nearest first', () => {
+mirrors('a reader of a ref fetches from its mirrors as well as from the holders', () => {
   const seven = simulateCluster({ seed: 2, nodes: 7, link: LAN })
   joined(seven, [0, 1, 2, 3, 4, 5, 6])
   const keys = point(seven, [], 60)
@@ -190,19 +187,19 @@ mirrors('who read the ref asks its mirrors as it asks the holders, the nearest f
   const asked = () => [...(seven.cores[5]?.fetches.transfers.values() ?? [])]
   const ofMirror = () => asked().flatMap(({ from, keys: of }) => (nodeOf(from) === 6 ? [...of.keys()] : []))
   feed(seven, 5, { type: 'want', keys: lacking, replicas: 3 })
-  assert.ok(ofMirror().every(isHolder), 'it is asked for what it must hold')
+  assert.ok(ofMirror().every(isHolder), 'without the ref, the mirror is asked only as a holder')
   runTo(seven, seven.nowMs + 5_000)
   feed(seven, 5, { type: 'want', keys: lacking, replicas: 3, ref: ID })
-  assert.ok(!ofMirror().every(isHolder), 'and of its ref for anything')
+  assert.ok(!ofMirror().every(isHolder), 'with the ref, it is asked for any block')
   assert.ok(
     asked().some(({ from }) => nodeOf(from) !== 6),
-    'as the holders are'
+    'the holders are asked too'
   )
   runTo(seven, seven.nowMs + 60_000)
   feed(seven, 6, { type: 'unmirror', id: ID })
   runTo(seven, seven.nowMs + 60_000)
   feed(seven, 5, { type: 'want', keys: lacking, replicas: 3, ref: ID })
-  assert.ok(ofMirror().every(isHolder), 'until it is none any more')
+  assert.ok(ofMirror().every(isHolder), 'until its advertisement expires')
 })
 
 mirrors.run()

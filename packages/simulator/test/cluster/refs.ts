@@ -29,7 +29,7 @@ function together(nodes: number): Cluster {
   return cluster
 }
 
-/** For two writers, the third voter being dead: one wait for its vote, and a few rounds. */
+/** Time limit for two writers with the third voter dead: one vote timeout and a few rounds. */
 const WRITERS_MS = 5_000
 const five = (): Cluster => together(5)
 
@@ -82,27 +82,24 @@ refs('of two concurrent updates one commits, and the other follows it or reports
   assert.ok(sequences.some((one) => typeof one === 'number'))
 })
 
-refs(
-  'with one of three voters dead, writers of one name that begin at once all get through in seconds',
-  () => {
-    for (const sinceDeathMs of [0, 20_000]) {
-      const cluster = together(3)
-      assert.is(set(cluster, 0, 1).type, 'acknowledged')
-      kill(cluster, 2)
-      runTo(cluster, cluster.nowMs + sinceDeathMs)
-      for (let round = 0; round < 20; round++) {
-        const results: string[] = []
-        for (const node of [0, 1]) {
-          const want = { owner: OWNER, name: 'photos', root: root(2 * round + node), settle: true }
-          setRef(cluster, node, want, ({ type }) => results.push(type))
-        }
-        const tookMs = runUntil(cluster, WRITERS_MS, () => results.length === 2)
-        assert.equal(results, ['acknowledged', 'acknowledged'], `round ${round}, ${sinceDeathMs} ms after`)
-        assert.ok(tookMs !== undefined)
+refs('with one of three voters dead, concurrent writers of a name all succeed within seconds', () => {
+  for (const sinceDeathMs of [0, 20_000]) {
+    const cluster = together(3)
+    assert.is(set(cluster, 0, 1).type, 'acknowledged')
+    kill(cluster, 2)
+    runTo(cluster, cluster.nowMs + sinceDeathMs)
+    for (let round = 0; round < 20; round++) {
+      const results: string[] = []
+      for (const node of [0, 1]) {
+        const want = { owner: OWNER, name: 'photos', root: root(2 * round + node), settle: true }
+        setRef(cluster, node, want, ({ type }) => results.push(type))
       }
+      const tookMs = runUntil(cluster, WRITERS_MS, () => results.length === 2)
+      assert.equal(results, ['acknowledged', 'acknowledged'], `round ${round}, ${sinceDeathMs} ms after`)
+      assert.ok(tookMs !== undefined)
     }
   }
-)
+})
 
 refs('with one voter dead updates go on, and another node replaces it', () => {
   const cluster = together(6)
@@ -130,7 +127,7 @@ refs('a minority acknowledges nothing', () => {
   for (let node = 0; node < 5; node++) assert.is(get(cluster, node, true).root, toHex(root(2)))
 })
 
-refs('what was acknowledged is there when all have started again', () => {
+refs('acknowledged updates survive a restart of all nodes', () => {
   const cluster = five()
   assert.is(set(cluster, 0, 1).type, 'acknowledged')
   assert.is(set(cluster, 0, 2).type, 'acknowledged')
@@ -143,49 +140,46 @@ refs('what was acknowledged is there when all have started again', () => {
   assert.is(get(cluster, 2, true).sequence, 3)
 })
 
-/** With ten members, most do not carry a name by its place. */
+/** With ten members, most are not holders of a given name. */
 const TEN = [...Array(10).keys()]
-/** Long enough for one alone to find all others dead, and to give their places away. */
+/** Long enough for an isolated node to declare all others dead and remove them from placement. */
 const CUT_OFF_MS = 90_000
 
 function forgetOthers(cluster: Cluster, node: number): void {
   feed(cluster, node, { type: 'ref-forget-nodes', ids: TEN.filter((other) => other !== node).map(peerOf) })
 }
 
-refs(
-  'an owner that is cut off goes on from what it acknowledged, and renews its voters when one dies',
-  () => {
-    for (const node of TEN) {
-      const cluster = together(TEN.length)
-      const owner = peerOf(node)
-      const id = refId({ owner, name: 'photos' }, hash256)
-      assert.is(set(cluster, node, 1, { owner }).type, 'acknowledged')
-      assert.is(set(cluster, node, 2, { owner }).type, 'acknowledged')
-      runTo(cluster, cluster.nowMs + 10_000)
-      partition(cluster.network, [[node]])
-      runTo(cluster, cluster.nowMs + CUT_OFF_MS)
-      assert.is(set(cluster, node, 3, { owner }).type, 'too-few', `${owner} alone`)
-      heal(cluster.network)
-      runTo(cluster, cluster.nowMs + 30_000)
-      const last = set(cluster, node, 4, { owner })
-      assert.is(last.type === 'acknowledged' && last.record.sequence, 4, `${owner} back`)
-      let renewed = 0
-      cluster.refs.onRef = (at, action) => {
-        if (action.type === 'renew-ref' && at === node) renewed++
-      }
-      const voter = last.type === 'acknowledged' && last.record.electorate.find((peer) => peer !== owner)
-      kill(cluster, nodeOf(voter as PeerId))
-      runTo(cluster, cluster.nowMs + 10_000)
-      assert.ok(renewed > 0, `${owner} renews`)
-      let forks: number | undefined
-      readRefAt(cluster, node, { id, latest: true }, (entry) => {
-        forks = entry.forks.length
-      })
-      assert.ok(runUntil(cluster, 10_000, () => forks !== undefined) !== undefined)
-      assert.is(forks, 0)
+refs('a partitioned owner resumes from its last acknowledged update, and replaces a dead voter', () => {
+  for (const node of TEN) {
+    const cluster = together(TEN.length)
+    const owner = peerOf(node)
+    const id = refId({ owner, name: 'photos' }, hash256)
+    assert.is(set(cluster, node, 1, { owner }).type, 'acknowledged')
+    assert.is(set(cluster, node, 2, { owner }).type, 'acknowledged')
+    runTo(cluster, cluster.nowMs + 10_000)
+    partition(cluster.network, [[node]])
+    runTo(cluster, cluster.nowMs + CUT_OFF_MS)
+    assert.is(set(cluster, node, 3, { owner }).type, 'too-few', `${owner} alone`)
+    heal(cluster.network)
+    runTo(cluster, cluster.nowMs + 30_000)
+    const last = set(cluster, node, 4, { owner })
+    assert.is(last.type === 'acknowledged' && last.record.sequence, 4, `${owner} back`)
+    let renewed = 0
+    cluster.refs.onRef = (at, action) => {
+      if (action.type === 'renew-ref' && at === node) renewed++
     }
+    const voter = last.type === 'acknowledged' && last.record.electorate.find((peer) => peer !== owner)
+    kill(cluster, nodeOf(voter as PeerId))
+    runTo(cluster, cluster.nowMs + 10_000)
+    assert.ok(renewed > 0, `${owner} renews`)
+    let forks: number | undefined
+    readRefAt(cluster, node, { id, latest: true }, (entry) => {
+      forks = entry.forks.length
+    })
+    assert.ok(runUntil(cluster, 10_000, () => forks !== undefined) !== undefined)
+    assert.is(forks, 0)
   }
-)
+})
 
 refs(
   'a name created again by a node that forgot all others is a fork, which every node keeps showing',

@@ -1,4 +1,4 @@
-/** A public network that ages in minutes, with the whole core of each node. */
+/** A public network of full cores, with an ageing time of minutes. */
 import { actingHolders, type CoreAction, isUncounted, type KeptMember, SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,7 +12,7 @@ const RULES = { ...SEAT_RULES, ageingMs: 2 * MINUTE_MS, roundMs: 20_000 }
 
 const seatedIn = (cluster: Cluster, node: number) => cluster.cores[node]?.holders.seating?.members.size ?? 0
 
-/** Eight members that found a network, all with a seat. */
+/** A network whose founders all have a seat. */
 function founded(nodes = 8, founders = nodes): Cluster {
   const cluster = simulateCluster({ seed: 3, nodes, link: LAN, seats: RULES })
   for (let node = 1; node < founders; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
@@ -24,7 +24,7 @@ function founded(nodes = 8, founders = nodes): Cluster {
 
 const seats = suite('seats')
 
-seats('founders get their seats in a minute, and what is put then has three copies that count', () => {
+seats('founders get their seats within 90 s, and a put then has three counted replicas', () => {
   const cluster = founded()
   assert.ok(cluster.nowMs < 1.5 * MINUTE_MS, `${cluster.nowMs} ms`)
   const keys = freshKeys(cluster, 40)
@@ -33,7 +33,7 @@ seats('founders get their seats in a minute, and what is put then has three copi
   assert.ok(done.settled?.every(({ receipts }) => receipts.length === 3))
 })
 
-seats('a stranger puts at once, holds copies that do not count, and has a seat once it is of age', () => {
+seats('a newcomer can put at once, holds uncounted replicas, and gets a seat after ageing', () => {
   const cluster = founded(9, 8)
   feed(cluster, 8, { type: 'join', addresses: [peerOf(3)] })
   const keys = freshKeys(cluster, 200)
@@ -50,7 +50,7 @@ seats('a stranger puts at once, holds copies that do not count, and has a seat o
   const mine = () => cluster.disks[8]?.blocks.size ?? 0
   assert.ok(
     runUntil(cluster, MINUTE_MS, () => mine() > 30),
-    'it fetches what it may hold one day'
+    'it fetches the blocks that it will hold'
   )
   assert.ok(runUntil(cluster, 5 * MINUTE_MS, () => seatedIn(cluster, 0) === 9 && seatedIn(cluster, 8) === 9))
   const held = keys.filter((key) => copiesOf(cluster, key).includes(8)).length
@@ -63,7 +63,7 @@ seats('a stranger puts at once, holds copies that do not count, and has a seat o
   }
 })
 
-seats('a network that was off as a whole knows its seats again, by what each member kept', () => {
+seats('a network restores its seats after a complete shutdown', () => {
   const kept = new Map<number, KeptMember[]>()
   const cluster = founded(4)
   const { observe } = cluster.options
@@ -82,7 +82,7 @@ seats('a network that was off as a whole knows its seats again, by what each mem
   assert.ok(runUntil(cluster, MINUTE_MS, isWhole))
 })
 
-seats('a founder that restarts alone still has the seat, and takes no word of the first that comes', () => {
+seats('a lone founder keeps its seat across a restart, and does not bootstrap from a newcomer', () => {
   const cluster = simulateCluster({ seed: 5, nodes: 2, link: LAN, seats: RULES })
   const kept: KeptMember[][] = []
   const { observe } = cluster.options

@@ -30,7 +30,7 @@ function eventful(seed: number) {
 
 const run = suite('run')
 
-run('the same seed gives the same run, another seed another', () => {
+run('a run is determined by its seed', () => {
   const [first, second, other] = [eventful(7), eventful(7), eventful(8)]
   assert.is(first.hash, second.hash)
   assert.equal(first.verdicts, second.verdicts)
@@ -38,7 +38,7 @@ run('the same seed gives the same run, another seed another', () => {
   assert.is.not(first.hash, other.hash)
 })
 
-run('what is due first comes first, and at one time in the order it was put', () => {
+run('the queue orders by time, then by insertion', () => {
   const random = seeded(3)
   const queue = createQueue<{ atMs: number; order: number }>()
   const all = Array.from({ length: 2_000 }, (_, order) => ({ atMs: Math.floor(random() * 50), order }))
@@ -63,7 +63,7 @@ run('what is due first comes first, and at one time in the order it was put', ()
   assert.is(nextMs(queue), Number.POSITIVE_INFINITY)
 })
 
-run('a node that is down hears nothing and says nothing', () => {
+run('a killed node neither receives nor sends', () => {
   const sim = simulateMembers({ seed: 1, nodes: 3, link: LOSSY })
   gather(sim)
   kill(sim, 2)

@@ -3,12 +3,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { auditHonest, auditLiar } from '../../src/index.ts'
 
-/** Rounds of audits among honest members; `CAIRN_AUDITS=100000` for all that is promised. */
+/** Audit rounds among honest members. `CAIRN_AUDITS=100000` runs the full experiment. */
 const ROUNDS = Number(process.env.CAIRN_AUDITS ?? 1_000)
 const ROUNDS_PER_SEED = 500
 const SEEDS = Array.from({ length: Number(process.env.CAIRN_LIARS ?? 5) }, (_, i) => i + 1)
 
-const liars = suite('liars')
+const liars = suite('audits')
 
 liars('no honest member is accused, however slow its disk and lossy its network', () => {
   let [rounds, proven, seed] = [0, 0, 0]
@@ -22,8 +22,8 @@ liars('no honest member is accused, however slow its disk and lossy its network'
 })
 
 for (const lie of ['wrong', 'asks'] as const) {
-  const how = lie === 'wrong' ? 'answers anything' : 'asks others on the quiet'
-  liars(`who dropped a tenth and ${how} is found within three cycles, and its blocks are repaired`, () => {
+  const how = lie === 'wrong' ? 'sends wrong proofs' : 'fetches from peers'
+  liars(`a member that drops a tenth and ${how} is caught within three cycles, and repair follows`, () => {
     for (const seed of SEEDS) {
       const { found, falsely, repairedMs } = auditLiar(seed, lie)
       assert.ok(found, `seed ${seed}: not found`)

@@ -2,11 +2,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { byzantineGossip } from '../../src/experiments/byzantine-gossip.ts'
 
-const lies = suite('slander')
+const lies = suite('Byzantine gossip')
 
-/** Both kinds of network, on a good link and on a bad one. */
+/** Public and private networks, each on a good and a lossy link. */
 for (const seed of [1, 2, 3, 4]) {
-  lies(`seed ${seed}: nobody believes what liars tell of others, and a true death is found`, () => {
+  lies(`seed ${seed}: no member accepts forged gossip, and a real death is detected`, () => {
     assert.is(byzantineGossip(seed), undefined)
   })
 }

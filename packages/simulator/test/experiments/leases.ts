@@ -4,7 +4,7 @@ import { leases } from '../../src/experiments/leases.ts'
 
 const lapses = suite('leases')
 
-lapses('what a long gone owner put goes everywhere; who is back in time, or was cut off, keeps all', () => {
+lapses('only the blocks of an owner with an expired lease are deleted', () => {
   assert.is(leases(1), undefined)
 })
 

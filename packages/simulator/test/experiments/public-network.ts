@@ -13,7 +13,7 @@ import {
 const SIZE = { seed: 1, days: 27, honest: 80, slots: 64 }
 const quiet = quietNetwork(SIZE)
 
-const strangers = suite('strangers')
+const strangers = suite('Sybil attacks')
 
 strangers('without an attack nothing is lost, and nobody loses a seat', () => {
   assert.is(quiet.told.lost, 0)
@@ -21,7 +21,7 @@ strangers('without an attack nothing is lost, and nobody loses a seat', () => {
   assert.ok(quiet.told.copied > 0)
 })
 
-strangers('as many newcomers as there are members get their seats, and hardly anything moves', () => {
+strangers('doubling the membership seats the newcomers with little extra data movement', () => {
   const step = (world: World) => {
     if (world.nowMs === 2 * DAY_MS) grow(world, SIZE.honest)
   }
@@ -32,7 +32,7 @@ strangers('as many newcomers as there are members get their seats, and hardly an
 })
 
 for (const planned of PLANNED) {
-  strangers(`${planned.name}: stopped, by a rule that matters`, () => {
+  strangers(`${planned.name}: fails, and succeeds without its defence`, () => {
     assert.is(tryAttack(planned, SIZE, { quiet, isWhole: true }).broken, undefined)
     assert.type(tryAttack(planned, SIZE, { quiet, isWhole: false }).broken, 'string')
   })

@@ -27,7 +27,7 @@ import { seedsOr } from '../support/seeds.ts'
 const [FIRST, LAST] = seedsOr(3)
 const WRITERS = 4
 const FAULTS_MS = 45_000
-/** Seeds within which each planted bug must be found. */
+/** The number of seeds within which each deliberate bug must be found. */
 const BUG_SEEDS = 60
 
 function run(seed: number, bug?: RefBug, worst?: boolean): { chaos: RefChaos; found: string[] } {
@@ -47,39 +47,33 @@ function run(seed: number, bug?: RefBug, worst?: boolean): { chaos: RefChaos; fo
 
 const checker = suite('histories of refs')
 
-checker(
-  `no acknowledged update is lost or reordered, none read is taken back, seeds ${FIRST} to ${LAST}`,
-  () => {
-    const failures: string[] = []
-    const counts = new Map<string, number>()
-    for (let seed = FIRST; seed <= LAST; seed++) {
-      const { chaos, found } = run(seed)
-      for (const { kind, result } of chaos.ops) {
-        counts.set(`${kind} ${result}`, (counts.get(`${kind} ${result}`) ?? 0) + 1)
-      }
-      if (found.length === 0) continue
-      const file = 'packages/simulator/test/experiments/ref-chaos.ts'
-      const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src ${file}`
-      failures.push(
-        `seed ${seed}: ${found.slice(0, 4).join('; ')}\nreplay: ${command}\n${chaos.log.join('\n')}`
-      )
+checker(`no acknowledged update or read is lost or reordered, seeds ${FIRST} to ${LAST}`, () => {
+  const failures: string[] = []
+  const counts = new Map<string, number>()
+  for (let seed = FIRST; seed <= LAST; seed++) {
+    const { chaos, found } = run(seed)
+    for (const { kind, result } of chaos.ops) {
+      counts.set(`${kind} ${result}`, (counts.get(`${kind} ${result}`) ?? 0) + 1)
     }
-    const all = [...counts.values()].reduce((sum, one) => sum + one, 0)
-    console.log(`${all} operations: ${[...counts].map(([what, n]) => `${n} ${what}`).join(', ')}`)
-    assert.is(failures.length, 0, `${failures.length} seeds fail:\n${failures.slice(0, 3).join('\n\n')}`)
+    if (found.length === 0) continue
+    const file = 'packages/simulator/test/experiments/ref-chaos.ts'
+    const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src ${file}`
+    failures.push(
+      `seed ${seed}: ${found.slice(0, 4).join('; ')}\nreplay: ${command}\n${chaos.log.join('\n')}`
+    )
   }
-)
+  const all = [...counts.values()].reduce((sum, one) => sum + one, 0)
+  console.log(`${all} operations: ${[...counts].map(([what, n]) => `${n} ${what}`).join(', ')}`)
+  assert.is(failures.length, 0, `${failures.length} seeds fail:\n${failures.slice(0, 3).join('\n\n')}`)
+})
 
-/** The first seed that shows it, and how many after it are tried: the schedule moves when the core does. */
+/** The first seed that finds the bug. Later ones are tried too, because schedules shift with the core. */
 const FORGETS_SEED = 36
 
-/**
- * The first seed that shows the bug of an old disk in its worst case, which is played without the bug as
- * well.
- */
+/** The first seed that finds the rollback bug in its worst case, which also runs without the bug. */
 const OLD_DISK_SEED = 21
 
-checker('the checker finds a planted bug: forgets-votes', () => {
+checker('the checker finds the deliberate bug forgets-votes', () => {
   for (let seed = FORGETS_SEED; seed < FORGETS_SEED + BUG_SEEDS; seed++) {
     if (run(seed, 'forgets-votes').found.length > 0) return
   }
@@ -87,8 +81,8 @@ checker('the checker finds a planted bug: forgets-votes', () => {
 })
 
 /**
- * One voter is cut off with a change of its own, while the other two acknowledge another. Both are killed at
- * once, and only one of them comes back. Few random schedules have all of that.
+ * One voter is partitioned with its own proposal while the other two acknowledge another. Both are killed at
+ * once, and only one returns. Random schedules rarely combine all of that.
  */
 function forgotten(bug?: RefBug): string[] {
   const chaos = startRefChaos(1, bug, false, 3)
@@ -118,19 +112,22 @@ function forgotten(bug?: RefBug): string[] {
   return wrongs(chaos)
 }
 
-checker('the checker finds a planted bug: keeps-late', () => {
+checker('the checker finds the deliberate bug keeps-late', () => {
   assert.equal(forgotten(), [])
   assert.ok(forgotten('keeps-late').length > 0)
 })
 
-/** Once for ever without a majority: many rivals at once, or a voter that asked twice in one life. */
+/**
+ * Regression seeds that never reached a quorum: many conflicting proposals, or a voter that asked twice in
+ * one run.
+ */
 const STUCK_SEEDS = [9, 26]
 
-checker('in the worst case, too, the next update after the calm is acknowledged', () => {
+checker('an update succeeds after the faults end, even in the worst case', () => {
   for (const seed of STUCK_SEEDS) assert.equal(run(seed, undefined, true).found, [], `seed ${seed}`)
 })
 
-checker('the checker finds a planted bug: old-disk-unnoticed', () => {
+checker('the checker finds the deliberate bug old-disk-unnoticed', () => {
   for (let seed = OLD_DISK_SEED; seed < OLD_DISK_SEED + BUG_SEEDS; seed++) {
     const isShown = run(seed, 'old-disk-unnoticed', true).found.length > 0
     if (isShown && run(seed, undefined, true).found.length === 0) return

@@ -20,7 +20,7 @@ const [FIRST, LAST] = range(process.env.CAIRN_SEEDS ?? '2')
 const WRITERS = 3
 const SLICE_MS = 1_500
 const SLICES = 20
-/** Seeds within which each planted bug must be found. */
+/** The number of seeds within which each deliberate bug must be found. */
 const BUG_SEEDS = 20
 
 function range(text: string): [number, number] {
@@ -47,7 +47,7 @@ function run(seed: number, bug?: ClaimBug): { ledger: RefLedger; found: string[]
 
 const claims = suite('claims of refs under faults')
 
-claims(`what is kept stays claimed, and nothing else in the end, seeds ${FIRST} to ${LAST}`, () => {
+claims(`retained roots stay claimed, and all else is eventually released, seeds ${FIRST} to ${LAST}`, () => {
   let ended = 0
   for (let seed = FIRST; seed <= LAST; seed++) {
     const { ledger, found } = run(seed)
@@ -57,7 +57,7 @@ claims(`what is kept stays claimed, and nothing else in the end, seeds ${FIRST} 
     assert.equal(found.slice(0, 5), [], `seed ${seed}; replay: ${command}`)
   }
   console.log(`${ended} claims ended`)
-  assert.ok(ended > 20 * (LAST - FIRST + 1), 'there was something to let go of')
+  assert.ok(ended > 20 * (LAST - FIRST + 1), 'some claims were ended')
 })
 
 function runPins(seed: number, bug?: ClaimBug): string[] {
@@ -72,12 +72,12 @@ function runPins(seed: number, bug?: ClaimBug): string[] {
   return []
 }
 
-claims(`what a pin keeps stays claimed, by an upload or by itself, seeds ${FIRST} to ${LAST}`, () => {
+claims(`pinned blocks stay claimed, by an upload or by the pin, seeds ${FIRST} to ${LAST}`, () => {
   for (let seed = FIRST; seed <= LAST; seed++) assert.equal(runPins(seed), [], `seed ${seed}`)
   const isFound = Array.from({ length: BUG_SEEDS }, (_, i) => i + 1).some((seed) => {
     return runPins(seed, 'counts-on-uploads').length > 0
   })
-  assert.ok(isFound, 'a planted bug is found')
+  assert.ok(isFound, 'the deliberate bug is found')
 })
 
 const BUGS: readonly ClaimBug[] = [
@@ -88,7 +88,7 @@ const BUGS: readonly ClaimBug[] = [
 ]
 
 for (const bug of BUGS) {
-  claims(`the checker finds a planted bug: ${bug}`, () => {
+  claims(`the checker finds the deliberate bug ${bug}`, () => {
     for (let seed = 1; seed <= BUG_SEEDS; seed++) if (run(seed, bug).found.length > 0) return
     assert.unreachable(`not found within ${BUG_SEEDS} seeds`)
   })

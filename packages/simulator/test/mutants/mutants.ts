@@ -4,18 +4,18 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { MUTANTS, testMutant } from '../../src/index.ts'
 
-/** The bugs played here. `npm run simulate -- --teeth` plays all, and so does CI. */
+/** The mutants tested here. `npm run simulate -- --teeth` tests all, and so does CI. */
 const PLAYED = [
-  'a receipt before the sync',
-  'let go on N - 1 promises',
+  'a receipt is sent before the sync',
+  'a replica is released on N - 1 promises',
   'dead nodes leave the roster',
   'a name has only N voters'
 ]
 const SIZE = { first: 1, seeds: 100, nodes: 12, minutes: 3 }
 
-const mutants = suite('planted bugs')
+const mutants = suite('mutants')
 
-mutants('there are twenty at least, each a change of a text that stands once in its file', () => {
+mutants('there are at least twenty mutants, and each pattern occurs exactly once in its file', () => {
   assert.ok(MUTANTS.length >= 20)
   assert.is(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length)
   for (const { name, file, find, put } of MUTANTS) {

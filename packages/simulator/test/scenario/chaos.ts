@@ -18,7 +18,7 @@ import {
 
 const chaos = suite('random faults')
 
-chaos('go on for as long as a caller likes, and all heals once they end', () => {
+chaos('invariants hold during open-ended faults, and the cluster heals afterwards', () => {
   let judged = 0
   for (let seed = 1; seed <= 4; seed++) {
     const one = startChaos(seed)

@@ -34,9 +34,9 @@ function withBlock(): { world: World; key: BlockKey; signers: number[] } {
   return { world, key, signers: receipts.map(nodeOf) }
 }
 
-const check = suite('check')
+const check = suite('invariants')
 
-check('a loss is seen though all who signed had lost their copies before, to faults made up for', () => {
+check('detects a loss even after all original signers were replaced by repair', () => {
   const { world, key, signers } = withBlock()
   const { cluster } = world
   alwaysHolds(world)
@@ -49,14 +49,14 @@ check('a loss is seen though all who signed had lost their copies before, to fau
   assert.throws(() => alwaysHolds(world), /answers for .*, lost nothing, and does not have it/)
 })
 
-check('who lost a copy to a fault answers for it no longer', () => {
+check('excuses a replica that a fault destroyed', () => {
   const { world, signers } = withBlock()
   alwaysHolds(world)
   for (const node of signers) act(world, { type: 'replace-disk', node })
   alwaysHolds(world)
 })
 
-check('a claim that went with the power of a lying disk is answered for no longer, any other is', () => {
+check('excuses a claim that a lying disk lost in a power cut, but no other', () => {
   const { world, key, signers } = withBlock()
   const { cluster } = world
   const [liar, honest] = signers as [number, number]

@@ -11,7 +11,7 @@ const SIZE = { nodes: 8, minutes: 3 }
 
 const playing = suite('scenarios')
 
-playing(`every promise is kept through all faults, seeds ${FIRST} to ${LAST}`, () => {
+playing(`all invariants hold under random faults, seeds ${FIRST} to ${LAST}`, () => {
   const broken: string[] = []
   for (let seed = FIRST; seed <= LAST; seed++) {
     const outcome = play(drawScenario({ seed, ...SIZE }))
@@ -23,7 +23,7 @@ playing(`every promise is kept through all faults, seeds ${FIRST} to ${LAST}`, (
   assert.is(broken.length, 0, `${broken.length} seeds break:\n${broken.slice(0, 5).join('\n\n')}`)
 })
 
-playing('what once broke in twenty thousand days holds', () => {
+playing('regression seeds from twenty thousand simulated days pass', () => {
   const seeds = [
     ...[1_010_095, 1_010_101, 1_010_171, 1_010_645, 1_010_777, 1_012_006, 1_012_985],
     ...[1_013_257, 1_014_075, 1_041_459]
@@ -34,27 +34,27 @@ playing('what once broke in twenty thousand days holds', () => {
   }
 })
 
-playing('the same seed gives the same run, another seed another', () => {
+playing('a run is determined by its seed', () => {
   const [one, again, other] = [FIRST, FIRST, FIRST + 1].map((seed) => play(drawScenario({ seed, ...SIZE })))
   assert.is(one?.hash, again?.hash)
   assert.equal(one?.log, again?.log)
   assert.is.not(one?.hash, other?.hash)
 })
 
-playing('a minority cut off one way for good keeps nobody from healing', () => {
+playing('a permanent one-way partition of a minority does not block repair', () => {
   for (const how of ['deaf', 'mute'] as const) {
     const scenario = { ...drawScenario({ seed: 4, ...SIZE }), cutOff: { nodes: [6, 7], how } }
     assert.is(play(scenario).broken, undefined, how)
   }
 })
 
-playing('a scenario that was kept as JSON plays the same', () => {
+playing('a scenario replays identically from JSON', () => {
   const drawn = drawScenario({ seed: 5, ...SIZE })
   assert.is(play(JSON.parse(JSON.stringify(drawn))).hash, play(drawn).hash)
 })
 
-// Steps of seed 271 of an hour with 12 nodes. With some seeds for the rest, 7 is unable to leave.
-playing('two that were cut off and know that a put has ended may both leave', () => {
+// Shrunk from seed 271 (one hour, 12 nodes). With some seeds for the rest, node 7 cannot leave.
+playing('two partitioned members that know of a removal may both leave', () => {
   const drawn = drawScenario({ seed: 271, nodes: 12, minutes: 1 })
   const side = [10, 0, 4, 9, 3, 1, 11, 8]
   const steps = [
@@ -71,7 +71,7 @@ playing('two that were cut off and know that a put has ended may both leave', ()
   assert.is(outcome.broken, undefined)
 })
 
-playing('one that is suspended until all others have buried it comes back, and all heals', () => {
+playing('a member suspended until it is declared dead returns, and the cluster heals', () => {
   const drawn = drawScenario({ seed: 1, ...SIZE })
   const put = { type: 'put', node: 0, count: 6, size: 4_096, ack: 'all', replicas: drawn.replicas } as const
   const steps = [
@@ -85,10 +85,10 @@ playing('one that is suspended until all others have buried it comes back, and a
     deaths = cluster.deaths.filter(({ of }) => of === 3).length
   })
   assert.is(outcome.broken, undefined)
-  assert.ok(deaths > 0, 'it was buried')
+  assert.ok(deaths > 0, 'it was declared dead')
 })
 
-playing('what was put and ended is gone in the end, and what another put keeps of it is not', () => {
+playing('removed blocks are collected, unless another put claims them', () => {
   const drawn = drawScenario({ seed: 1, ...SIZE })
   const put = { type: 'put', node: 0, count: 6, size: 4_096, ack: 'all', replicas: drawn.replicas } as const
   const again = { type: 'put-again', node: 1, put: 1, ack: 'all', replicas: drawn.replicas } as const

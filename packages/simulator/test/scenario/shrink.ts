@@ -8,7 +8,7 @@ const has = ({ steps }: Scenario, node: number) => steps.some((step) => 'node' i
 
 const shrinking = suite('shrink')
 
-shrinking('leaves just the steps that a failure needs, wherever they are', () => {
+shrinking('keeps exactly the steps that the failure needs', () => {
   for (const needed of [[3], [0, 99], [10, 11, 57]]) {
     const fails = (smaller: Scenario) => needed.every((node) => has(smaller, node))
     const short = shrink({ ...scenario, steps }, fails)
@@ -20,7 +20,7 @@ shrinking('leaves just the steps that a failure needs, wherever they are', () =>
   }
 })
 
-shrinking('ends within its runs, with something that fails', () => {
+shrinking('respects its run limit and returns a failing scenario', () => {
   let runs = 0
   const fails = (smaller: Scenario) => {
     runs++
@@ -30,7 +30,7 @@ shrinking('ends within its runs, with something that fails', () => {
   assert.ok(runs <= 22, `${runs} runs`)
 })
 
-shrinking('nothing happens after the last step unless it must', () => {
+shrinking('ends the scenario after its last step if it still fails', () => {
   const late = { ...scenario, steps: steps.slice(0, 5), untilMs: 1_000_000 }
   assert.is(shrink(late, () => true).untilMs < 10_000, true)
   assert.is(shrink(late, ({ untilMs }) => untilMs === 1_000_000).untilMs, 1_000_000)

@@ -5,7 +5,7 @@ import { surviveSwarm } from '../../src/scenario/sybil.ts'
 const swarm = suite('swarm')
 
 for (const seed of [1, 2]) {
-  swarm(`seed ${seed}: a swarm that comes and vanishes costs no copy, though most clocks jump a day`, () => {
+  swarm(`seed ${seed}: a vanishing Sybil swarm costs no replica, even when clocks jump a day`, () => {
     assert.is(surviveSwarm(seed), undefined)
   })
 }

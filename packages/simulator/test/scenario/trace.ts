@@ -8,7 +8,7 @@ const OPTIONS = { seed: 1, replicas: 3, nodes: 5, minutes: 4 }
 
 const trace = suite('trace')
 
-trace('lines become steps in the order of time, comments and a heading pass', () => {
+trace('parses lines into time-ordered steps, skipping comments and the header', () => {
   const steps = readTrace(TRACE)
   assert.equal(
     steps.map(({ type }) => type),
@@ -16,7 +16,7 @@ trace('lines become steps in the order of time, comments and a heading pass', ()
   )
 })
 
-trace('a line that is none is named', () => {
+trace('names an invalid line', () => {
   for (const line of ['x,1,up', '1,-1,up', '1,1,sideways', '1,1', ',1,up', '1,,up', '1,1,constructor']) {
     try {
       readTrace(`1,1,up\n${line}\n`)
@@ -27,7 +27,7 @@ trace('a line that is none is named', () => {
   }
 })
 
-trace('all that was put outlives a churn that leaves it time', () => {
+trace('no data is lost if churn leaves time for repair', () => {
   const scenario = traceScenario(readTrace(TRACE), OPTIONS)
   assert.is(scenario.nodes, 6)
   assert.equal(scenario.outside, [5])
@@ -38,7 +38,7 @@ trace('all that was put outlives a churn that leaves it time', () => {
   assert.ok(repaired > 50, `${repaired} copies made`)
 })
 
-trace('a churn that takes all copies at once loses them, and says so', () => {
+trace('reports the loss when all disks fail at once', () => {
   const all = Array.from({ length: 5 }, (_, node) => `60,${node},lost`).join('\n')
   const { lost } = play(traceScenario(readTrace(all), OPTIONS))
   assert.is(lost, 200)
