@@ -46,7 +46,7 @@ check('detects a loss even after all original signers were replaced by repair', 
     alwaysHolds(world)
   }
   for (const node of copiesOf(cluster, key)) erase(diskOf(cluster, node), key)
-  assert.throws(() => alwaysHolds(world), /answers for .*, lost nothing, and does not have it/)
+  assert.throws(() => alwaysHolds(world), /node \d+ lost \w+ without a fault/)
 })
 
 check('excuses a replica that a fault destroyed', () => {
@@ -71,7 +71,7 @@ check('excuses a claim that a lying disk lost in a power cut, but no other', () 
   const disk = diskOf(cluster, honest)
   claimsAt(honest).pop()
   disk.version++
-  assert.throws(() => alwaysHolds(world), /answers for a claim on .* that it lacks/)
+  assert.throws(() => alwaysHolds(world), /node \d+ lost a claim on \w+ without a fault/)
 })
 
 check.run()
