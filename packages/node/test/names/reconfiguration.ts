@@ -22,7 +22,7 @@ renewals('failures are logged once for all names, with backoff', async () => {
     }
   }
   await hour()
-  assert.match(said[0] ?? '', /photos have answered \(no answer from amber-fox\)/)
+  assert.match(said[0] ?? '', /no quorum for photos: no answer from amber-fox/)
   assert.match(said[1] ?? '', /2 other names/)
   assert.ok(said.length < 8, `${said.length} messages in an hour`)
   const first = said.length
