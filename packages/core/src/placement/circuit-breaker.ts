@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 
-/** What counts as a partition: ten members with over a third of the capacity die within ten minutes. */
+/** Thresholds for a partition: ten members with over a third of the capacity die within ten minutes. */
 const MEMBERS_MIN = 10
 const CAPACITY_PART = 1 / 3
 const WINDOW_MS = 600_000

@@ -34,7 +34,7 @@ export interface Seats {
 type Lives = (id: PeerId) => boolean
 
 /**
- * A smaller panel cannot revoke a seat. Otherwise the first stranger in a new network, as the founder's whole
+ * A smaller panel cannot revoke a seat. Otherwise the first newcomer in a new network, as the founder's whole
  * panel, could take the network over.
  */
 const ACCUSERS_LEAST = 5

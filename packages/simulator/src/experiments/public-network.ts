@@ -91,7 +91,7 @@ export interface Metrics {
 }
 
 export interface Attack {
-  /** What the attackers do in a step. */
+  /** The attackers' actions in one step. */
   step?(world: World): void
   /** An attacker's voucher for a member on whose panel it sits. Truthful by default. */
   vouch?(world: World, about: Participant): { range: string | undefined; knownMs?: number } | undefined

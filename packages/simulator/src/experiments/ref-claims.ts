@@ -1,7 +1,7 @@
 /**
  * Garbage collection experiment for refs: the core's claim plans run in virtual time while writers race and
  * nodes fail. Each root stands for a tree that shares some blocks with others. Each block has one register
- * per claimant, as on a holder that hears everything at once. Claims are made and ended in batches, so a
+ * per claimant, as on a holder that gets every claim at once. Claims are made and ended in batches, so a
  * crash leaves the rest undone.
  */
 import {

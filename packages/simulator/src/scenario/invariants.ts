@@ -291,7 +291,7 @@ function statusIsAccurate(world: World, core: readonly number[]): void {
   let last = surveyOf(world, asker)
   let truth = 0
   const isTrue = () => {
-    truth = heldKeys(world).size // a put may still be under way
+    truth = heldKeys(world).size // a put may still be in flight
     return last !== undefined && saysSafe(last, truth) && last.tally.blocks === truth
   }
   for (let i = 0; i < TRUTH_TRIES && !isTrue(); i++) last = surveyOf(world, asker)
