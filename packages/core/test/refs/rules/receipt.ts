@@ -14,9 +14,9 @@ receipts('a receipt can be verified from its bytes alone', () => {
 
 receipts('another signer, another network and a changed byte are refused', () => {
   const forged = signVote(vote, cryptoOf('b'))
-  assert.throws(() => readVote(forged.bytes, NETWORK, cryptoOf('anybody')), /proves nothing/)
+  assert.throws(() => readVote(forged.bytes, NETWORK, cryptoOf('anybody')), /refused a vote receipt/)
   const receipt = signVote(vote, cryptoOf('a'))
-  assert.throws(() => readVote(receipt.bytes, '8'.repeat(32), cryptoOf('anybody')), /proves nothing/)
+  assert.throws(() => readVote(receipt.bytes, '8'.repeat(32), cryptoOf('anybody')), /refused a vote receipt/)
   for (let at = 0; at < receipt.bytes.length; at += 7) {
     const bytes = receipt.bytes.slice()
     bytes[at] = (bytes[at] as number) ^ 1
