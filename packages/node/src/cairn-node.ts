@@ -47,10 +47,10 @@ import type { Shell } from './shell/shell.ts'
 export interface Life {
   readonly notes: readonly string[]
   readonly closed: CairnNode['closed']
-  /** The store, as a disk. */
+  /** The store's scrub operations. */
   readonly disk: Pick<CairnNode, 'scrub'> & { scrubStatus(): ScrubStatus }
   stop(): Promise<void>
-  /** With which the node's own client reads and encrypts. */
+  /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
 }
 
@@ -98,7 +98,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     },
     announceHttp(http) {
       if (transport.isAmongStrangers()) return
-      // so that the caller gets the error; in the loop it would end the node
+      // validate here, so that the caller gets the error; in the event loop it would stop the node
       checkFacts({ ...core.placed, http })
       shell.dispatch({ type: 'describe', facts: { http } })
     },
@@ -167,8 +167,8 @@ function pinsFace(shell: Shell, pins: Pins): Face<'upload' | 'pins' | 'pin' | 'u
 }
 
 /**
- * What is kept without a name has its CID for one. If that pointed to something else, it would be kept no
- * longer. @throws CairnError BAD_NAME
+ * Unnamed data is retained by a ref named after its CID. Pointing that ref elsewhere would release the data,
+ * so such names are refused. @throws CairnError BAD_NAME
  */
 function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
   if (root === undefined || root === 'same') return
@@ -191,7 +191,7 @@ function refsFace(shell: Shell): CairnNode['refs'] {
       refuseCid(name, asked)
       const by = signerOf(shell, owner)
       if (brought !== undefined) return await nameBrought(shell, name, { asked, by, brought })
-      // Any member may begin an update of the network's names. If votes are split, one of them goes on.
+      // Any node may update the network's names, so a split vote is resolved automatically.
       return await refs.set(name, by === shell ? asked : { settle: true, ...asked }, by, { onProgress })
     },
     async draft({ owner, name, ...asked }) {
@@ -244,7 +244,7 @@ function healthFace(shell: Shell, pins: Pins, disk: Life['disk']): Health {
   }
 }
 
-/** A pin may want more copies than are claimed yet, and what is kept by a name alone has no pin. */
+/** The replication factor of a root. A pin may want more than is claimed yet, and a name has no pin. */
 async function wantedOf(shell: Shell, pins: Pins, root: CID): Promise<number> {
   const known = [await pins.replicasOf(root), await claimedReplicas(shell, keyOf(root))]
   return Math.max(...known.map((replicas = 0) => replicas)) || shell.network.replicas
@@ -259,7 +259,7 @@ function peersOf(shell: Shell): ReturnType<CairnNode['peers']> {
     const audit = auditOf(shell, member.id)
     const isGone = member.state !== 'alive' && member.state !== 'leaving'
     const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
-    // clients ask for blocks where this says, and a stranger could send them into this house
+    // clients fetch blocks from this URL, so an untrusted peer could direct them into the local network
     if (!self && transport.isAmongStrangers()) member.http = undefined
     return {
       ...member,
@@ -282,7 +282,7 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
   }
 }
 
-/** All callers that leave share one departure. A forced one does not wait for it. */
+/** Concurrent callers share one decommissioning. A forced leave does not wait for it. */
 function leaving(shell: Shell, stop: Life['stop']): CairnNode['leave'] {
   let under: Promise<void> | undefined
   return async (options = {}) => {
@@ -312,7 +312,7 @@ function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
     put: (blocks, options) => shell.uploads.put(id, blocks, options),
     keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }),
     async finish(root, about) {
-      await shell.reads.get(root) // a pin would promise to keep what nobody has
+      await shell.reads.get(root) // never pin a root that no node has
       const replicas = about.replicas ?? shell.network.replicas
       const { name, bytes, blocks, digests } = about
       if (digests !== undefined) await shell.reads.get(digests)

@@ -12,27 +12,27 @@ import type { Network } from './home/network.ts'
 import { reportLostBlock, tellSaved } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
-/** The note for a home that has a network and no store. */
+/** Startup note for a data directory that has a network but no store. */
 const NEW_STORE =
   'the store is empty although this node has run before; its blocks will be fetched from the other nodes'
 
 interface DiskParts extends Pick<Shell, 'home' | 'log'> {
   settings: Settings
-  /** The network that this home has from an earlier start. */
+  /** The network stored by an earlier start. */
   known: Network | undefined
   notes: string[]
   ending: Shutdown
-  /** The parts at work, once there are any. */
+  /** The running node, or undefined while it starts. */
   shell(): Shell | undefined
-  /** The same. @throws CairnError BUSY before that */
+  /** The running node. @throws CairnError BUSY while it starts */
   there(): Shell
 }
 
-/** Opens the store, and keeps what it loses or saves until `opened` tells the running node of it. */
+/** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
 export async function openDisk({ home, settings, known, notes, log, ending, shell, there }: DiskParts) {
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
-  /** However they were found. The store counts only what its scrub and its watch find, and not a read. */
+  /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
   let damaged = 0
   const store = await openStore({
     memory: blockBuffers.take,
@@ -52,7 +52,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
       else tellSaved(running, key)
     },
     onError: (error) => {
-      if (shell() === undefined) notes.push(error.message) // nobody listens to the log yet
+      if (shell() === undefined) notes.push(error.message) // the log has no listener yet
       log('error', error.message)
       shell()?.changed() // blocks may have been lost
     }
@@ -80,9 +80,9 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
 }
 
 /**
- * Takes over a store that was copied or restored from a backup. It gets another id, and nothing in it counts
- * as verified. The one rule takes care of what it lacks or has too much. `twin.ts` notices two processes with
- * one identity.
+ * Adopts a store that was copied or restored from a backup. It gets a new id, and all its data counts as
+ * unverified. Anti-entropy handles missing and surplus replicas; `net/duplicate-identity.ts` detects two
+ * processes with one identity.
  */
 async function adoptCopy(store: DiskStore, notes: string[]): Promise<void> {
   await store.adopt()

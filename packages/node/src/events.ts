@@ -1,4 +1,4 @@
-/** Turns what the transport reports into events of the core. Only here a peer's bytes are decoded. */
+/** Conversion of transport events to core events. Control messages from peers are decoded only here. */
 import {
   CairnError,
   type CoreEvent,
@@ -15,7 +15,7 @@ import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
 const TWIN_HINT = 'is another process running with a copy of this data directory?'
-/** A member that let this node in answers within a second. On a loaded machine it may take ten. */
+/** A node that admitted this one answers within a second, or ten on a loaded machine. */
 const SILENT_MS = 10_000
 
 export function transportEvents(to: {
@@ -50,7 +50,7 @@ export function transportEvents(to: {
       shell?.fail(error)
     },
     connected(peer) {
-      // The others send their messages to the node that had this identity first. A second one hears nothing.
+      // Peers send to the first process that used this identity, so a duplicate receives nothing.
       const warnOfTwin = (): void =>
         log('warn', `${peer} accepts connections but sends nothing: ${TWIN_HINT}`)
       if (!heard) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()

@@ -1,4 +1,4 @@
-/** A node that runs in this process: libp2p, disk and timers do what core decides. */
+/** The embeddable node: libp2p, the disk and timers carry out the core's decisions. */
 
 export { blockBuffers, verifySoon } from '@cairn/store'
 export type * from './api/index.ts'

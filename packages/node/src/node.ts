@@ -1,6 +1,7 @@
 /**
- * `createNode` opens a home, joins or makes its network, and runs the core until it is told to stop. It can
- * be embedded: it handles no signals, prints nothing and never exits the process. `events` tell what happens.
+ * Node startup: `createNode` opens a data directory, joins or creates its network, and runs the core until it
+ * is stopped. The node is embeddable: it handles no signals, prints nothing and never exits the process. It
+ * reports through `events`.
  */
 
 import { randomInt } from 'node:crypto'
@@ -57,33 +58,33 @@ import { runningShell } from './running.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-/** Events that can come before there is a core, from connections that were made while joining. */
+/** Limit on events buffered before the core exists, from connections made while joining. */
 const EARLY_EVENTS_MAX = 1_000
-/** The note for a home that every user of the machine can read. */
+/** Startup note for a data directory that every user of the machine can read. */
 const NOT_PRIVATE =
   "other users of this machine can read this node's keys, because its disk has no file modes (FAT, exFAT): " +
   'mount it with umask=077, or put the data directory on another disk'
 
 /**
- * Starts a node. A home that already holds a network is restarted with it; a new one makes a network
- * (a private one unless `create.open`) or joins the one that `join` or mDNS leads to. The home `:memory:` is
- * for tests: a network of one copy unless told, gone when the node stops.
+ * Starts a node. An existing data directory rejoins its network. A new one creates a network (private unless
+ * `create.open`), or joins one through `join` or mDNS. The home `:memory:` is for tests: it defaults to one
+ * replica and is removed when the node stops.
  *
- * @throws CairnError BAD_CONFIG, LOCKED, NEWER_VERSION, PORT_IN_USE, BAD_INVITE, WRONG_NETWORK,
- *   WRONG_SECRET, WRONG_VERSION, UNREACHABLE, STORE_DAMAGED
+ * @throws CairnError BAD_CONFIG, LOCKED, NEWER_VERSION, PORT_IN_USE, BAD_INVITE, WRONG_NETWORK, WRONG_SECRET,
+ * WRONG_VERSION, UNREACHABLE, STORE_DAMAGED
  */
 export function createNode(given: NodeOptions): Promise<CairnNode> {
   return createNodeWith(given, {})
 }
 
-/** How a node can be made to misbehave, in tests of how others cope with that. */
+/** Fault injection hooks, for testing how other nodes cope with a misbehaving one. */
 export interface Ways {
   serve?: (honest: BulkServer, shell: () => Shell) => BulkServer
   servedOn?: (channel: ByteChannel) => ByteChannel
   perform?: (shell: Shell, action: CoreAction) => void
 }
 
-/** A node that may misbehave. Not for applications. */
+/** Starts a node with fault injection. For tests only. */
 export async function createNodeWith(given: NodeOptions, ways: Ways): Promise<CairnNode> {
   checkArrays()
   const options = checkOptions(given, Object.keys(DEFAULTS))
@@ -143,7 +144,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
   const disk = await openDisk({ home, settings, known, notes, log, ending, shell: () => shell, there })
   const { store, damage, scrub } = disk
   const found = foundPeers()
-  // after the transport has ended, so that nothing new comes
+  // runs after the transport has closed, so that no new work arrives
   ending.add(async () => shell && withinLimit(shell.settled()))
   const answerers: Shell['answerers'] = new Map()
   const crypto = cryptoOf(home.identity)
@@ -210,7 +211,7 @@ interface LendingParts extends Pick<Shell, 'home' | 'log'> {
   ending: Shutdown
 }
 
-/** Counts what goes to other members, and notes it in the home. */
+/** Creates the egress counters and persists them in the data directory. */
 function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
   const lending = createLending(home.lent, settings.lend ?? {})
   ending.add(
@@ -222,7 +223,7 @@ function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
   return lending
 }
 
-/** Tells the other members of this node's addresses, and goes on with its mirrors and names. */
+/** Starts address announcements, and resumes mirrors and names. */
 async function takePart(shell: Shell, ending: Shutdown): Promise<void> {
   const stay = announceAddressChanges(shell.transport, shell.dispatch)
   ending.add(async () => stay())
@@ -234,7 +235,7 @@ async function takePart(shell: Shell, ending: Shutdown): Promise<void> {
   await shell.taken() // otherwise a busy node would not know its own mirrors yet
 }
 
-/** Keeps events that come before there is a core. */
+/** Buffers events until the core exists. */
 function earlyEvents() {
   const waiting: CoreEvent[] = []
   let to = (event: CoreEvent): void => {
@@ -249,7 +250,7 @@ function earlyEvents() {
   }
 }
 
-/** Once there is one it is remembered: each block of an encrypted bucket asks. */
+/** Caches the secrets once there are any, because every block of an encrypted bucket needs them. */
 function secretsOf({ secrets = [] }: NodeOptions): Shell['secrets'] {
   let known: readonly Uint8Array[] = typeof secrets === 'function' ? [] : secrets
   return async () => {
@@ -266,7 +267,7 @@ interface CoreParts {
   transport: Transport
   store: DiskStore
   refs: RefOptions
-  /** Whether this start makes the network. */
+  /** Whether this start creates the network. */
   founds: boolean
 }
 
@@ -275,7 +276,7 @@ function coreOf(parts: CoreParts): Core {
   const facts: Facts = {
     addresses: advertisedAddresses(transport),
     capacity: settings.capacity,
-    // Among strangers a node's zone follows from its addresses: its owner's word is not trusted.
+    // In a permissionless network the zone is derived from the addresses, not taken on trust.
     zone: network.genesis === undefined ? settings.zone : undefined,
     name: settings.name,
     full: isOutOfSpace(store.usage()),

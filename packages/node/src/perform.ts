@@ -1,4 +1,4 @@
-/** Performs each action that the core decides on, here or in the part that it is for. */
+/** Dispatch of the core's actions to the subsystems that perform them. */
 import { cidOfKey } from '@cairn/blocks'
 import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
@@ -11,9 +11,9 @@ import { aloneText } from './health/status-text.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Answered, Shell } from './shell/shell.ts'
 
-/** Performs an action. If the node stops, it waits for work that takes a while. */
+/** Performs an action. Shutdown waits for asynchronous ones. */
 export function perform(shell: Shell, action: CoreAction): void {
-  // The table says which function takes which action.
+  // The table's type guarantees that the handler matches the action.
   const act = ACTS[action.type] as (shell: Shell, action: CoreAction) => unknown
   const work = act(shell, action)
   if (work instanceof Promise) void shell.during(work)
@@ -29,7 +29,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
     tell(to, message)
   },
   dial({ transport }, { addresses, peer }) {
-    // A failure is not reported. The core sees that nobody answers, and tries again later.
+    // Failures are not reported: the core notices the silence and retries.
     transport.dial(addresses, peer).catch(() => undefined)
   },
   async 'dial-anew'({ transport, dispatch }, { peer }) {
@@ -37,7 +37,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   },
   'seek-address': ({ outside }) => outside.seek(),
   async reach({ transport, dispatch }, { peer, addresses }) {
-    // Who dials out alone shows by its connection where it is.
+    // For a peer that cannot be dialled, use the observed address of its connection.
     const address = (await transport.reach(peer, addresses)) ?? transport.hostOf(peer)
     dispatch({ type: 'reached', peer, address })
   },
@@ -120,7 +120,7 @@ function keep(
   })
 }
 
-/** Has the store verify a copy that another member says is damaged. If it is, it is fetched again. */
+/** Verifies a replica that another node reported as corrupt. A corrupt one is fetched again. */
 async function checkCopy(shell: Shell, action: CoreAction & { type: 'check-copy' }): Promise<void> {
   const { key, from, reason } = action
   try {

@@ -1,4 +1,4 @@
-/** Makes the index of a stopped node's disk again from its segments, if it is damaged or in doubt. */
+/** Offline rebuild of a stopped node's store index from its segments. */
 import type { Usage } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { type RecoveryProgress, rebuildStore } from '@cairn/store'
@@ -8,7 +8,7 @@ export interface RebuildOptions {
   onProgress?: (progress: RecoveryProgress) => void
 }
 
-/** @throws CairnError NOT_FOUND when no node was ever here, LOCKED while it runs, what a store throws */
+/** @throws CairnError NOT_FOUND if no node was started here, LOCKED while it runs, or a store error */
 export async function rebuildHome(path: string, { onProgress }: RebuildOptions = {}): Promise<Usage> {
   if ((await readHome(path)) === undefined) {
     throw new CairnError('NOT_FOUND', `no node was ever started in ${path}`, {

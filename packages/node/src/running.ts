@@ -1,4 +1,4 @@
-/** The parts of a node at work together, from when it has a core until its end. */
+/** Wiring of the event loop and the subsystems into the `Shell` of a running node. */
 import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, type CoreAction, isError, trustedHeaders } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
@@ -22,9 +22,9 @@ import { createSend } from './net/send.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-/** Verified headers of claims that are remembered: those of as many puts at a time. */
+/** Cache size for verified claim headers: one per concurrent put. */
 const TRUSTED_HEADERS_MAX = 4_096
-/** How often the core is told that people are being served, ms. It assumes so for longer. */
+/** Minimum interval between reports of foreground traffic to the core, ms. Each report lasts longer. */
 const SERVED_MS = 250
 
 export interface ShellParts
@@ -51,7 +51,7 @@ export interface ShellParts
   there(): Shell
 }
 
-/** The parts at work together, until the end. */
+/** Starts the event loop and the subsystems, and registers their shutdown. */
 export function runningShell({
   ending,
   there,
@@ -129,7 +129,7 @@ function atMostEvery(ms: number, act: () => void): () => void {
   }
 }
 
-/** A copy was damaged. The core wants the block back, and its slot has changed. */
+/** Reports a corrupt replica, so that the core repairs it and updates its slot's summary. */
 export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.network.replicas): void {
   shell.damage.found(key, replicas)
   shell.dispatch({ type: 'lost', key, replicas })
@@ -138,7 +138,7 @@ export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.ne
   shell.events.emit({ type: 'block-lost', cid: cidOfKey(key, 'raw'), reason, atMs: Date.now() })
 }
 
-/** A copy whose file was lost was saved. The owner must know what the disk did. */
+/** Records a block salvaged from a lost file, so that the operator learns of the disk fault. */
 export function tellSaved(shell: Shell, key: BlockKey): void {
   shell.damage.found(key, shell.network.replicas)
 }

@@ -3,9 +3,9 @@
  */
 
 export interface Gathering {
-  /** With this many, the work begins at once. */
+  /** A batch of this size is flushed at once. */
   most: number
-  /** Says when to begin: after what runs now, or after everything else that came with it. */
+  /** Schedules the flush, for example as a microtask or at the end of the event loop turn. */
   soon(run: () => void): void
 }
 
@@ -24,8 +24,8 @@ export function gathered<T>(work: (all: T[]) => void, { most, soon }: Gathering)
 }
 
 /**
- * Like `gathered`, with an answer for each call. `work` returns the answers in the order of the calls. If it
- * throws, all calls reject.
+ * Like `gathered`, with a result for each call. `work` returns the results in call order. If it throws, all
+ * calls reject.
  */
 export function together<K, V>(
   work: (all: K[]) => Promise<readonly V[]>,

@@ -1,14 +1,14 @@
 /**
- * One source and any number of listeners. Each has a bounded queue of its own. A slow listener loses the
- * oldest events, and is told how many.
+ * Event fan-out with a bounded queue per listener. A slow listener loses the oldest events and receives their
+ * count instead.
  */
 
-/** Events that wait for one listener. */
+/** Queue limit per listener. */
 export const WAITING_MAX = 1_000
 
 export interface Broadcast<T> {
   emit(event: T): void
-  /** Events from now until the signal or `end`. `lost(n)` makes the event that says how many were dropped. */
+  /** Yields events from now until the signal aborts or `end` is called. */
   listen(signal?: AbortSignal): AsyncIterableIterator<T>
   end(): void
   listeners(): number

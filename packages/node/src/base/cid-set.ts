@@ -1,29 +1,28 @@
 /**
- * Many CIDs in little memory: one table with 16 bytes of each digest and its number, some 50 bytes a CID. Two
- * blocks whose digests begin with the same 16 bytes would be taken for one. Making such a pair takes 2^64
- * tries.
+ * Compact CID set: an open-addressing hash table of 16-byte digest prefixes, about 50 bytes per CID. Two
+ * digests with the same prefix would collide; finding such a pair takes 2^64 attempts.
  */
 import { CODECS } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 
 const DIGEST_WORDS = 4
-/** Words of a digest and, after them, the CID's number. Numbers begin at 1, because 0 is an empty place. */
+/** Words per entry: the digest prefix, then the CID's number. Numbers start at 1; 0 marks an empty entry. */
 const WORDS = DIGEST_WORDS + 1
 const FIRST_PLACES = 1_024
 
 export interface CidSet {
   has(cid: CID): boolean
-  /** Returns whether it was not there yet. */
+  /** Returns true if the CID is new. */
   add(cid: CID): boolean
-  /** The position of a CID in the order of adding, from 0 on. -1 if it was not added. */
+  /** The zero-based insertion index of a CID, or -1 if it is absent. */
   indexOf(cid: CID): number
   readonly size: number
 }
 
 export interface CidSetOptions {
   /**
-   * The same bytes count apart as a leaf and as a node. For sets that say what need not be followed again: a
-   * file may be a copy of a block that links to others, and leads to none of them.
+   * Treats the same bytes as different entries when they are a leaf and a node. Needed for visited sets: a
+   * file may be a copy of a block with links, and visiting it does not visit their targets.
    */
   apart?: boolean
 }
@@ -33,7 +32,7 @@ export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
   let size = 0
   const asked = new Uint32Array(DIGEST_WORDS)
   const askedBytes = new Uint8Array(asked.buffer)
-  /** The words of a digest, until it is called again. */
+  /** The digest prefix, in a buffer that the next call overwrites. */
   const wordsOf = ({ code, multihash: { digest } }: CID): Uint32Array => {
     for (let i = 0; i < askedBytes.length; i++) askedBytes[i] = digest[i] ?? 0
     if (apart && code !== CODECS.raw) askedBytes[0] = (askedBytes[0] as number) ^ 1
@@ -66,7 +65,7 @@ export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
   }
 }
 
-/** Where a digest is, or where it would go: the next free place after the one that it belongs to. */
+/** The offset of a digest's entry, or of the free entry that linear probing finds for it. */
 function placeOf(table: Uint32Array, words: Uint32Array): number {
   const places = table.length / WORDS
   for (let place = (words[0] as number) % places; ; place = (place + 1) % places) {

@@ -8,11 +8,11 @@ interface Asking<T> {
   readonly now: Promise<T>
   readonly beganMs: number
   next: Promise<T> | undefined
-  /** Callers that wait for the next. */
+  /** Number of callers waiting for the next request. */
   waiting: number
 }
 
-/** @param apartMs between the beginnings of two questions of which the second is for several callers */
+/** @param apartMs minimum interval between the starts of two requests, if several callers share the second */
 export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key: string) => Promise<T> {
   const underWay = new Map<string, Asking<T>>()
   const begin = (key: string): Promise<T> => {
@@ -25,7 +25,7 @@ export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key
     return asking.now
   }
   const follow = async (key: string, asking: Asking<T>): Promise<T> => {
-    await asking.now.catch(() => {}) // its own callers hear of it
+    await asking.now.catch(() => {}) // its own callers handle the failure
     const restMs = asking.beganMs + apartMs - performance.now()
     if (asking.waiting > 1 && restMs > 0) await wait(restMs)
     return await begin(key)

@@ -8,14 +8,14 @@ import { CairnError } from '@cairn/core'
 
 interface Reserve {
   give: () => Promise<unknown>
-  /** All who find the disk full at once wait for the same. */
+  /** The release in progress, shared by all writers that find the disk full. */
   giving: Promise<unknown> | undefined
 }
 
-/** By home. */
+/** Keyed by data directory. */
 const reserves = new Map<string, Reserve>()
 
-/** Says what makes room for writes below `home`, in the place of what did before. */
+/** Registers the function that frees space for writes below `home`, replacing any earlier one. */
 export function registerReserve(home: string, give: () => Promise<unknown>): void {
   reserves.set(resolve(home), { give, giving: undefined })
 }
@@ -24,7 +24,7 @@ export function forgetReserve(home: string): void {
   reserves.delete(resolve(home))
 }
 
-/** Runs a write of something at `path`; if the disk is full, once more with what was held back. */
+/** Runs a write to `path`. If the disk is full, releases the reserve and retries once. */
 export async function withDiskReserve<T>(path: string, write: () => Promise<T>): Promise<T> {
   try {
     return await write()

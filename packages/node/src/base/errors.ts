@@ -1,4 +1,4 @@
-/** Turns whatever was thrown into an error with a code. INTERNAL means that it was not foreseen. */
+/** Converts any thrown value to a CairnError. Unexpected errors get the code INTERNAL. */
 import { systemWords } from '@cairn/blocks/fs'
 import { CairnError, isError } from '@cairn/core'
 
@@ -9,7 +9,7 @@ export function asCairnError(error: unknown): CairnError {
 
 type Log = (level: 'warn' | 'error', text: string) => void
 
-/** Does what the rest can go on without. If it fails, that is in the log, and the answer is undefined. */
+/** Runs best-effort work. On failure, logs the error and returns undefined. */
 export async function attempt<T>(
   { log }: { readonly log: Log },
   what: string,
@@ -23,7 +23,7 @@ export async function attempt<T>(
   }
 }
 
-/** What the system says of a file, with its name and without codes. */
+/** The text of an error. A system error gets its path and loses its errno prefix. */
 function textOf(error: unknown): string {
   if (!isError(error)) return String(error)
   const { syscall, path } = error as NodeJS.ErrnoException

@@ -1,6 +1,6 @@
 /**
- * Small files that must survive a power cut whole. A new file is written and synced, renamed over the old
- * one, and the directory is synced. A reader sees the old file or the new one, never a part.
+ * Atomic, durable writes of small files: write and sync a temporary file, rename it over the target, then
+ * sync the directory. A reader sees the old file or the new one, never a partial write.
  */
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import { CairnError, isError } from '@cairn/core'
 import { syncDirectory as syncOne } from '@cairn/store'
 import { withDiskReserve } from './disk-reserve.ts'
 
-/** Permissions of everybody but the owner. */
+/** Permission bits of group and others. */
 const OTHERS = 0o077
 
 export async function writeAtomically(path: string, data: string | Uint8Array, mode = 0o600): Promise<void> {
@@ -18,12 +18,12 @@ export async function writeAtomically(path: string, data: string | Uint8Array, m
   await syncDirectory(dirname(path))
 }
 
-/** The same for one of many files in a directory, which the caller syncs once for all of them. */
+/** Atomic write without the directory sync, which the caller does once for many files. */
 export async function writeSynced(path: string, data: string | Uint8Array): Promise<void> {
   await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: true }))
 }
 
-/** The same, also when the process is killed; a power cut at that moment may leave the old file, or none. */
+/** Atomic write without syncs. It survives a kill, but a power failure may leave the old file or none. */
 export async function writeUnsynced(path: string, data: string | Uint8Array): Promise<void> {
   await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: false }))
 }
@@ -51,14 +51,14 @@ interface Syncing {
   next: Promise<void> | undefined
 }
 
-/** For each directory: the sync under way, and the next one, which all who came since wait for. */
+/** Per directory: the sync in progress, and the next sync, which all later callers share. */
 const syncs = new Map<string, Syncing>()
 
 /** Resolves once everything that was done in the directory before the call is durable. */
 export function syncDirectory(path: string): Promise<void> {
   const one = syncs.get(path)
   if (one === undefined) return beginSync(path)
-  // each caller hears of its own failure
+  // each caller handles its own failure
   one.next ??= one.running.catch(() => undefined).then(() => beginSync(path))
   return one.next
 }
@@ -107,12 +107,12 @@ export async function makeDirectory(path: string): Promise<void> {
 }
 
 /**
- * Closes a file or directory with secrets to other users. Returns false if the file system can't do that: FAT
- * and exFAT have no permissions.
- * @throws CairnError BAD_CONFIG when it belongs to somebody else and can't be changed
+ * Makes a file or directory inaccessible to other users. Returns false if the file system has no permissions
+ * (FAT, exFAT).
+ * @throws CairnError BAD_CONFIG if it belongs to another user
  */
 export async function keepPrivate(path: string, change?: Parameters<typeof setMode>[2]): Promise<boolean> {
-  if (process.platform === 'win32') return true // Windows has none, and closes a user's folder to others
+  if (process.platform === 'win32') return true // no modes; Windows makes user folders private
   const { mode } = await stat(path)
   if ((mode & OTHERS) === 0) return true
   try {

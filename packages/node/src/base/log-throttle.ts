@@ -1,10 +1,10 @@
-/** Lets a few lines through in each period, so that a peer that errs again and again can't fill a log. */
+/** Log rate limiter, so that a repeatedly failing peer cannot flood the log. */
 
-/** Lines in a period, and how long one is, ms. Guesses: what a person reads. */
+/** Lines per period, and the period in ms. Estimates of what a person will read. */
 const LINES_MAX = 20
 const PERIOD_MS = 60_000
 
-/** Returns `say` with that limit. After a period with more, it first says how many were left out. */
+/** Wraps `say` with the limit. The first line of a new period reports how many were suppressed. */
 export function throttleLog(say: (text: string) => void, nowMs: () => number): (text: string) => void {
   let sinceMs = nowMs()
   let said = 0

@@ -4,11 +4,11 @@ import type { Message, PeerId } from '@cairn/core'
 export interface RoundTrips {
   sent(to: PeerId, message: Message, nowMs: number): void
   heard(from: PeerId, message: Message, nowMs: number): void
-  /** The time for the last answered probe, ms. Undefined before the first. */
+  /** The round-trip time of the last answered probe, ms. Undefined before the first. */
   lastMs(peer: PeerId): number | undefined
 }
 
-/** One entry for each member. An older probe without an answer is forgotten with the next one. */
+/** Keeps one entry per node. A new probe replaces an unanswered one. */
 export function roundTrips(): RoundTrips {
   const pings = new Map<PeerId, { seq: number; atMs: number }>()
   const last = new Map<PeerId, number>()

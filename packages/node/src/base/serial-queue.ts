@@ -1,22 +1,22 @@
 /**
- * Runs work one at a time, in the order of the calls. Each begins once the one before is over, even if that
- * failed. Each caller hears only of its own failure.
+ * Serial task queue. Tasks run one at a time in call order; a failure rejects only its own caller and does
+ * not stop the queue.
  */
 export function inTurn(): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve()
   return (work) => {
     const done = last.then(work)
-    last = done.catch(() => undefined) // its caller hears of the failure
+    last = done.catch(() => undefined) // the caller handles the failure
     return done
   }
 }
 
-/** The same for each key: work for one key does not wait for work for another. */
+/** One serial queue per key. Tasks with different keys run concurrently. */
 export function inTurnByKey(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
   const last = new Map<string, Promise<unknown>>()
   return async (key, work) => {
     const before = last.get(key) ?? Promise.resolve()
-    const done = before.catch(() => undefined).then(work) // each caller hears of its own failure
+    const done = before.catch(() => undefined).then(work) // each caller handles its own failure
     last.set(key, done)
     try {
       return await done

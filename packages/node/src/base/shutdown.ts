@@ -5,15 +5,15 @@
 import type { CairnError } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'
 
-/** What has not closed after this, ms, is left to the end of the process. A guess. */
+/** Time allowed for closing one resource, ms. After that it is left to process exit. An estimate. */
 const PART_LIMIT_MS = 5_000
 
 export interface Shutdown {
-  /** Has something closed at the end, before everything that was added earlier. */
+  /** Registers a resource. It is closed before all resources registered earlier. */
   add(close: () => Promise<unknown>): void
-  /** Closes everything. All calls share one end. @throws the first error of closing */
+  /** Closes everything. All calls share one shutdown. @throws the first error from closing */
   end(): Promise<void>
-  /** Ends the node because of an error. */
+  /** Shuts the node down because of an error. */
   fail(error: CairnError): void
   begun(): boolean
   readonly closed: CairnNode['closed']
@@ -53,7 +53,7 @@ async function closeAll(parts: readonly (() => Promise<unknown>)[]): Promise<voi
   if (errors.length > 0) throw errors[0]
 }
 
-/** Waits for something, but not longer than a limit. */
+/** Waits for `work`, for at most `limitMs`. */
 export async function withinLimit(work: Promise<unknown>, limitMs = PART_LIMIT_MS): Promise<void> {
   const { promise: late, resolve } = Promise.withResolvers<void>()
   const timer = setTimeout(resolve, limitMs)

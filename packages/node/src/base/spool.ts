@@ -1,24 +1,24 @@
 /**
- * A long list of blocks that is written once, and read once: from its end, or sorted. It is in a file, except
- * for its last piece, and removed when it is closed.
+ * Disk-backed list of block keys, written once and read once, in reverse or sorted by slot. Only the last
+ * piece stays in memory. Closing the spool removes its file.
  */
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { keyOf } from '@cairn/blocks'
 import { type BlockKey, fromHex, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-/** Bytes that are written and read at a time: some 1,800 blocks. */
+/** Bytes per read or write: about 1,800 keys. */
 const PIECE_BYTES = 64 * 1024
-/** Pieces that are sorted at a time: a quarter of a million blocks in some 10 MB. */
+/** Pieces per sorted run: about 250,000 keys in 10 MB. */
 const SORTED_PIECES_MAX = 128
 
 const NOTHING = new Uint8Array()
 
 export interface Spool {
   add(cid: CID): Promise<void>
-  /** The blocks of each piece, the one that was added last first. */
+  /** Yields the keys piece by piece, newest first. */
   backwards(): AsyncGenerator<BlockKey[], void>
-  /** All blocks, at most `limit` at a time, which lie close together in the index of whoever holds them. */
+  /** Yields all keys in batches of at most `limit`, ordered by slot for locality in the holders' indexes. */
   sorted(limit: number): AsyncGenerator<BlockKey[], void>
   close(): Promise<void>
 }
@@ -73,7 +73,7 @@ export function openSpool(path: string): Spool {
   }
 }
 
-/** The keys of these pieces in the order of their slots. Each is sorted as one number: slot, piece, start. */
+/** Sorts the keys of these pieces by slot. Each key is encoded as one number: slot, piece, offset. */
 function* bySlots(run: readonly Uint8Array[], limit: number): Generator<BlockKey[], void> {
   const numbers = run.flatMap((piece, i) =>
     startsIn(piece).map((at) => (slotAt(piece, at) * SORTED_PIECES_MAX + i) * PIECE_BYTES + at)
@@ -87,7 +87,7 @@ function* bySlots(run: readonly Uint8Array[], limit: number): Generator<BlockKey
   }
 }
 
-/** Where each key begins, with its length. */
+/** The offsets of the length-prefixed keys in a piece. */
 function startsIn(piece: Uint8Array): number[] {
   const starts: number[] = []
   for (let at = 0; at < piece.length; at += 1 + (piece[at] as number)) starts.push(at)
@@ -98,7 +98,7 @@ function keyAt(piece: Uint8Array, at: number): BlockKey {
   return toHex(piece.subarray(at + 1, at + 1 + (piece[at] as number))) as BlockKey
 }
 
-/** The slot follows the length and two bytes that name the hash. */
+/** The slot follows the length byte and the two-byte multihash prefix. */
 function slotAt(piece: Uint8Array, at: number): number {
   return 256 * (piece[at + 3] as number) + (piece[at + 4] as number)
 }

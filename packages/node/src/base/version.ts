@@ -1,4 +1,4 @@
-/** The version of this package, as members tell each other and commands print. */
+/** The package version, as reported to other nodes and printed by the CLI. */
 import { readFileSync } from 'node:fs'
 
 const about = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {

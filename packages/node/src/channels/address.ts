@@ -1,9 +1,9 @@
-/** Multiaddrs: which can be dialled, which are worth telling others, and why a dial failed. */
+/** Multiaddr parsing, selection of addresses to advertise, and dial errors. */
 import { CairnError, errorsOf, isError, type PeerId } from '@cairn/core'
 import { CODE_IP6ZONE, CODE_P2P, CODE_TCP, type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { errnoOf } from '../base/files.ts'
 
-/** A multiaddr over TCP. Undefined for anything else, because peers may send any text. */
+/** Parses a TCP multiaddr. Returns undefined for anything else, because peers may send any text. */
 export function readAddress(text: string): Multiaddr | undefined {
   try {
     const address = multiaddr(text)
@@ -13,7 +13,7 @@ export function readAddress(text: string): Multiaddr | undefined {
   }
 }
 
-/** The member that an address names after `/p2p`. */
+/** The peer id after `/p2p`. */
 export function peerOf(address: Multiaddr): PeerId | undefined {
   return address.getComponents().findLast(({ code }) => code === CODE_P2P)?.value as PeerId | undefined
 }
@@ -27,9 +27,7 @@ export function isLoopback(address: Multiaddr): boolean {
   return host.startsWith('127.') || host === '::1' || host === 'localhost'
 }
 
-/**
- * Addresses that other machines can use, and then loopback. Link-local ones need a zone, and are left out.
- */
+/** Addresses to advertise, with loopback last. Link-local addresses need a zone and are omitted. */
 export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
   const usable = addresses.filter((address) => {
     const parts = address.getComponents()
@@ -38,13 +36,13 @@ export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
   return [...usable.filter((one) => !isLoopback(one)), ...usable.filter(isLoopback)]
 }
 
-/** The addresses that a peer tells of itself. Loopback is left out if the peer is on another machine. */
+/** Filters a peer's advertised addresses. Loopback is dropped if the peer is on another machine. */
 export function believable(said: readonly string[], seen: Multiaddr): string[] {
   const read = said.map(readAddress).filter((address) => address !== undefined)
   return read.filter((address) => isLoopback(seen) || !isLoopback(address)).map(withoutPeer)
 }
 
-/** The error for a failed dial, for people. */
+/** The user-facing error for a failed dial. */
 export function dialError(cause: unknown, addresses: readonly Multiaddr[]): CairnError {
   if (CairnError.is(cause)) return cause
   const where = addresses.map(String).join(', ')

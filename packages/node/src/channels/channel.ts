@@ -1,15 +1,14 @@
 /**
- * A stream of bytes in both directions that slows down a sender that is too fast. Bulk frames and control
- * frames use it. The bytes go over a libp2p stream or a TLS socket (`Wire`). What both have in common is
- * here: sending in turn, reading into the reader's own buffer, reading ahead up to a limit, and telling a
- * stall from a slow link.
+ * Bidirectional byte channel with backpressure, used for bulk and control frames. It runs over a `Wire` (a
+ * libp2p stream or a TLS socket) and adds ordered sends, reads into the caller's buffer, bounded read-ahead
+ * and stall detection.
  */
 import { CairnError } from '@cairn/core'
 import { READ_AHEAD_BYTES_LOW, ReadAhead } from './read-ahead.ts'
 
-/** Bytes that the wire gets at a time, or up to twice as many. A sender has these in memory. */
+/** Target size of one write to the wire; a write may reach twice this. The sender holds it in memory. */
 const WRITE_BYTES_MAX = 1024 * 1024
-/** Smaller parts are first copied together, because a list of thousands is slower than the copy. A guess. */
+/** Smaller parts are concatenated, because a list of thousands costs more than the copy. An estimate. */
 const SMALL_PART_BYTES = 16 * 1024
 
 export type Parts = readonly Uint8Array[] | (() => readonly Uint8Array[])
@@ -19,19 +18,19 @@ export function partsOf(parts: Parts): readonly Uint8Array[] {
 }
 
 export interface ByteChannel {
-  /** Bytes sent so far. On a slow link they still grow, and in a stall they do not. */
+  /** Bytes sent so far. The count grows on a slow link but not during a stall. */
   readonly sentBytes: number
   readonly receivedBytes: number
   /** Aborted with the reason once nothing more can be sent. */
   readonly gone: AbortSignal
   /**
-   * Resolves once the wire has taken all parts, whose memory can then be used again. Calls are sent whole,
-   * one after another. If `parts` is a function, it is called when its turn comes.
+   * Resolves once the wire has accepted all parts, so their memory can be reused. Sends never interleave. If
+   * `parts` is a function, it is called when the send starts.
    */
   send(parts: Parts): Promise<void>
   /**
-   * Fills `target`. Resolves with false if the stream ends cleanly before its first byte. One call at a time.
-   * @param patient whether silence before the first byte is fine: it is between frames, and not within one
+   * Fills `target`. Resolves with false if the stream ends cleanly before the first byte. One call at a time.
+   * @param patient allows unlimited silence before the first byte, as between frames
    */
   fill(target: Uint8Array, patient?: boolean): Promise<boolean>
   /** Reads bytes and drops them. */
@@ -41,14 +40,14 @@ export interface ByteChannel {
 }
 
 export interface ChannelLimits {
-  /** If no byte is taken or given for this long while one is due, the channel is aborted with TIMEOUT. */
+  /** The channel aborts with TIMEOUT if a pending read or write makes no progress for this long. */
   stallMs: number
 }
 
-/** What transports a channel's bytes. */
+/** The transport below a channel. */
 export interface Wire {
   readonly sentBytes: number
-  /** Resolves with true once everything was sent, with false if nothing moved. Rejects if it is gone. */
+  /** Resolves with true once everything is sent, or false on a stall. Rejects if the wire is closed. */
   write(chunk: readonly Uint8Array[], stallMs: number): Promise<boolean>
   pause(): void
   resume(): void
@@ -57,11 +56,11 @@ export interface Wire {
   destroy(reason: Error): void
 }
 
-/** What a wire tells its channel. */
+/** Callbacks from a wire to its channel. */
 export interface WireEvents {
-  /** Returns whether all of it was copied, so that its memory can be freed. */
+  /** Returns true if the whole piece was copied, so that its memory can be freed. */
   received(piece: Uint8Array): boolean
-  /** For a wire that reads into given memory: where the next bytes go, never empty; and how many came. */
+  /** For zero-copy reads: `space` returns a non-empty target buffer, and `filled` reports the count. */
   space(): Uint8Array
   filled(bytes: number): void
   ended(): void
@@ -120,7 +119,7 @@ export function makeChannel(
       const mine = turn.then(async () => {
         for (const chunk of chunksOf(partsOf(parts))) await write(chunk)
       })
-      turn = mine.catch(() => {}) // its caller hears of it, and the next call sees that the channel is gone
+      turn = mine.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
       return mine
     },
     fill: (target, patient) => incoming.fill(target, patient),
@@ -140,7 +139,7 @@ export function makeChannel(
   }
 }
 
-/** Splits parts into lists of some `WRITE_BYTES_MAX`, and joins small neighbours. */
+/** Splits parts into lists of about `WRITE_BYTES_MAX`, and concatenates adjacent small parts. */
 function* chunksOf(parts: readonly Uint8Array[]): Generator<Uint8Array[]> {
   let chunk: Uint8Array[] = []
   let small: Uint8Array[] = []

@@ -1,7 +1,7 @@
 /**
- * The frames of `/cairn/bulk/1`: four bytes of length, a header, and, if the header lists entries, their
- * proofs and bytes in its order. All lengths are in the header. So every limit is checked before anything is
- * allocated, and a block is read straight into a buffer of its own.
+ * Framing of `/cairn/bulk/1`: a four-byte length, a header, then the proofs and bytes of each entry that the
+ * header lists. The header carries all lengths, so every limit is checked before allocation and a block is
+ * read directly into its own buffer.
  */
 import {
   BLOCK_BYTES_MAX,
@@ -33,13 +33,13 @@ export const WANT_KEYS_MAX = 256
 /** Proofs of one entry, and bytes of each. */
 export const PROOFS_MAX = 8
 export const PROOF_BYTES_MAX = 4_096
-/** A header of 1,024 entries with 66-byte keys and 8 proofs takes 90 KiB, an answer with reasons 205. */
+/** A header of 1,024 entries with 66-byte keys and 8 proofs takes 90 KiB; an answer with reasons, 205 KiB. */
 const HEADER_BYTES_MAX = 256 * 1024
 const REASON_BYTES_MAX = 200
 const LENGTH_BYTES = 4
 /**
- * Small parts that are read together. Whoever keeps one of them keeps all. A longer block has a buffer of its
- * own, which hashing threads can see.
+ * Small parts up to this total share one buffer, so retaining one retains all. A larger block gets its own
+ * buffer, which hashing workers can access.
  */
 const TOGETHER_BYTES_MAX = 64 * 1024 - 1
 
@@ -65,25 +65,25 @@ const outcome = struct({ outcome: oneOf(OUTCOMES), reason: optional(text(REASON_
 
 const message = union(
   {
-    /** "Store these blocks, and answer once they are durable." */
+    /** Request to store blocks and answer once they are durable. */
     push: struct({ id: varint, entries: listing }),
-    /** What became of a push, in the order of its entries. */
+    /** The outcomes of a push, in entry order. */
     answer: struct({
       id: varint,
       outcomes: list(outcome, FRAME_ENTRIES_MAX),
       receipt: optional(bytes(RECEIPT_BYTES_MAX))
     }),
-    /** "Send these blocks, within the credit of one request." */
+    /** Request for blocks, subject to per-request flow control. */
     want: struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
     /** Blocks of a request. An entry without a size is not held. */
     blocks: struct({ id: varint, entries: listing }),
-    /** "I have used this many bytes of a request. Go on." */
+    /** Flow control: the receiver has consumed this many bytes of a request. */
     credit: struct({ id: varint, bytes: varint }),
-    /** "I do not want these any more." */
+    /** Cancels a request. */
     cancel: struct({ id: varint }),
-    /** "This request can't be served." */
+    /** The request cannot be served. */
     failed: struct({ id: varint, reason: text(REASON_BYTES_MAX) }),
-    /** "Send the claims on these." They come as entries without a size, within the credit of one request. */
+    /** Request for the claims on blocks. They arrive as entries without a size, with flow control. */
     ask: struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
     /** Like `want`, for a repair. Readers are served first. */
     pull: struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) })
@@ -96,7 +96,7 @@ export function malformed(what: string): CairnError {
   return new CairnError('BAD_MESSAGE', `malformed bulk message: ${what}`)
 }
 
-/** The reason of an error, cut to what fits a frame. */
+/** An error's message as printable ASCII, truncated to fit a frame. */
 export function reasonOf(cause: unknown): string {
   const words = isError(cause) ? cause.message : String(cause)
   return words.replace(/[^\x20-\x7e]/g, '?').slice(0, REASON_BYTES_MAX)
@@ -162,7 +162,7 @@ export function bytesOf(entries: Listing): number {
   return total
 }
 
-/** Reads what follows a checked header. Blocks on disk can be given back to `blockBuffers`. */
+/** Reads the entries after a validated header. Once stored, blocks may be returned to `blockBuffers`. */
 export async function readEntries(channel: ByteChannel, entries: Listing): Promise<OutEntry[]> {
   const lengths = entries.flatMap(({ size, proofs }) => (size === undefined ? proofs : [...proofs, size]))
   const parts = await readParts(channel, lengths)
@@ -175,8 +175,8 @@ export async function readEntries(channel: ByteChannel, entries: Listing): Promi
 }
 
 /**
- * Parts of these lengths. Small neighbours are read together and lie in one piece of memory: a read for each
- * proof and each block of 4 KiB would be two calls of the wire and two promises.
+ * Reads parts of the given lengths. Adjacent small parts are read into one buffer, which avoids a read and a
+ * promise for every proof and every 4 KiB block.
  */
 async function readParts(channel: ByteChannel, lengths: readonly number[]): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = []
@@ -202,7 +202,7 @@ async function filled(channel: ByteChannel, length: number): Promise<Uint8Array>
   return buffer
 }
 
-/** Finds a mistake of the caller before the other side reports it as BAD_MESSAGE. */
+/** Rejects an oversized entry locally, before the peer reports it as BAD_MESSAGE. */
 export function checkEntry({ bytes: block, proofs }: OutEntry): void {
   if (block !== undefined && block.length > BLOCK_BYTES_MAX) throw new RangeError('a block above 2 MiB')
   if (proofs.length > PROOFS_MAX) throw new RangeError(`more than ${PROOFS_MAX} proofs for one block`)

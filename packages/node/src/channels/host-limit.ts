@@ -1,8 +1,8 @@
-/** Counts what each host has open here, so that one host can't take what is there for all. */
+/** Per-host concurrency limit, so that one host cannot exhaust a shared resource. */
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 export interface PerHost {
-  /** Takes a place for a host. Returns what gives it back, or undefined if it has all that one may have. */
+  /** Takes a permit for a host. Returns its release function, or undefined if the host is at its limit. */
   enter(address: Multiaddr): (() => void) | undefined
 }
 

@@ -1,7 +1,6 @@
 /**
- * Members on one local network find each other by multicast DNS: whoever asks hears from all that answer.
- * This only uses the interfaces on which the node listens. So a node that listens on loopback alone says
- * nothing outside its machine.
+ * LAN peer discovery by multicast DNS. It uses only the interfaces on which the node listens, so a node on
+ * loopback sends nothing outside its machine.
  */
 import { randomBytes } from 'node:crypto'
 import { CairnError, type Looking, type PeerId } from '@cairn/core'
@@ -12,13 +11,13 @@ import { believable, isLoopback, peerOf, readAddress } from './address.ts'
 
 const SERVICE = '_cairn._udp.local'
 const PREFIX = 'dnsaddr='
-/** Bytes of one record. What does not fit is left out (RFC 6763, section 6.1). */
+/** Size limit of one TXT record. Longer addresses are omitted (RFC 6763, section 6.1). */
 const TEXT_BYTES_MAX = 255
 const ADDRESSES_MAX = 16
 const TTL_SECONDS = 120
-/** Between two answers, ms. Everybody hears each of them (RFC 6762, section 6). */
+/** Minimum interval between responses, ms, because each is multicast (RFC 6762, section 6). */
 const ANSWER_MS = 1_000
-/** Between two questions of a node that was started to find others, ms. */
+/** Interval between queries of a node that searches continuously, ms. */
 const ASK_MS = 5_000
 
 export interface LanOptions {
@@ -26,12 +25,12 @@ export interface LanOptions {
   /** Addresses of this node, with `/p2p`. */
   addresses(): readonly string[]
   found(peer: PeerId, addresses: readonly string[]): void
-  /** Called once, until it works again. */
+  /** Called once per outage. */
   failed(error: CairnError): void
 }
 
 export interface Lan {
-  /** Asks now, or with `always` every few seconds. Answers others until it is `off`. */
+  /** Queries now, or every few seconds with `always`. Responds to queries until set to `off`. */
   look(how: Looking | 'always'): void
   close(): void
 }
@@ -89,7 +88,7 @@ export function createLan(options: LanOptions): Lan {
   }
 }
 
-/** Whether a node that listens there can be reached from another machine. */
+/** Whether a node with these listen addresses is reachable from another machine. */
 export function isOnLan(listen: readonly string[]): boolean {
   return listen.some((text) => {
     const address = readAddress(text)
@@ -113,7 +112,7 @@ function recordsOf(addresses: readonly string[], label: string) {
   ]
 }
 
-/** Anybody on the local network may have sent this, so anything but addresses of peers is ignored. */
+/** Extracts peer addresses and ignores everything else: any host on the LAN may have sent the packet. */
 function peersIn(packet: Pick<ResponsePacket, 'answers' | 'additionals'>, from: string) {
   const { answers = [], additionals = [] } = packet
   const peers = new Map<PeerId, string[]>()

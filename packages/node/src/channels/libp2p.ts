@@ -1,6 +1,6 @@
 /**
- * libp2p as Cairn uses it: TCP, Noise, Yamux and Ed25519 only. Every limit is set here. Identify and ping are
- * left out: the hello tells the little that members need, and each parser can be attacked.
+ * libp2p configuration: TCP, Noise, Yamux and Ed25519 only, with explicit limits. Identify and ping are
+ * omitted: the handshake carries what nodes need, and each parser adds attack surface.
  */
 import { CairnError, errorsOf, isError } from '@cairn/core'
 import type { Ed25519PrivateKey, Libp2p, Logger, Peer, PeerId } from '@libp2p/interface'
@@ -16,11 +16,11 @@ import { withBatchedWindowUpdates } from './yamux-window.ts'
 
 const CONNECTIONS_MAX = 1_024
 /**
- * Connections that one host may open in a second. Tests and clusters start a hundred nodes on one host. With
- * libp2p's 5, seven of twelve were refused.
+ * Inbound connections per host and second. Tests and clusters start a hundred nodes on one host; with
+ * libp2p's default of 5, seven of twelve were refused.
  */
 const INBOUND_A_SECOND_AND_HOST_MAX = 256
-/** Connections that are being set up: in all, and by one host. One that stops in the middle ends in 10 s. */
+/** Pending inbound connections, in total and per host. A stalled one times out after 10 s. */
 const INBOUND_PENDING_MAX = 256
 const INBOUND_PENDING_OF_HOST_MAX = 64
 const DIALS_AT_ONCE_MAX = 32
@@ -28,8 +28,8 @@ const DIALS_QUEUED_MAX = 512
 const ADDRESS_DIAL_MS = 5_000
 const UPGRADE_MS = 10_000
 /**
- * Between Yamux' pings, ms. libp2p closes a connection on which nothing was said for two minutes. With its
- * own 30 s, pings are most of what an idle node sends.
+ * Yamux keep-alive interval, ms. libp2p closes a connection after two idle minutes. With the default of 30 s,
+ * pings are most of an idle node's traffic.
  */
 const KEEP_ALIVE_MS = 90_000
 const STREAMS_A_CONNECTION_MAX = 32
@@ -43,11 +43,11 @@ export interface Parts extends Record<string, unknown> {
   listeners: { addresses(): Multiaddr[] }
 }
 
-/** Not started yet, because the handlers come first. */
+/** Creates the libp2p node without starting it, so that handlers can be registered first. */
 export async function makeLibp2p(options: {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
-  /** How many times as long as usual others have to answer. */
+  /** Multiplier for all timeouts. */
   patience?: number | undefined
 }): Promise<Libp2p<Parts>> {
   const { patience = 1 } = options
@@ -79,8 +79,7 @@ export async function makeLibp2p(options: {
       outboundStreamProtocolNegotiationTimeout: patience * UPGRADE_MS,
       reconnectRetries: 0
     },
-    // The membership finds out who is alive. Other nodes would refuse libp2p's own ping as an unknown
-    // protocol.
+    // SWIM detects failures. Other nodes would reject libp2p's ping as an unknown protocol.
     connectionMonitor: { enabled: false },
     connectionGater: {
       denyInboundConnection(connection) {
@@ -99,8 +98,7 @@ export async function makeLibp2p(options: {
       denyDialMultiaddr: () => false
     },
     services: {
-      // libp2p only tells others addresses that a third party has confirmed. Members tell each other all of
-      // theirs.
+      // libp2p advertises only addresses that a third party has confirmed. Cairn advertises all.
       listeners: ({ transportManager }) => ({ addresses: () => transportManager.getAddrs() })
     }
   })
@@ -108,7 +106,7 @@ export async function makeLibp2p(options: {
   return libp2p
 }
 
-/** libp2p makes a logger for each connection and stream, which takes time though it says nothing. */
+/** No-op logger. libp2p creates a logger per connection and stream, which is costly even when disabled. */
 const silent: Logger = Object.assign(() => {}, {
   enabled: false,
   error() {},
@@ -117,8 +115,8 @@ const silent: Logger = Object.assign(() => {}, {
 })
 
 /**
- * libp2p writes down the protocols and addresses of this node and of all that it meets. Nobody reads that,
- * because the membership knows them, and it takes 30 ms of each start and some of each connection.
+ * Disables libp2p's peer store. The membership table makes it redundant, and it costs 30 ms per start plus
+ * some time per connection.
  */
 function keepNoPeers({ peerStore }: Libp2p<Parts>): void {
   const forget = async (id: PeerId): Promise<Peer> => {
@@ -150,7 +148,7 @@ export function listenError(cause: unknown, addresses: readonly string[]): Cairn
   return new CairnError('BAD_CONFIG', `can't listen on ${where}: ${text.trim()}`, { cause, hint })
 }
 
-/** @throws CairnError BAD_CONFIG for an address that is none */
+/** @throws CairnError BAD_CONFIG for an invalid address */
 export function checkListen(addresses: readonly string[]): void {
   const wrong = addresses.find((text) => readAddress(text) === undefined)
   if (wrong === undefined) return

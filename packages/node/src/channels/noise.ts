@@ -1,15 +1,11 @@
 /**
- * Noise with less work for handshakes, and for small messages, of which members send many.
- *
- * In a handshake the library writes each key down and reads it again before each use, and signs the same
- * bytes as in the last one. Here Node's keys are kept, and the signature, too.
- *
- * Its encoder gives the length, the text and the tag of a message as three pieces, each of which TCP would
- * send by a call and a packet of its own. Here they are one.
- *
- * Its decoder looks for the length of a next message after each one. Most often there is none yet, and it
- * throws an error that is caught a line later. To make one takes 10 us, as it notes where it was made. Here
- * it is always the same error.
+ * Optimizations of libp2p's Noise for handshakes and small messages:
+ * - The library serializes and parses each key on every use, and signs the same bytes in every handshake.
+ *   Here the key objects and the signature are cached.
+ * - Its encoder emits length, ciphertext and tag as three buffers, which TCP would send as three packets.
+ *   Here they are one buffer.
+ * - Its decoder throws and catches an error whenever the next length prefix is incomplete. Capturing the
+ *   stack takes 10 us, so here one error object is reused.
  */
 import type { KeyObject } from 'node:crypto'
 import { noise } from '@chainsafe/libp2p-noise'
@@ -23,13 +19,13 @@ const SHORT = new RangeError('the length of the next message has not arrived yet
 
 type Bytes = Uint8Array | { length: number; getUint16(at: number): number }
 
-/** What a connection of `@chainsafe/libp2p-noise` has beside what all have. */
+/** The internals of a `@chainsafe/libp2p-noise` connection that are patched here. */
 interface Noisy {
   decoder?: { lengthDecoder?: (bytes: Bytes) => number }
   encrypt?(bytes: Uint8Array | Uint8ArrayList): Uint8ArrayList
 }
 
-/** The library passes a private key on as bytes. These are only its name, by which Node's key is found. */
+/** The library passes private keys as bytes. These bytes are only a handle for Node's key object. */
 const kept = new WeakMap<object, KeyObject>()
 
 const handshake: typeof defaultCrypto = {
@@ -49,8 +45,8 @@ const handshake: typeof defaultCrypto = {
 }
 
 /**
- * The same key. In each handshake it signs the same bytes, and an Ed25519 signature of the same bytes is the
- * same, so the last one is remembered.
+ * Wraps a key to cache its last signature. Every handshake signs the same bytes, and Ed25519 signatures are
+ * deterministic.
  */
 export function signingOnce(key: Ed25519PrivateKey): Ed25519PrivateKey {
   let last: { bytes: Uint8Array; signature: ReturnType<Ed25519PrivateKey['sign']> } | undefined

@@ -5,24 +5,24 @@
 import { CODE_IP4, CODE_IP6, CODE_P2P, CODE_TCP, type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import ipaddr from 'ipaddr.js'
 
-/** Answers every machine of one cloud with its secrets, though the address looks like any other. */
+/** A cloud metadata endpoint that serves secrets although its address looks public. */
 const METADATA = ['168.63.129.16']
 
-/** Whether an IP address, in any spelling, is one of the internet. */
+/** Whether an IP address, in any notation, is publicly routable. */
 export function isPublicIp(text: string): boolean {
   if (!ipaddr.isValid(text)) return false
-  const ip = ipaddr.process(text) // IPv4 that is written as IPv6 becomes IPv4
+  const ip = ipaddr.process(text) // converts IPv4-mapped IPv6 to IPv4
   return ip.range() === 'unicast' && isGlobal(ip) && !METADATA.includes(ip.toString())
 }
 
-/** Of IPv6, only 2000::/3 was given out yet. */
+/** Only 2000::/3 of IPv6 is allocated for global unicast. */
 function isGlobal(ip: ipaddr.IPv4 | ipaddr.IPv6): boolean {
   return ip.kind() === 'ipv4' || ((ip as ipaddr.IPv6).parts[0] as number) >> 13 === 1
 }
 
 /**
- * Whether a multiaddr is an IP address of the internet, a TCP port, and at most a peer id. A name is none:
- * who owns it can have it lead anywhere, and elsewhere after each look.
+ * Whether a multiaddr is a public IP address and a TCP port, with an optional peer id. DNS names are
+ * rejected, because their owner can point them anywhere at any time.
  */
 export function isPublicAddress(address: Multiaddr | string): boolean {
   const parts = partsOf(address)
@@ -33,7 +33,7 @@ export function isPublicAddress(address: Multiaddr | string): boolean {
   return isPublicIp(host.value ?? '')
 }
 
-/** What addresses of one provider have in common, as a rule: the first 16 bits of IPv4, 32 of IPv6. */
+/** The prefix that usually identifies a provider: 16 bits of IPv4, 32 bits of IPv6. */
 export function providerOf(address: Multiaddr | string): string {
   const host = partsOf(address)[0]?.value ?? ''
   if (!ipaddr.isValid(host)) return host
@@ -48,25 +48,23 @@ function partsOf(address: Multiaddr | string) {
   try {
     return multiaddr(address).getComponents()
   } catch {
-    return [] // no multiaddr
+    return [] // not a multiaddr
   }
 }
 
-/** Decides which addresses this node dials, and tells others. */
+/** Policy for the addresses that this node dials and advertises. */
 export interface Gate {
   mayDial(address: Multiaddr): boolean
-  /** Whether it stands among strangers, who are told nothing of a house, and believed nothing about one. */
+  /** Whether peers are untrusted, so that private addresses are neither advertised nor accepted. */
   isStrict(): boolean
-  /** An address that was found on the local network, where the owner has asked for members. */
+  /** Allows an address found by LAN discovery, which the operator enabled. */
   found(address: string): void
 }
 
-/** Addresses that were found on the local network: those of 64 members. */
+/** Limit on addresses from LAN discovery: enough for 64 nodes. */
 const FOUND_MAX = 512
 
-/**
- * @param isStrict whether this node is in a network for strangers, and was not told that it is a local one
- */
+/** @param isStrict whether this node is in a permissionless network that is not marked as local */
 export function gateOf(isStrict: () => boolean): Gate {
   const found = new Set<string>()
   return {

@@ -5,14 +5,14 @@
 import { copyInto } from '@cairn/blocks'
 import type { CairnError } from '@cairn/core'
 
-/** With this many bytes received and not read, the sender has to stop. With the second number it goes on. */
+/** High and low watermarks of unread bytes: the wire pauses at the first and resumes at the second. */
 const READ_AHEAD_BYTES_MAX = 1024 * 1024
 export const READ_AHEAD_BYTES_LOW = 256 * 1024
-/** Memory for bytes that come while nobody reads. At most 16 KiB come at once, which is a TLS record. */
+/** Buffer for bytes that arrive while no read is pending. At most one TLS record (16 KiB) arrives at once. */
 const SPARE_BYTES = 64 * 1024
 const SPARE_BYTES_LEAST = 16 * 1024
 
-/** A read that waits. */
+/** A pending read. */
 interface Due {
   target: Uint8Array
   filled: number
@@ -26,13 +26,13 @@ interface ReadAheadOptions {
   stallMs: number
   stalled(): void
   lost(): CairnError
-  /** What the bytes come from, once it is there. */
+  /** The source of the bytes. A function, because the wire is created later. */
   wire(): { pause(): void; resume(): void }
 }
 
 export class ReadAhead {
   readonly #options: ReadAheadOptions
-  /** Bytes that nobody has read yet: how many, and where in the first piece they begin. */
+  /** Unread pieces, their total size, and the read offset in the first piece. */
   readonly #pieces: Uint8Array[] = []
   #held = 0
   #offset = 0
@@ -56,7 +56,7 @@ export class ReadAhead {
   fill(target: Uint8Array, patient = false): Promise<boolean> {
     if (this.#due !== undefined) return Promise.reject(new RangeError('two reads at once'))
     let filled = 0
-    // Again while there is more, because `#take` may resume the wire, which may deliver before it returns.
+    // Loop, because `#take` may resume the wire, which may deliver more bytes synchronously.
     while (this.#held > 0 && filled < target.length) {
       filled += this.#take(filled === 0 ? target : target.subarray(filled))
     }
@@ -82,7 +82,7 @@ export class ReadAhead {
     return part === piece.length
   }
 
-  /** Where the wire puts the next bytes. `filled` says how many came. */
+  /** The buffer for the wire's next bytes. `filled` reports how many arrived. */
   space(): Uint8Array {
     this.#offered = this.#due
     if (this.#due !== undefined) return this.#due.target.subarray(this.#due.filled)
@@ -109,7 +109,7 @@ export class ReadAhead {
     this.#clear()
   }
 
-  /** Nothing more will come. This is no clean end, unless there was one before. */
+  /** Marks the stream as failed, unless it has already ended cleanly. */
   fail(): void {
     if (this.#end === 'open') this.#end = 'failed'
     this.#clear()
@@ -128,7 +128,7 @@ export class ReadAhead {
     this.#options.wire().pause()
   }
 
-  /** Copies what is kept to the target. Returns how many bytes that were. */
+  /** Copies buffered bytes to the target and returns their count. */
   #take(target: Uint8Array): number {
     let at = 0
     for (let piece = this.#pieces[0]; piece !== undefined && at < target.length; piece = this.#pieces[0]) {
@@ -157,19 +157,19 @@ export class ReadAhead {
     }
   }
 
-  /** Whether somebody waits for bytes that should be on their way. */
+  /** Whether a pending read is subject to the stall timeout. */
   #isAwaited(): boolean {
     return this.#due !== undefined && (!this.#due.patient || this.#due.filled > 0)
   }
 
-  /** One timer for each channel, and not for each read. */
+  /** Uses one timer per channel rather than per read. */
   #arm(ms: number): void {
     this.#watch ??= setTimeout(() => this.#look(), ms).unref()
   }
 
   #look(): void {
     this.#watch = undefined
-    // bytes that are waiting in the system are read first
+    // let the event loop deliver bytes buffered by the kernel first
     setImmediate(() => {
       if (!this.#isAwaited() || this.#watch !== undefined) return
       const { stallMs, stalled } = this.#options

@@ -1,17 +1,17 @@
 /**
- * Addresses with names in them, as addresses of IP: in a network for strangers a name is looked up once, what
- * it leads to is judged, and that is dialled. Who owns the name can't have it lead elsewhere in between.
+ * DNS resolution of multiaddrs. A permissionless network resolves a name once, checks the result and dials
+ * the IP address, which prevents DNS rebinding.
  */
 import { lookup } from 'node:dns/promises'
 
-/** Addresses of one name that are taken. */
+/** Addresses used per name. */
 const ADDRESSES_A_NAME_MAX = 4
 
 export type Lookup = (name: string) => Promise<{ address: string; family: number }[]>
 
 const ofSystem: Lookup = (name) => lookup(name, { all: true })
 
-/** A name that leads nowhere is left out: other addresses may do. */
+/** Skips names that do not resolve, because another address may work. */
 export async function resolveNames(addresses: readonly string[], look = ofSystem): Promise<string[]> {
   const all = await Promise.all(addresses.map((address) => resolveName(address, look)))
   return all.flat()

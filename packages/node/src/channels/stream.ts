@@ -1,7 +1,7 @@
 /**
- * A channel over a libp2p stream, which always works. The stream buffers without limit unless its
- * `writeBufferLength` is watched: its `drain` event is no permission, and `onDrain` works only once. Only
- * `pause` slows a sender down.
+ * Channel over a libp2p stream, the fallback that is always available. The stream buffers without limit
+ * unless `writeBufferLength` is watched: its `drain` event does not guarantee space, and `onDrain` works only
+ * once. Only `pause` applies backpressure to the sender.
  */
 import type { Stream } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
@@ -20,7 +20,7 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
   stream.addEventListener('end', () => events.ended())
   stream.addEventListener('close', (event) => events.closed(event.error))
   if (stream.readableEnded) queueMicrotask(() => events.ended())
-  // The connection may have closed before this. Then there will be no event for it.
+  // If the connection is already closed, no event will report it.
   if (OVER.includes(stream.status)) queueMicrotask(() => events.closed())
 
   return {
@@ -30,7 +30,7 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
     async write(chunk, stallMs) {
       if (stream.writeStatus !== 'writable') throw new Error('the stream is not writable')
       for (const part of chunk) handedBytes += part.length
-      // copied, because the layers below do not say when they are done with the bytes
+      // copied, because the lower layers do not signal when they release the bytes
       stream.send(Uint8ArrayList.fromUint8Arrays(chunk.map((part) => new Uint8Array(part))))
       for (let left = stream.writeBufferLength; left > 0; left = stream.writeBufferLength) {
         const moved = await anyEvent(stream, stallMs)
@@ -46,7 +46,7 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
     resume() {
       holding = false
       if (stream.readStatus !== 'paused') return
-      // delivers what is waiting before it returns, and undoes a `pause` that was made meanwhile
+      // delivers buffered data synchronously, and undoes a `pause` called during the delivery
       stream.resume()
       if (holding) stream.pause()
     },

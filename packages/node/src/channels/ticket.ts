@@ -1,18 +1,18 @@
 /**
- * Tickets for bulk channels. A ticket is a key for one TLS connection. A member gets it over the admitted
- * control connection, and it is good once, for that peer, for some seconds. There the peer has already proved
- * its id and that it knows the network's secret, so the TLS handshake need only prove the key.
+ * Single-use tickets for bulk channels. A ticket is the pre-shared key of one TLS connection, issued to one
+ * peer over its admitted control connection and valid for seconds. The peer has already proved its id and the
+ * network secret there, so the TLS handshake only has to prove the key.
  */
 import { randomBytes } from 'node:crypto'
 import { fixed, hex, optional, type PeerId, struct, u16 } from '@cairn/core'
 import type { ByteChannel } from './channel.ts'
 
 export const TICKET_PROTOCOL = '/cairn/bulk-ticket/1'
-/** The other direction: a node that has blocks to give sends a ticket for its own port, and is dialled. */
+/** Reverse dial: a node with blocks to send passes a ticket for its own port, and the peer dials it. */
 export const CALL_PROTOCOL = '/cairn/bulk-call/1'
-/** How long a ticket is good, ms. Connecting takes one round trip, and seconds on a loaded machine. */
+/** Ticket lifetime, ms. Connecting takes one round trip, but seconds on a loaded machine. */
 export const TICKET_MS = 10_000
-/** Unused tickets, of all peers and of one. A peer uses two channels, and each may be opened again. */
+/** Unused tickets, in total and per peer. A peer uses two channels, and each may be reopened. */
 export const TICKETS_MAX = 64
 export const TICKETS_A_PEER_MAX = 4
 const IDENTITY_BYTES = 16
@@ -20,7 +20,7 @@ const KEY_BYTES = 32
 /** An answer takes 51 bytes. */
 export const TICKET_BYTES_MAX = 64
 
-/** The answer to an empty question; undefined without such a port, or if too many ask. Also a call. */
+/** A ticket response or a reverse dial request. Undefined if there is no TLS port or no free ticket. */
 export const ticketCodec = optional(
   struct({ port: u16, identity: hex(IDENTITY_BYTES), key: fixed(KEY_BYTES) })
 )
@@ -33,14 +33,14 @@ export interface Ticket {
 interface Issued {
   peer: PeerId
   key: Uint8Array
-  /** Takes the channel that the ticket opens. Without it, the channel is served. */
+  /** Receives the channel that the ticket opens. If absent, the bulk server handles the channel. */
   take?: (channel: ByteChannel) => void
 }
 
 export interface Tickets {
   /** Undefined if there are too many unused ones. */
   issue(peer: PeerId, nowMs: number, take?: Issued['take']): Ticket | undefined
-  /** The peer that a ticket was given to, if it is used for the first time and in time. */
+  /** Consumes a ticket. Returns undefined if it is unknown, used or expired. */
   redeem(identity: string, nowMs: number): Issued | undefined
   /** Unused tickets. */
   count(): number
@@ -51,7 +51,7 @@ export function createTickets(): Tickets {
 
   const expire = (nowMs: number): void => {
     for (const [identity, { untilMs }] of open) {
-      if (untilMs > nowMs) return // they are in the order in which they were given
+      if (untilMs > nowMs) return // the map is in order of issue
       open.delete(identity)
     }
   }

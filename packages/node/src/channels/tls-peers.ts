@@ -1,7 +1,7 @@
 /**
- * Bulk channels by TLS beside libp2p: this node's port and tickets, and dialling those of others. If that
- * does not work (NAT, a closed port, a member without it), the caller uses a libp2p stream, and the failure
- * is remembered for a while. Tickets are only given on admitted connections.
+ * Direct TLS bulk channels beside libp2p: this node's port and tickets, and dialling other nodes. If TLS
+ * fails (NAT, a closed port, no support), the caller falls back to a libp2p stream and the peer is backed
+ * off. Tickets are issued only on admitted connections.
  */
 import { CairnError, createLru, decode, encode, isError, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -31,15 +31,15 @@ import {
 import { connectChannel } from './tls.ts'
 import { addChannel, listenSecure, type SecureListener, SILENT_MS } from './tls-port.ts'
 
-/** How long to wait for a ticket, and then for the connection, ms. Each takes one round trip when idle. */
+/** Timeouts for the ticket and for the connection, ms. Each takes one round trip when idle. */
 const TICKET_WAIT_MS = 3_000
 const CONNECT_MS = 3_000
-/** How long to wait to be dialled, ms. Shorter, because this node can still dial, and a put waits. */
+/** Timeout for a reverse dial, ms. It is shorter because a put is waiting and this node can still dial. */
 const CALL_MS = 1_500
 const DIALLED = Uint8Array.of(1)
 /**
- * After a failure the peer is reached another way for this long, ms, because it may have been busy. Each
- * further failure doubles the time, because a closed port seldom opens. Guesses.
+ * Initial backoff after a failure, ms; the peer may just have been busy. It doubles with each failure,
+ * because a closed port seldom opens. Estimates.
  */
 const BLOCKED_MS = 10_000
 const BLOCKED_MS_MAX = 5 * 60_000
@@ -47,21 +47,21 @@ const BLOCKED_MAX = 1_000
 
 export interface Secure {
   /**
-   * A bulk channel by TLS. Undefined if that does not work now. `gives`: for blocks from this node to the
-   * peer.
-   * @throws when the peer is not there
+   * Opens a TLS bulk channel, or returns undefined if TLS is unavailable. `gives`: the channel carries blocks
+   * to the peer.
+   * @throws if the peer is unreachable
    */
   open(peer: PeerId, how: { signal: AbortSignal; gives: boolean }): Promise<ByteChannel | undefined>
   /** Answers a request for a ticket, on an admitted connection. */
   answer(stream: Stream, peer: PeerId): Promise<void>
-  /** Dials a peer that asks for it on an admitted connection, and serves the channel. */
+  /** Handles a reverse dial request on an admitted connection, and serves the new channel. */
   called(stream: Stream, from: { peer: PeerId; at: Multiaddr }): Promise<void>
   /** @throws the system's error */
   listen(hosts: readonly string[], port: number): Promise<void>
-  /** The peer is newly connected, so what failed before may work now. */
+  /** Clears the backoff of a peer that has reconnected. */
   forgive(peer: PeerId): void
   disconnect(peer: PeerId): void
-  /** Open channels that this node dialled, and those that others did. */
+  /** Numbers of open outbound and inbound channels. */
   channels(): { dialled: number; accepted: number }
   close(): Promise<void>
 }
@@ -72,26 +72,25 @@ interface Blocked {
 }
 
 export interface SecureOptions {
-  /** A ticket names a port, and this decides whether the peer's host may be dialled there. */
+  /** Decides whether the peer's host may be dialled on a ticket's port. */
   gate: Pick<Gate, 'mayDial'>
   /** An admitted control connection. */
   connection(peer: PeerId): Promise<Connection>
-  /** Whether nobody can dial this peer. Then it dials for every channel. */
+  /** Whether the peer cannot be dialled, so that it must dial every channel itself. */
   isHidden(peer: PeerId): boolean
   serve(peer: PeerId, channel: ByteChannel): Promise<void>
   stallMs: number
 }
 
-/** What the functions below share. */
 interface State extends SecureOptions {
   tickets: Tickets
   listener: SecureListener | undefined
-  /** Until when a peer is not dialled, and not asked to dial. */
+  /** Backoff for dialling a peer (`blocked`) and for asking it to dial (`mute`). */
   blocked: Lru<PeerId, Blocked>
   mute: Lru<PeerId, Blocked>
   /** Channels that this node dialled. */
   dialled: Map<ByteChannel, PeerId>
-  /** Of these, the ones that the peer has asked for. */
+  /** The dialled channels that the peer requested. */
   called: Map<PeerId, ByteChannel[]>
   closing: AbortController
 }
@@ -171,7 +170,7 @@ interface Way {
   signal: AbortSignal
 }
 
-/** Has the peer dial this node. The side that dials reads straight into its own buffers. */
+/** Asks the peer to dial this node, because only the dialling side can read without copying. */
 async function beDialled(
   { listener, mute, tickets }: State,
   peer: PeerId,
@@ -190,7 +189,7 @@ async function beDialled(
   void call(over, { port: listener.port, ...ticket }, limit).then((dials) => dials || giveUp())
   const channel = await promise
   waiting = false
-  tickets.redeem(ticket.identity, performance.now()) // a late use would be of no use
+  tickets.redeem(ticket.identity, performance.now()) // invalidates an unused ticket
   if (channel === undefined && !signal.aborted) block(mute, peer)
   return channel
 }
@@ -211,7 +210,7 @@ async function dial(
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)])
     return await connectChannel({ host, ...ticket }, { peer, limits: { stallMs }, signal: limit })
   } catch {
-    block(blocked, peer) // the caller goes another way, and gets a clear error if the peer itself is gone
+    block(blocked, peer) // the caller falls back, and gets a clear error if the peer itself is gone
     return undefined
   }
 }
@@ -237,7 +236,7 @@ async function dialCaller(
     await frames.write(DIALLED, { signal })
     await stream.close({ signal })
   } catch (cause) {
-    stream.abort(cause as Error) // the peer goes another way
+    stream.abort(cause as Error) // the peer falls back to a libp2p stream
   }
 }
 
@@ -250,13 +249,13 @@ async function giveTicket({ listener, tickets }: State, stream: Stream, peer: Pe
     await frames.write(encode(ticketCodec, ticket && { port, ...ticket }), { signal })
     await stream.close({ signal })
   } catch (cause) {
-    stream.abort(cause as Error) // the peer goes another way
+    stream.abort(cause as Error) // the peer falls back to a libp2p stream
   }
 }
 
 const givenUp = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
 
-/** Undefined if the peer has no ticket to give now, or does not answer. Another way may still work. */
+/** Returns undefined if the peer has no ticket now or does not answer. The fallback may still work. */
 async function askTicket(connection: Connection, signal: AbortSignal) {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(TICKET_WAIT_MS)])
   let stream: Stream | undefined
@@ -274,7 +273,7 @@ async function askTicket(connection: Connection, signal: AbortSignal) {
   }
 }
 
-/** Whether the other side is dialling. False for any failure, because there are other ways. */
+/** Requests a reverse dial. Returns false on any failure, because there are fallbacks. */
 async function call(
   connection: Connection,
   ticket: Ticket & { port: number },
@@ -297,8 +296,8 @@ async function call(
 const CODES_OF_HOSTS = [CODE_IP4, CODE_IP6, CODE_DNS, CODE_DNS4, CODE_DNS6]
 
 /**
- * The host that TCP can dial: a peer that was dialled by its name is there by that name, too. None for an
- * address with a zone, which only this machine knows.
+ * The TCP host of an address: an IP address or a DNS name. Undefined for an address with an IPv6 zone, which
+ * is local to this machine.
  */
 function hostOf(address: Multiaddr): string | undefined {
   const parts = address.getComponents()
@@ -306,7 +305,7 @@ function hostOf(address: Multiaddr): string | undefined {
   return parts.find(({ code }) => CODES_OF_HOSTS.includes(code))?.value
 }
 
-/** The hosts that libp2p listens on, each once. TLS listens there, too. */
+/** The distinct hosts that libp2p listens on. TLS listens on the same ones. */
 export function hostsOf(listen: readonly string[]): string[] {
   const hosts = listen
     .map(readAddress)

@@ -1,6 +1,6 @@
 /**
- * The port on which members open bulk channels by TLS. Without the key of a ticket nobody gets past the
- * handshake. Strangers are limited in number and time, and channels in number for each peer.
+ * TLS listener for bulk channels. The handshake requires a ticket's key. Unauthenticated connections are
+ * limited in number and time, and channels are limited per peer.
  */
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
@@ -11,14 +11,14 @@ import type { ByteChannel } from './channel.ts'
 import type { Tickets } from './ticket.ts'
 import { acceptedChannel, SECURE } from './tls.ts'
 
-/** Connections without a finished handshake, and how long each may take for it, ms. */
+/** Limit on connections in the handshake, and the handshake timeout in ms. */
 export const STRANGERS_MAX = 64
 const HANDSHAKE_MS = 5_000
-/** Channels of one peer. Two are in use. The newest ones stay, because the peer may have restarted. */
+/** Channels per peer; two are in use. The oldest are evicted, because the peer may have restarted. */
 export const CHANNELS_A_PEER_MAX = 4
-/** A channel without a byte for this long is closed, ms. Its other end does so after half of that. */
+/** Idle timeout of a channel, ms. The other end closes it after half that time. */
 export const SILENT_MS = 120_000
-/** All hosts share one port. One that is free on the first may be taken on another. */
+/** All hosts share one port, and a port that is free on the first host may be taken on another. */
 const PORT_TRIES_MAX = 8
 
 export interface SecureListener {
@@ -35,7 +35,7 @@ export interface SecureListenerOptions {
   port: number
   tickets: Tickets
   stallMs: number
-  /** Another limit for handshakes, ms, for tests. */
+  /** Overrides the handshake timeout in tests, ms. */
   handshakeMs?: number
   /** Serves a channel until it ends. Never rejects. */
   serve(peer: PeerId, channel: ByteChannel): Promise<void>
@@ -81,7 +81,7 @@ export function addChannel(channels: Map<PeerId, ByteChannel[]>, peer: PeerId, c
   if (own.length > CHANNELS_A_PEER_MAX) own[0]?.abort(new Error('replaced by a newer one'))
 }
 
-/** The peer that has shown a ticket's key, and the ticket. */
+/** A redeemed ticket, with its authenticated peer. */
 type Known = NonNullable<ReturnType<Tickets['redeem']>>
 
 function makeServer(
@@ -125,7 +125,7 @@ function makeServer(
     if (known === undefined) socket.destroy()
     else accept(known, socket)
   })
-  // somebody without a ticket, or without TLS
+  // a client without a ticket or without TLS
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   return server
 }

@@ -1,7 +1,7 @@
 /**
- * A channel over TLS 1.3 with a pre-shared key (RFC 8446 §2.2) and no certificate. Only two members know the
- * key, so it proves each to the other. An X25519 exchange adds forward secrecy. It takes half the processor
- * time of a libp2p stream, because the bytes are encrypted where they are read and written.
+ * Channel over TLS 1.3 with a pre-shared key (RFC 8446 §2.2) and no certificate. Only the two nodes know the
+ * key, so it authenticates both; X25519 adds forward secrecy. It needs half the CPU time of a libp2p stream,
+ * because encryption happens in the socket layer.
  */
 import { constants } from 'node:crypto'
 import { type ConnectionOptions, connect, type EphemeralKeyInfo, type TLSSocket } from 'node:tls'
@@ -11,8 +11,8 @@ import { CairnError } from '@cairn/core'
 import { type ByteChannel, type ChannelLimits, makeChannel, type Wire, type WireEvents } from './channel.ts'
 
 /**
- * The same on both ends. One cipher: the fastest one here, with the hash that goes with a pre-shared key by
- * default. One curve, so that no second hello is needed. No session is kept, because a key is good once.
+ * TLS options of both ends. The cipher is the fastest measured, and uses the default PSK hash. A single curve
+ * avoids a HelloRetryRequest. Session tickets are off, because each key is single-use.
  */
 export const SECURE = {
   minVersion: 'TLSv1.3',
@@ -22,13 +22,13 @@ export const SECURE = {
   secureOptions: constants.SSL_OP_NO_TICKET
 } as const
 
-/** Bytes of a block that the socket gets at a time. If none of these go out, the channel stalls. */
+/** Bytes per socket write. A write that does not complete within the timeout is a stall. */
 const SLICE_BYTES = 256 * 1024
 
 export interface SecureTarget {
   host: string
   port: number
-  /** Tells the other side which key this is. Sent in the clear. */
+  /** The PSK identity. Sent in the clear. */
   identity: string
   key: Uint8Array
 }
@@ -37,7 +37,7 @@ export interface ConnectOptions {
   peer: string
   limits: ChannelLimits
   signal: AbortSignal
-  /** A channel without a byte for this long is closed, ms. Absent if its user does that. */
+  /** Idle timeout, ms. Absent if the channel's user handles it. */
   silentMs?: number
 }
 
@@ -53,8 +53,8 @@ export function acceptedChannel(socket: TLSSocket, peer: string, limits: Channel
 }
 
 /**
- * Connects, and reads straight into the reader's buffers. Resolves once the other end has shown that it knows
- * the key. Nothing is sent to it before.
+ * Connects a channel that reads directly into the reader's buffers. Resolves once the peer has proved the
+ * key; no data is sent before that.
  * @throws CairnError UNREACHABLE, TIMEOUT
  */
 export async function connectChannel(
@@ -92,10 +92,10 @@ export async function connectChannel(
 
 function tell(events: WireEvents, count: number): boolean {
   events.filled(count)
-  return true // `pause` says when it is enough
+  return true // backpressure is applied through `pause`
 }
 
-/** Resolves once the handshake is over and the other end has shown that it knows the key. */
+/** Resolves once the handshake is complete and the peer has proved the key. */
 function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const quit = (): void => reject(signal.reason)
@@ -105,8 +105,7 @@ function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
     socket.once('close', () => reject(new Error('closed during the handshake')))
     socket.once('secureConnect', () => {
       signal.removeEventListener('abort', quit)
-      // Without the key no session begins. Without the exchange, the key would decrypt recorded traffic
-      // later.
+      // A PSK handshake counts as a reused session. The key exchange is required for forward secrecy.
       if (!socket.isSessionReused()) reject(new Error('a certificate instead of the key'))
       else if (!isEphemeral(socket.getEphemeralKeyInfo()))
         reject(new Error('a handshake without a key exchange'))
@@ -131,7 +130,7 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
     events.closed(problem)
     wake?.()
   })
-  /** Not the `drain` event: there is none for less than the socket's high-water mark. */
+  /** Uses the write callback, because `drain` does not fire below the socket's high-water mark. */
   const taken = (slice: Uint8Array, limitMs: number): Promise<boolean> =>
     new Promise((resolve) => {
       const finish = (moved: boolean): void => {

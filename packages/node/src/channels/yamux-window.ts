@@ -3,21 +3,18 @@ import { bytesIn } from '@cairn/core'
 import type { StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
 
 /**
- * Granted only once it is so much. The smallest window is four times as large, so a sender never waits for
- * what is held back.
+ * Minimum size of a window update. The smallest window is four times as large, so withheld credit never
+ * blocks a sender.
  */
 export const GRANT_BYTES_LEAST = 64 * 1024
-/**
- * Of a frame that only grants: one byte each of version and type, two of flags, four each of stream and
- * bytes.
- */
+/** Size of a window update frame: version (1), type (1), flags (2), stream id (4) and delta (4). */
 const GRANT_FRAME_BYTES = 12
 const TYPE_AT = 1
 const TYPE_WINDOW_UPDATE = 1
 const FLAGS_AT = 2
 const STREAM_AT = 4
 const BYTES_AT = 8
-/** Streams with something held back, before those that are over are forgotten. A guess. */
+/** Number of streams with withheld credit above which closed streams are pruned. An estimate. */
 const HELD_BACK_MAX = 64
 
 export function withBatchedWindowUpdates(factory: StreamMuxerFactory): StreamMuxerFactory {
@@ -27,7 +24,7 @@ export function withBatchedWindowUpdates(factory: StreamMuxerFactory): StreamMux
   }
 }
 
-/** What a muxer of `@libp2p/yamux` is, beside what all are. */
+/** The internal method of a `@libp2p/yamux` muxer that is patched here. */
 interface Yamux extends StreamMuxer {
   send(frame: unknown): boolean
 }
@@ -35,7 +32,7 @@ interface Yamux extends StreamMuxer {
 function grantRarely(muxer: StreamMuxer): StreamMuxer {
   const yamux = muxer as Yamux
   const send = yamux.send.bind(yamux)
-  /** Bytes by stream. */
+  /** Withheld credit in bytes, by stream id. */
   const heldBack = new Map<number, number>()
   yamux.send = (frame) => {
     const grant = grantOf(frame)
@@ -54,9 +51,9 @@ function grantRarely(muxer: StreamMuxer): StreamMuxer {
   return muxer
 }
 
-/** A frame that does nothing but grant; others have flags. */
+/** Returns the frame if it is a plain window update, without flags. */
 function grantOf(frame: unknown): DataView | undefined {
-  // Most frames are lists of bytes, of which `bytesIn` takes long to say that they are no buffer.
+  // Fast path: most frames are buffer lists, which `bytesIn` is slow to reject.
   if ((frame as { byteLength?: unknown }).byteLength !== GRANT_FRAME_BYTES) return undefined
   const bytes = bytesIn(frame)
   if (bytes === undefined) return undefined

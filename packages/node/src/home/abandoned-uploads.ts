@@ -1,11 +1,11 @@
 /**
- * Uploads that were given up because nobody had gone on with them for long. What they had claimed ends, so
- * the claims of one that goes on after all keep only a part of its blocks, and no pin may rely on them.
+ * Persistent list of uploads that were abandoned after long inactivity. Their claims have ended, so an upload
+ * that resumes protects only some of its blocks, and no pin may rely on it.
  */
 import { join } from 'node:path'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 
-/** How many are remembered. The first goes first. Who gives up more than that has other troubles. */
+/** Limit of the list. The oldest entry is evicted first. */
 const GIVEN_UP_MAX = 1_000
 
 export interface GivenUp {

@@ -1,4 +1,4 @@
-/** Tokens with rights, and the origins of pages that may call: `access.json` in the home. */
+/** Scoped tokens and allowed CORS origins, stored in `access.json` in the data directory. */
 import { createHash, randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Access, AccessToken, Right } from '../api/access.ts'
@@ -8,12 +8,12 @@ const TOKENS_MAX = 1_000
 const ORIGINS_MAX = 100
 const TOKEN_BYTES = 32
 const ID_BYTES = 4
-/** How each token begins, so that people and tools that look for leaked secrets recognise it. */
+/** Token prefix, so that people and secret scanners recognize a leaked token. */
 const PREFIX = 'cairn_'
-/** For how long an expired token is still listed, and its user told why it is refused, ms. */
+/** How long an expired token stays listed and is refused as expired rather than unknown, ms. */
 const EXPIRED_KEPT_MS = 30 * 86_400_000
 
-/** What is kept. Of a token that is only its SHA-256, in hexadecimal digits. */
+/** The stored record. It contains only the hexadecimal SHA-256 of each token. */
 export interface AccessRecord {
   tokens: readonly (AccessToken & { hash: string })[]
   origins: readonly string[]
@@ -21,7 +21,7 @@ export interface AccessRecord {
 
 const NO_ACCESS: AccessRecord = { tokens: [], origins: [] }
 
-/** @param save makes a record durable; what it did not save is not in force */
+/** @param save persists a record; a change takes effect only after it is saved */
 export function createAccess(
   kept: AccessRecord = NO_ACCESS,
   save: (record: AccessRecord) => Promise<void> = async () => {},
@@ -58,7 +58,7 @@ export function createAccess(
           return { to: isThere ? { ...record, tokens } : record, result: isThere }
         }),
       find(text) {
-        // by its hash, so that the time taken tells nothing of a token that is near
+        // compare hashes, so that timing reveals nothing about a similar token
         const hash = hashOf(text)
         const found = record.tokens.find((token) => token.hash === hash)
         if (found === undefined) return undefined

@@ -1,4 +1,4 @@
-/** Blocks that the owner of this node serves to nobody: to no reader, here or elsewhere. */
+/** The operator's blocklist: blocks that this node serves to no reader, local or remote. */
 import { keyOf, parseCid } from '@cairn/blocks'
 import { type BlockKey, CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -8,14 +8,14 @@ const REFUSED_MAX = 100_000
 
 export interface Refused {
   has(key: BlockKey): boolean
-  /** As they were named. */
+  /** The CIDs in the form in which they were added. */
   list(): CID[]
   /** @throws CairnError TOO_LARGE */
   add(cids: readonly CID[]): Promise<void>
   remove(cids: readonly CID[]): Promise<void>
 }
 
-/** @param save makes the list durable; what it did not save is not in force */
+/** @param save persists the list; a change takes effect only after it is saved */
 export function createRefused(
   kept: readonly string[],
   save: (cids: readonly string[]) => Promise<void>

@@ -1,7 +1,7 @@
 /**
- * Proofs of claims that the disk has lost. What names and pins keep is claimed with a key that this node has:
- * in a private network every member has it. So the claim is signed again. A node that is alone would lose the
- * block otherwise, though its bytes are there.
+ * Recovery of claim proofs lost to disk damage. Names and pins claim blocks with a key that this node has (in
+ * a private network, every node has it), so the claim can be signed again. Otherwise a single node would lose
+ * a block whose bytes are intact.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,12 +20,12 @@ import { type Identity, verifier } from './identity.ts'
 import type { Network } from './network.ts'
 import { readJournals } from './ref-journal.ts'
 
-/** Names on disk are read again no more often, ms, for a claim that none of them explains. */
+/** Minimum interval between two scans of the refs on disk, ms. */
 const READ_MS = 5_000
 
 type Claimant = Pick<Change, 'kind' | 'id'>
 
-/** For the store of this home: the proof, or undefined where no name on this disk claims so. */
+/** Returns the store's prover. It yields undefined if no ref on this disk accounts for the claim. */
 export function proverOf(home: string, network: Network, identity: Identity) {
   let signing: Promise<{ claimer: Claimer; claimants: Map<string, Claimant> }> | undefined
   let readMs = 0
@@ -43,7 +43,7 @@ export function proverOf(home: string, network: Network, identity: Identity) {
   }
 }
 
-/** Who may claim by the names on disk: the names, and uploads whose claims they took over. */
+/** The possible claimants: the refs on disk, and the uploads whose claims they adopted. */
 async function claimantsIn(directory: string, network: Network, identity: Identity) {
   const claimer = await claimerOf(network, identity)
   const claimants = new Map<string, Claimant>()
@@ -64,7 +64,7 @@ async function claimantsIn(directory: string, network: Network, identity: Identi
   return { claimer, claimants }
 }
 
-/** None in a damaged file: whoever opens it for its votes tells of that. */
+/** Returns no records for a damaged file. The ref store reports the damage when it opens the file. */
 function recordsIn(state: Uint8Array, network: string) {
   try {
     return recordsInState(state, network, verifier())

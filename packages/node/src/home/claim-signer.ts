@@ -8,13 +8,13 @@ import { cryptoOf, type Identity, identityFromSeed } from './identity.ts'
 import type { Network } from './network.ts'
 
 const SEED_BYTES = 32
-/** Names this use of the secret, so that other uses give other keys. */
+/** HKDF info string, for domain separation from other uses of the secret. */
 const USE = 'cairn claims of refs 1'
 
 export interface Claimer {
   readonly id: PeerId
   readonly crypto: Pick<Crypto, 'sha256' | 'sign'>
-  /** Whether every member has the key. */
+  /** Whether every node has the key. */
   readonly shared: boolean
 }
 

@@ -4,12 +4,12 @@ const MINUTE_MS = 60_000
 const DAY_HOURS = 24
 
 export interface LendingLimits {
-  /** How many bytes may go to others in an hour, and in a day. Without a limit, as many as they ask for. */
+  /** Egress limits per hour and per day, in bytes. Unlimited if absent. */
   hourBytes?: number | undefined
   dayBytes?: number | undefined
 }
 
-/** Bytes sent, by the hour since 1970. */
+/** Bytes sent, keyed by hours since 1970. */
 export type LentHours = Record<string, number>
 
 export interface Lent extends LendingLimits {
@@ -18,11 +18,11 @@ export interface Lent extends LendingLimits {
 }
 
 export interface Lending {
-  /** Why nothing more goes to others now. Undefined while there is room. */
+  /** The reason to refuse further egress, or undefined while under the limits. */
   refusal(nowMs: number): string | undefined
   sent(bytes: number, nowMs: number): void
   told(nowMs: number): Lent
-  /** What to keep for the next start. */
+  /** The counters to persist for the next start. */
   hours(nowMs: number): LentHours
 }
 
@@ -32,7 +32,7 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
   const now = (nowMs: number): number => Math.floor(nowMs / HOUR_MS)
   const told = (nowMs: number): Lent => {
     const hour = now(nowMs)
-    // hours of a clock that was ahead count neither
+    // also drop future hours, recorded while the clock was ahead
     for (const one of hours.keys()) if (one <= hour - DAY_HOURS || one > hour) hours.delete(one)
     const sentInDay = [...hours.values()].reduce((sum, bytes) => sum + bytes, 0)
     return { ...limits, sentInHour: hours.get(hour) ?? 0, sentInDay }
@@ -57,10 +57,10 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
   }
 }
 
-/** How long between two writes of what was sent, ms. A node that is killed forgets no more than that. */
+/** Interval between saves of the counters, ms. A killed node loses at most this much. */
 const SAVE_MS = 60_000
 
-/** Writes down what is sent, now and then and at the end. Returns a function that ends it. */
+/** Saves the counters periodically. Returns a function that stops and saves them once more. */
 export function keepLending(
   lending: Pick<Lending, 'hours'>,
   { save, failed }: { save(hours: LentHours): Promise<void>; failed(error: unknown): void }

@@ -4,7 +4,7 @@
  */
 import type { Member } from '@cairn/core'
 
-/** How many are remembered. The oldest go first: by then the members have forgotten them, too. */
+/** Limit of the list. The oldest entry is evicted first; by then the membership table has dropped it too. */
 const FORGOTTEN_MAX = 1_000
 
 export type ForgottenMember = Pick<Member, 'id' | 'incarnation'>
@@ -17,7 +17,7 @@ export interface Forgotten {
   has(member: Pick<Member, 'id' | 'state'>): boolean
 }
 
-/** @param save makes the list durable; what it did not save is not in force */
+/** @param save persists the list; a change takes effect only after it is saved */
 export function createForgotten(
   kept: readonly ForgottenMember[],
   save: (members: readonly ForgottenMember[]) => Promise<void>

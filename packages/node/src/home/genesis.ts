@@ -20,20 +20,20 @@ import {
 } from '@cairn/core'
 
 const SALT_BYTES = 16
-/** The most rules, and the most bytes in the name of one. Above what there are. */
+/** Limits on the number of rules and the length of a rule's name, with headroom. */
 const RULES_MAX = 32
 const RULE_NAME_BYTES_MAX = 32
-/** The most bytes of a genesis, enough for the most rules. */
+/** Size limit of an encoded genesis, enough for `RULES_MAX` rules. */
 export const GENESIS_BYTES_MAX = 2_048
 const DOMAIN = 'cairn-genesis/1\0'
 
 export interface Genesis {
-  /** Copies of every block. */
+  /** The replication factor. */
   replicas: number
   rules: SeatRules
   /** When the network was founded, ms since 1970. */
   madeMs: number
-  /** A random text, so that no two networks are one, base64url. */
+  /** Random base64url text that makes the network id unique. */
   salt: string
 }
 
@@ -52,13 +52,13 @@ const codec: Codec<Written> = struct({
   rules: list(struct({ name: text(RULE_NAME_BYTES_MAX), value: varint }), RULES_MAX)
 })
 
-/** @throws CairnError BAD_CONFIG for rules that no network can have */
+/** @throws CairnError BAD_CONFIG for invalid rules */
 export function newGenesis(replicas: number, rules: SeatRules, nowMs = Date.now()): Genesis {
   const salt = randomBytes(SALT_BYTES).toString('base64url')
   return { replicas, rules: checkSeatRules(rules), madeMs: nowMs, salt }
 }
 
-/** The same bytes for the same genesis, on every machine. */
+/** Canonical encoding: the same genesis gives the same bytes on every machine. */
 export function encodeGenesis({ replicas, rules, madeMs, salt }: Genesis): Uint8Array {
   const sorted = Object.entries(rules)
     .map(([name, value]) => ({ name, value }))
@@ -66,16 +66,16 @@ export function encodeGenesis({ replicas, rules, madeMs, salt }: Genesis): Uint8
   return encode(codec, { replicas, madeMs, salt: Buffer.from(salt, 'base64url'), rules: sorted })
 }
 
-/** The id of the network that began with these bytes: 32 hexadecimal digits. */
+/** The network id of an encoded genesis: 32 hexadecimal digits. */
 export function genesisId(bytes: Uint8Array): string {
   const hash = createHash('sha256').update(DOMAIN).update(bytes).digest()
   return hash.subarray(0, NETWORK_ID_BYTES).toString('hex')
 }
 
 /**
- * Reads what a member told of network `id`.
- * @throws CairnError WRONG_NETWORK when it is not that network's; WRONG_VERSION for rules that this version
- *   does not know, because a member that does not follow them all would harm the others
+ * Decodes a genesis received for network `id`.
+ * @throws CairnError WRONG_NETWORK if its hash differs; WRONG_VERSION for unknown rules, because a node that
+ * does not enforce every rule would harm the others
  */
 export function decodeGenesis(bytes: Uint8Array, id: string): Genesis {
   if (genesisId(bytes) !== id) {

@@ -1,7 +1,7 @@
 /**
- * A node's home directory: identity, network, settings, token and kept addresses, each a small file, and
- * `store/`. Secrets are 0600 in a directory of 0700. One process at a time (`lock.ts`); a home written
- * by a newer cairn is refused rather than misread.
+ * The node's data directory: small files for identity, network, settings, token and peer addresses, plus
+ * `store/`. Secrets have mode 0600 in a directory of mode 0700. One process uses it at a time (`lock.ts`). A
+ * directory written by a newer version is refused rather than misread.
  */
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
@@ -20,10 +20,10 @@ import { lockHolder, storeIn, takeLock } from './lock.ts'
 import { type Network, networkOf } from './network.ts'
 import { nameOf } from './node-names.ts'
 
-/** The version of the files in a home. A higher one was written by a newer cairn. */
+/** Format version of the files in the data directory. */
 const HOME_VERSION = 1
 const TOKEN_BYTES = 32
-/** How many members' addresses are kept for a restart. Any one living member is enough. */
+/** Number of nodes whose addresses are saved for a restart. One live node is enough to rejoin. */
 const KEPT_MEMBERS_MAX = 1_000
 
 const version = { version: z.literal(HOME_VERSION) }
@@ -97,32 +97,29 @@ const lentFile = z.object({ ...version, hours: z.record(z.string(), z.number()) 
 
 const runningFile = z.object({ pid: z.int(), url: z.string(), addresses: z.array(z.string()) })
 
-/** What a node keeps of how it was started, so that a restart needs no arguments. */
+/** Persistent startup settings, so that a restart needs no arguments. */
 export interface Settings {
   listen: string[]
   capacity: number
   zone?: string | undefined
   name: string
   incarnation: number
-  /** Whether its network for strangers lies on this machine or in this house. */
+  /** Whether its permissionless network is confined to this machine or LAN. */
   local?: boolean | undefined
-  /** How many bytes other members get. */
+  /** Egress limits. */
   lend?: LendingLimits | undefined
-  /** Whether nobody could dial it in its last run, as behind a router. */
+  /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined
 }
 
-/** A member that was seen before, and where. */
+/** A previously seen node and its addresses. */
 export interface KeptMember {
   id: PeerId
   addresses: string[]
-  /**
-   * For a member of a public network that was vouched for: how long it is known, ms, and in which address
-   * range.
-   */
+  /** For a vouched-for node of a public network: how long it has been known, ms, and its address range. */
   knownMs?: number | undefined
   range?: string | undefined
-  /** For a member that is away: how long it took part, and how long it has been away, ms. */
+  /** For an offline node: how long it participated and how long it has been offline, ms. */
   tookPartMs?: number | undefined
   awayMs?: number | undefined
   /** For a node of a private network: its placement weight and zone. */
@@ -130,7 +127,7 @@ export interface KeptMember {
   zone?: string | undefined
 }
 
-/** What whoever serves a node over HTTP writes down, so that commands find it. */
+/** The content of `running.json`, by which the CLI finds the node's HTTP API. */
 export interface Running {
   pid: number
   url: string
@@ -139,21 +136,21 @@ export interface Running {
 
 export interface Home {
   readonly path: string
-  /** The store's directory; made by the store. */
+  /** The store's directory, created by the store. */
   readonly store: string
   readonly identity: Identity
   /** Bearer token of the HTTP API. */
   readonly token: string
-  /** Tokens with fewer rights, and pages that may call. */
+  /** Scoped tokens and allowed origins. */
   readonly access: Access
-  /** Members that this node does not tell of any more. */
+  /** Nodes that an operator has declared lost. */
   readonly forgotten: Forgotten
   /** Blocks that are served to no reader. */
   readonly refused: Refused
-  /** Bytes that went to other members, for each hour. */
+  /** Bytes sent to other nodes, per hour. */
   readonly lent: LentHours
   saveLent(hours: LentHours): Promise<void>
-  /** Whether other users can't read what is in it. */
+  /** Whether the directory is unreadable by other users. */
   readonly isPrivate: boolean
   network(): Promise<Network | undefined>
   saveNetwork(network: Network): Promise<void>
@@ -161,14 +158,11 @@ export interface Home {
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<KeptMember[]>
   saveMembers(members: readonly KeptMember[]): Promise<void>
-  /** Lets another process take the home. */
+  /** Releases the lock on the directory. */
   release(): Promise<void>
 }
 
-/**
- * What may be in a home before its first start: what commands keep there, a token that the owner chose, and
- * logs of whoever runs the node.
- */
+/** Entries allowed before the first start: files of the CLI, a token chosen by the operator, and logs. */
 const BEFORE_START = new Set([
   ...['cairn.toml', 'token', 'access.json', 'node.json', 'network.json', 'members.json', 'running.json'],
   ...['cache', 'cluster', 'keys', 'store', 'log', 'lost+found', '.DS_Store']
@@ -176,7 +170,7 @@ const BEFORE_START = new Set([
 const NOTES = /^lock|\.(log|pid|out|err)$/
 
 /**
- * Refuses somebody's folder. As a home it would be closed to others, and filled.
+ * Refuses a directory with unrelated files, which a node would make private and fill with data.
  * @throws CairnError BAD_CONFIG
  */
 export async function refuseOther(home: string): Promise<void> {
@@ -191,7 +185,7 @@ export async function refuseOther(home: string): Promise<void> {
 }
 
 /**
- * Takes a home for this process; makes what is missing of directory, key and token.
+ * Locks a data directory for this process, creating the directory, key and token if they are missing.
  * @throws CairnError LOCKED, NEWER_VERSION, BAD_CONFIG
  */
 export async function openHome(path: string): Promise<Home> {
@@ -258,7 +252,7 @@ async function readNetwork(home: string, guard: boolean): Promise<Network | unde
   if (guard) await keepPrivate(join(home, 'network.json'))
   const { id, open, replicas, secret, genesis } = kept
   if (genesis !== undefined) {
-    // read as a member's word is: a rule that was changed by hand would harm the others
+    // validated like a genesis from a peer: a rule edited by hand would harm the other nodes
     return networkOf(decodeGenesis(encodeGenesis(genesis as unknown as Genesis), id))
   }
   return { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
@@ -315,20 +309,20 @@ export async function removeRunning(home: string): Promise<void> {
   await rm(join(home, 'running.json'), { force: true })
 }
 
-/** What a command needs to know of a home, running or not. */
+/** Information about a data directory for the CLI, whether or not its node is running. */
 export interface HomeFacts {
   id: PeerId
   name: string
   network: { id: string; open: boolean; replicas: number; rules?: SeatRules } | undefined
-  /** The living process that holds the home. */
+  /** The live process that holds the lock. */
   pid?: number
-  /** Where its HTTP API is. */
+  /** The URL of its HTTP API. */
   url?: string
   addresses?: string[]
   token: string
 }
 
-/** Looks at a home without taking it. Undefined when no node was ever started there. */
+/** Reads a data directory without locking it. Returns undefined if no node was ever started there. */
 export async function readHome(path: string): Promise<HomeFacts | undefined> {
   const home = resolve(path)
   const identity = await readIdentity(join(home, 'identity.key'))
@@ -354,7 +348,7 @@ async function readRunning(home: string): Promise<Partial<Running>> {
   if (pid === undefined) return {}
   const content = await readIfExists(join(home, 'running.json'))
   const said = content && runningFile.safeParse(parseJson(content, join(home, 'running.json')))
-  // Left by a process that was killed: the one that lives now has not written its own yet.
+  // The file may be left over from a killed process, if the current one has not written its own yet.
   if (said === undefined || !said.success || said.data.pid !== pid) return { pid }
   return said.data
 }

@@ -16,16 +16,16 @@ import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
 import { keepPrivate, readIfExists, writeAtomically } from '../base/files.ts'
 
-/** A seed and a public key in DER, before their 32 bytes (RFC 8410). */
+/** The DER prefixes before the 32 bytes of a seed and of a public key (RFC 8410). */
 const SEED_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
 const PUBLIC_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 const SEED_BYTES = 32
-/** Public keys kept parsed; parsing one costs about as much as a verification. The scale's 10,000 members. */
+/** Cache size for parsed public keys, enough for 10,000 nodes. Parsing costs as much as a verification. */
 const PARSED_KEYS_MAX = 10_000
-/** Signatures that are remembered as good, at some 100 bytes each. */
+/** Cache size for verified signatures, at about 100 bytes each. */
 const GOOD_SIGNATURES_MAX = 20_000
 
-/** Shared by the nodes of a process: all of them hear the same members say the same. */
+/** Shared by all nodes in the process, since they verify the same gossip. */
 const parsed = createLru<PeerId, KeyObject>({ max: PARSED_KEYS_MAX })
 const good = createLru<string, true>({ max: GOOD_SIGNATURES_MAX })
 
@@ -34,7 +34,7 @@ export interface Identity {
   readonly privateKey: Ed25519PrivateKey
 }
 
-/** Reads the key of a home, or makes one where there is none. @throws CairnError BAD_CONFIG */
+/** Reads the node's key, or creates it if it is missing. @throws CairnError BAD_CONFIG */
 export async function openIdentity(path: string): Promise<Identity> {
   const kept = await readIdentity(path)
   if (kept !== undefined) {
@@ -60,7 +60,7 @@ export async function readIdentity(path: string): Promise<Identity | undefined> 
   throw new CairnError('BAD_CONFIG', `${path} contains a key that is not Ed25519`, { hint })
 }
 
-/** Node makes the public key: libp2p would, in JavaScript, in 70 ms. */
+/** Derives the public key with `node:crypto`; libp2p's JavaScript implementation takes 70 ms. */
 export function identityFromSeed(seed: Uint8Array): Identity {
   const publicKey = createPublicKey(keyOfSeed(seed)).export({ format: 'der', type: 'spki' })
   const raw = Buffer.concat([seed, publicKey.subarray(PUBLIC_PREFIX.length)])
@@ -75,13 +75,13 @@ function identityOf(privateKey: Ed25519PrivateKey): Identity {
   return { id: peerIdFromPrivateKey(privateKey).toString() as PeerId, privateKey }
 }
 
-/** What the core needs of cryptography, with this node's key. */
+/** The core's `Crypto` implementation, signing with this node's key. */
 export function cryptoOf(identity: Identity): Crypto {
   const own = keyOfSeed(identity.privateKey.raw.subarray(0, SEED_BYTES))
   return { ...verifier(), sign: (bytes) => sign(null, bytes, own) }
 }
 
-/** What checking others' signatures needs: no key of one's own. */
+/** The verifying part of `Crypto`, which needs no private key. */
 export function verifier(): Pick<Crypto, 'sha256' | 'verify'> {
   return {
     sha256: (bytes) => digest('sha2-256', bytes),
@@ -113,11 +113,11 @@ function ed25519Raw(peer: string): Uint8Array | undefined {
     const id = peerIdFromString(peer)
     return id.type === 'Ed25519' ? id.publicKey.raw : undefined
   } catch {
-    return undefined // no peer id at all: nobody's signature
+    return undefined // not a peer id, so no signature is valid for it
   }
 }
 
-/** Whether the text is a peer id that may be a member's. */
+/** Whether the text is an Ed25519 peer id. */
 export function isPeerId(text: string): text is PeerId {
   return ed25519Raw(text) !== undefined
 }

@@ -1,11 +1,9 @@
 /**
- * One process at a time in a home directory, with nothing to clean up after a crash. The kernel keeps the
- * lock and drops it with its process (`holdLock`). A process id can't do that: in a container each start has
- * the same, and one of another container is not to be seen.
- *
- * Beside it lies a note of who has the lock, as `lock-1`, for messages and for commands. Versions of Cairn
- * before the kernel's lock know this note alone: they take a living process of it for the holder, and so it
- * is asked of theirs.
+ * Exclusive lock on a data directory. The kernel holds it (`holdLock`) and drops it when the process exits,
+ * so a crash needs no cleanup. A PID file cannot do that: a container reuses the same PID on each start, and
+ * PIDs of other containers are invisible.
+ * An owner file such as `lock-1` names the holder for messages and the CLI. Versions before the kernel lock
+ * use only that file, so it is still written, and a live owner without the kernel lock is respected.
  */
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -20,26 +18,26 @@ export interface Lock {
   release(): Promise<void>
 }
 
-/** Who holds a lock. A pid alone says little, because the system gives it to other processes later. */
+/** The lock's owner. A PID alone is ambiguous, because the system reuses it. */
 interface Owner {
   pid: number
   /** Clock ticks since boot when the process began, from /proc; empty where there is no /proc. */
   started: string
   boot: string
-  /** Whether it has the kernel's lock, too. Once that is free its process is gone, whatever its pid says. */
+  /** Whether it also holds the kernel lock. If so, a free kernel lock proves that it has exited. */
   kernel?: true
 }
 
-/** @throws CairnError LOCKED when a living process holds it; the message says which, if that can be told. */
+/** @throws CairnError LOCKED if a live process holds the lock; the message names it if possible */
 export async function takeLock(home: string): Promise<Lock> {
   const kernel = await holdKernelLock(home)
   const highest = await highestNote(home)
   const owner = highest === 0 ? undefined : await readOwner(home, highest)
   if (kernel === undefined) throw locked(home, owner)
-  registerReserve(home, () => dropBallast(storeIn(home))) // until the store is open, and gives it itself
+  registerReserve(home, () => dropBallast(storeIn(home))) // until the open store registers its own
   try {
     if (owner !== undefined && owner.kernel !== true && (await isLiving(owner))) throw locked(home, owner)
-    const number = highest + 1 // older versions believe the highest
+    const number = highest + 1 // older versions trust the highest number
     await writeAtomically(notePath(home, number), `${JSON.stringify(await self())}\n`)
     await removeBelow(home, number)
     return { release: () => release(home, number, kernel) }
@@ -50,10 +48,10 @@ export async function takeLock(home: string): Promise<Lock> {
   }
 }
 
-/** Where a home has its store. */
+/** The store's directory within a data directory. */
 export const storeIn = (home: string): string => join(home, 'store')
 
-/** The lock takes some bytes itself. On a full disk there are none before the store gives up its reserve. */
+/** The lock needs some disk space. On a full disk, the store's reserve is released first. */
 async function holdKernelLock(home: string): Promise<HeldLock | undefined> {
   const path = join(home, KERNEL_LOCK)
   try {
@@ -64,7 +62,7 @@ async function holdKernelLock(home: string): Promise<HeldLock | undefined> {
   }
 }
 
-/** The pid of the living process that holds a home, if one does that is to be seen from here. */
+/** The PID of the live lock holder, if it is visible from this process. */
 export async function lockHolder(home: string): Promise<number | undefined> {
   const highest = await highestNote(home)
   const owner = highest === 0 ? undefined : await readOwner(home, highest)
@@ -96,8 +94,8 @@ async function removeBelow(home: string, number: number): Promise<void> {
 }
 
 /**
- * Lets the note stay without a name in it, so that an older version that looked long ago can't make the same
- * number again.
+ * Empties the owner file instead of removing it, so that an older version with a stale directory listing
+ * cannot create the same number again.
  */
 async function release(home: string, number: number, kernel: HeldLock): Promise<void> {
   try {
@@ -130,7 +128,7 @@ function fieldOf(content: Buffer | undefined, field: string): unknown {
   try {
     return (JSON.parse(content?.toString() ?? '{}') as Record<string, unknown>)[field]
   } catch {
-    return undefined // cut short by a power failure: the boot that wrote it is over
+    return undefined // truncated by a power failure, so its writer is gone
   }
 }
 

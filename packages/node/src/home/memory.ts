@@ -1,13 +1,13 @@
-/** `:memory:` in the place of a home: for tests, gone with its node. */
+/** Temporary data directory (`:memory:`) for tests, removed when its node stops. */
 import { rmSync } from 'node:fs'
 import { access, constants, mkdtemp, rm, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export const MEMORY_HOME = ':memory:'
-/** What a store takes at the least is 32 MiB; a container's memory disk has 64 unless told. */
+/** Required free space. A store needs at least 32 MiB; a container's tmpfs has 64 MiB by default. */
 const FREE_BYTES_MIN = 256 * 1024 * 1024
-/** A disk in memory, on Linux. */
+/** The tmpfs of Linux. */
 const MEMORY_DISK = '/dev/shm'
 
 export interface MemoryHome {
@@ -15,11 +15,11 @@ export interface MemoryHome {
   remove(): Promise<void>
 }
 
-/** A folder on a disk in memory; where the system has none with room, among its temporary files. */
+/** Creates a directory on tmpfs, or in the system's temporary directory if tmpfs lacks space. */
 export async function memoryHome(): Promise<MemoryHome> {
   const path = await mkdtemp(join((await hasRoom(MEMORY_DISK)) ? MEMORY_DISK : tmpdir(), 'cairn-'))
   const removeNow = () => rmSync(path, { recursive: true, force: true })
-  process.once('exit', removeNow) // a program that ends without `stop` leaves nothing either
+  process.once('exit', removeNow) // also clean up if the program exits without `stop`
   return {
     path,
     async remove() {

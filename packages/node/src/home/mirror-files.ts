@@ -1,6 +1,6 @@
 /**
- * Mirrors on disk: one small file each, replaced whole and synced. That of a mirror that was removed stays,
- * with its count: claims that ended then are outranked when it is added again.
+ * Persistent mirror state: one small file per mirror, replaced atomically. A removed mirror keeps its file
+ * and generation, so that its claims outrank the old tombstones if it is added again.
  */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ const file = z.object({
   lagMs: z.int().positive(),
   leaseMs: z.int().positive().optional(),
   generation: z.int().nonnegative(),
-  /** The record whose root is whole here, as its owner signed it. */
+  /** The owner's signed record whose root is completely replicated here. */
   whole: z.object({ record: z.string(), blocks: z.int(), bytes: z.int() }).optional(),
   /** Set once the mirror was removed: whether its claims are ending, or have ended. */
   removed: z.enum(['ending', 'ended']).optional()
@@ -50,7 +50,7 @@ interface Reading {
   log: (level: 'error', text: string) => void
 }
 
-/** A file that is damaged mirrors nothing, and is told of: its blocks go when the mirror is added again. */
+/** A damaged file is logged and skipped. Its blocks are released when the mirror is added again. */
 export async function openMirrorFiles(home: string, reading: Reading): Promise<MirrorFiles> {
   const directory = join(home, 'mirrors')
   await makeDirectory(directory)
@@ -64,7 +64,7 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
   const serial = inTurn()
   return {
     found,
-    /** Writes one after the other, so that an earlier state never replaces a later one. */
+    /** Writes are serialized, so that an earlier state never replaces a later one. */
     keep({ id, kept: { ref, lagMs, leaseMs, generation, whole }, removed }) {
       const root = whole && {
         record: toHex(whole.record.bytes),

@@ -1,7 +1,7 @@
 /**
- * A network: 16 bytes of id, N, and for a private one a secret of 32 bytes that admits whoever proves to
- * know it. One for strangers has a genesis with its rules. A joiner needs one string, the invite: addresses
- * of a member, then id and secret.
+ * Network identity and invites. A network has a 16-byte id and a replication factor. A private network adds a
+ * 32-byte secret that admits nodes; a permissionless one adds a genesis with its rules. An invite is one
+ * string: node addresses, then the id and the secret.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { CairnError, NETWORK_ID_BYTES, type SeatRules } from '@cairn/core'
@@ -12,10 +12,10 @@ import { isPeerId } from './identity.ts'
 const SECRET_BYTES = 32
 /** Three copies survive two losses inside one repair window. */
 const REPLICAS_DEFAULT = 3
-/** The most addresses in one invite. More would not be tried in any sensible time. */
+/** Limit on addresses per invite. More could not be tried in reasonable time. */
 const INVITE_ADDRESSES_MAX = 8
 const INVITE_VERSION = 1
-/** The version of an invite to a network for strangers. A node that does not know such networks says so. */
+/** Invite version for permissionless networks, so that a node without support for them rejects it clearly. */
 const PUBLIC_INVITE_VERSION = 2
 /** Enough to tell a mistyped invite (1 of 2^32 slips through) from a wrong secret. */
 const CHECK_BYTES = 4
@@ -28,7 +28,7 @@ export interface Network {
   replicas: number
   /** base64url of 32 bytes. Absent in an open network. */
   secret?: string
-  /** Only in a network for strangers, which is `open`, too. */
+  /** Present only in a permissionless network, which is also `open`. */
   genesis?: Genesis
 }
 
@@ -37,15 +37,15 @@ export interface Invite {
   addresses: string[]
   network?: string
   secret?: string
-  /** Whether the network is one for strangers. */
+  /** Whether the network is permissionless. */
   isPublic?: true
 }
 
-/** @throws CairnError BAD_CONFIG for rules that no network can have */
+/** @throws CairnError BAD_CONFIG for invalid rules */
 export function newNetwork(facts: {
   open: boolean
   replicas?: number | undefined
-  /** Makes it a network for strangers. */
+  /** Makes the network permissionless. */
   rules?: SeatRules | undefined
 }): Network {
   const id = randomBytes(NETWORK_ID_BYTES).toString('hex')
@@ -55,7 +55,7 @@ export function newNetwork(facts: {
   return { id, open: false, replicas, secret: randomBytes(SECRET_BYTES).toString('base64url') }
 }
 
-/** The network for strangers that began with this genesis. */
+/** The permissionless network defined by a genesis. */
 export function networkOf(genesis: Genesis): Network {
   return { id: genesisId(encodeGenesis(genesis)), open: true, replicas: genesis.replicas, genesis }
 }
@@ -70,7 +70,7 @@ export function formatInvite(addresses: readonly string[], { id, secret, genesis
   })
 }
 
-/** What `parseInvite` reads. */
+/** The inverse of `parseInvite`. */
 export function inviteText({
   addresses,
   network,
@@ -86,7 +86,7 @@ export function inviteText({
 
 const checkOf = (body: Uint8Array) => createHash('sha256').update(body).digest().subarray(0, CHECK_BYTES)
 
-/** Reads an invite, or the plain address of a member of an open network. @throws CairnError BAD_INVITE */
+/** Parses an invite, or the plain address of a node of an open network. @throws CairnError BAD_INVITE */
 export function parseInvite(text: string): Invite {
   const trimmed = text.trim()
   const mark = trimmed.lastIndexOf(INVITE_MARK)
@@ -134,7 +134,7 @@ function componentsOf(address: string) {
   try {
     return multiaddr(address).getComponents()
   } catch {
-    return undefined // not a multiaddr: the caller says so, with the text
+    return undefined // not a multiaddr; the caller reports it
   }
 }
 

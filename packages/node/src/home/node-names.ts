@@ -1,7 +1,6 @@
 /**
- * Two words for a peer id, so that people can tell nodes apart at a glance: `amber-fox`. A greeting, not
- * an identity: 16,384 names, so some two of 150 nodes share one by even odds. The lists and their order
- * are fixed: changing them renames nodes.
+ * Two-word display names derived from peer ids, such as `amber-fox`. They are not unique: with 16,384 names,
+ * a collision among 150 nodes has even odds. Changing the lists or their order would rename nodes.
  */
 import { createHash } from 'node:crypto'
 import type { PeerId } from '@cairn/core'

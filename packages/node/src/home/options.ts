@@ -8,16 +8,16 @@ import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cai
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'
 
-/** A loopback port of the system's choice: nothing is open to others unless told. */
+/** A free loopback port: by default the node is not exposed to other machines. */
 export const LISTEN_DEFAULT: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
-/** Who looks for members on the local network is to be reached there, and who is among strangers, by them. */
+/** The default for LAN discovery and permissionless networks, where other machines must reach the node. */
 export const LISTEN_ALL: readonly string[] = ['/ip4/0.0.0.0/tcp/0']
 const LISTEN_MAX = 16
-/** Invites and addresses that one start tries. */
+/** Limit on the invites and addresses of one start. */
 const JOIN_MAX = 32
 const PORT_MAX = 65_535
 const NAME_LENGTH_MAX = 64
-/** Of what is free on the disk, so that a node never fills it unasked. */
+/** Default capacity as a share of the free space, so that a node never fills the disk by default. */
 const FREE_SHARE = 0.5
 
 const label = z
@@ -59,8 +59,9 @@ const options = z.strictObject({
 }) satisfies z.ZodType<NodeOptions>
 
 /**
- * Checks what the caller of `createNode` gave. @param configKeys the keys that `config` may have
- * @throws CairnError BAD_CONFIG that names the key, and the nearest known one
+ * Validates the options of `createNode`.
+ * @param configKeys the allowed keys of `config`
+ * @throws CairnError BAD_CONFIG, naming the key and the closest known one
  */
 export function checkOptions(given: unknown, configKeys: readonly string[]): NodeOptions {
   const checked = options.safeParse(given)
@@ -78,8 +79,8 @@ export function checkOptions(given: unknown, configKeys: readonly string[]): Nod
 }
 
 /**
- * A node's libraries read the memory of Node's own arrays through `Uint8Array`. Where a browser's stands in
- * its place, a key would be made of other memory than was meant. @throws CairnError BAD_CONFIG
+ * The node's libraries access Node's buffers through the global `Uint8Array`. If a browser environment has
+ * replaced it, keys would be built from the wrong memory. @throws CairnError BAD_CONFIG
  */
 export function checkArrays(arrays: typeof Uint8Array = Uint8Array): void {
   if (Object.getPrototypeOf(Buffer.prototype) === arrays.prototype) return
@@ -92,7 +93,7 @@ export function checkArrays(arrays: typeof Uint8Array = Uint8Array): void {
   )
 }
 
-/** A misspelt key comes first: that another is missing is often the same mistake. */
+/** Reports a misspelt key first, because it often explains a missing one. */
 function refuse(issues: readonly z.core.$ZodIssue[]): CairnError {
   const misspelt = issues.find((one) => one.code === 'unrecognized_keys')
   const issue = misspelt ?? (issues[0] as z.core.$ZodIssue)
@@ -113,7 +114,7 @@ function unknownKey(shown: string, key: string, known: readonly string[]): Cairn
   return new CairnError('BAD_CONFIG', `unknown option "${shown}"`, { hint })
 }
 
-/** Half of what is free on the disk of `path`, bytes, for a node that was told nothing. */
+/** The default capacity in bytes: half of the free space on the disk of `path`. */
 export async function defaultCapacity(path: string): Promise<number> {
   const disk = await statfs(path)
   return Math.floor(disk.bavail * disk.bsize * FREE_SHARE)

@@ -1,7 +1,6 @@
 /**
- * Encrypts small things that all members of a private network may read and nobody else: what lies on holders'
- * disks, in mirrors and in exports says nothing without the network's secret. In an open network, which has
- * none, only this node can read what it sealed.
+ * AES-GCM encryption of small values with a key derived from the network secret, so that disks, mirrors and
+ * exports do not reveal them. An open network has no secret, so there only this node can decrypt them.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
@@ -13,7 +12,7 @@ const KEY_BYTES = 32
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 const VERSION = 1
-/** Other uses of the secret give other keys. */
+/** HKDF info string, for domain separation from other uses of the secret. */
 const USE = 'cairn sealed 1'
 
 export interface Sealer {

@@ -8,7 +8,7 @@ import { type Network, newNetwork } from './network.ts'
 import { nameOf } from './node-names.ts'
 import { defaultCapacity, LISTEN_ALL, LISTEN_DEFAULT } from './options.ts'
 
-/** The settings of a node: as given now, else as before, else the default. */
+/** Merges the given options, the stored settings and the defaults, in that order. */
 export async function settle(
   options: NodeOptions,
   { home, notes, isPublic }: { home: Home; notes: string[]; isPublic: boolean }
@@ -34,21 +34,21 @@ export async function settle(
   }
 }
 
-/** Keeps a port that the system chose, so that others find this node after a restart. */
+/** Replaces port 0 with the assigned port, so that peers find this node after a restart. */
 export function stableListen(listen: readonly string[], addresses: readonly string[]): string[] {
   if (!listen.some((address) => /\/tcp\/0(\/|$)/.test(address))) return [...listen]
   const port = addresses[0]?.match(/\/tcp\/(\d+)/)?.[1] ?? '0'
   return listen.map((address) => address.replace(/\/tcp\/0(?=\/|$)/, `/tcp/${port}`))
 }
 
-/** The network for a home without one. Undefined if it will join another. */
+/** The network to create for a new data directory, or undefined if the node will join one. */
 export function networkToMake({ create, join, mdns, home }: NodeOptions): Network | undefined {
   if (create !== undefined) return newNetwork(create)
   const alone = home === MEMORY_HOME ? { replicas: 1 } : {}
   return join === undefined && mdns !== true ? newNetwork({ open: false, ...alone }) : undefined
 }
 
-/** Says so when a home with a network is asked to make another. A start without a wish returns to it. */
+/** Adds a note if `create` asks for a different network than the data directory already has. */
 export function noteIgnored({ create }: NodeOptions, known: Network | undefined, notes: string[]): void {
   if (known === undefined || create === undefined) return
   const { open, replicas = known.replicas, rules } = create
@@ -65,7 +65,7 @@ export function noteIgnored({ create }: NodeOptions, known: Network | undefined,
   )
 }
 
-/** Addresses of the last run only save time: without them, other members find this node. */
+/** Reads the saved peer addresses. A damaged file is tolerated, because peers also dial this node. */
 export async function keptMembers(home: Home, notes: string[]) {
   try {
     return await home.members()

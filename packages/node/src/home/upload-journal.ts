@@ -11,28 +11,28 @@ import { errnoOf, makeDirectory } from '../base/files.ts'
 import { inTurn } from '../base/serial-queue.ts'
 import { openGivenUp } from './abandoned-uploads.ts'
 
-/** Claims that end at a time. */
+/** Claims ended per batch. */
 const END_BLOCKS = 512
-/** Between two such batches: nobody waits for them, and others may. A guess. */
+/** Pause between batches, ms, so that foreground work goes first. An estimate. */
 const PAUSE_MS = 250
-/** When it was begun, 8 bytes, and N. */
+/** File header: the start time (8 bytes) and the replication factor. */
 const HEAD_BYTES = 9
 const OPEN = /^([0-9a-f]{32})\.open$/
 const ENDING = /^([0-9a-f]{32})\.(\d+)\.ending$/
 
 export interface UploadJournal {
-  /** Notes that these are about to be claimed; gives when the upload was begun: no two times are alike. */
+  /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
   note(upload: string, keys: readonly BlockKey[], replicas: number): Promise<number>
   /**
-   * Its claims are about to be those of a pin: they do not end by themselves any more, whatever comes of it.
-   * Gives when it was begun; undefined where there are none, or where some have ended: it was given up once.
+   * Hands an upload's claims over to a pin, so that they no longer end automatically, even if the pin fails.
+   * Returns the start time, or undefined if there are no claims or the upload was ever abandoned.
    */
   adopt(upload: string): Promise<number | undefined>
-  /** The upload is over: what it claimed is to end. A later put of that name begins another. */
+  /** Marks an upload's claims for ending. A later put with the same id starts a new upload. */
   finish(upload: string): Promise<void>
-  /** The same for uploads that nobody has gone on with for so long, whatever the clock of people does. */
+  /** Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes. */
   abandon(idleMs: number): Promise<string[]>
-  /** Ends what is to end. What can't end now is tried again with the next call. */
+  /** Ends the claims of finished uploads. Failures are retried by the next call. */
   sweep(end: EndBatch): Promise<void>
 }
 
@@ -49,7 +49,7 @@ export function openUploadJournal(home: string): UploadJournal {
   const pathOf = (upload: string) => join(directory, `${upload}.open`)
   let last = 0
   let sweeping: Promise<void> = Promise.resolve()
-  /** What is noted goes to the file that it was begun in. */
+  /** Serializes journal operations, so that an append never races with a rename. */
   const serial = inTurn()
 
   const begin = async (upload: string, replicas: number): Promise<number> => {
@@ -67,7 +67,7 @@ export function openUploadJournal(home: string): UploadJournal {
   const finish = async (upload: string): Promise<void> => {
     const begun = heads.get(upload)?.begun ?? (await headOf(pathOf(upload)))?.begun
     heads.delete(upload)
-    if (begun === undefined) return // another node has it, or it has ended before
+    if (begun === undefined) return // it is on another node, or already finished
     await rename(pathOf(upload), join(directory, `${upload}.${begun}.ending`)).catch(unlessGone)
   }
   const sweep = async (end: EndBatch): Promise<void> => {
@@ -110,7 +110,7 @@ export function openUploadJournal(home: string): UploadJournal {
           const { notedMs } = heads.get(upload) ?? {}
           const restedMs = notedMs === undefined ? await ageOf(pathOf(upload)) : performance.now() - notedMs
           if (restedMs < idleMs) return false
-          await givenUp.add(upload) // first: after a stop between the two, its claims are only not relied on
+          await givenUp.add(upload) // first, so that a crash in between only distrusts the claims
           await finish(upload)
           return true
         })
@@ -119,13 +119,13 @@ export function openUploadJournal(home: string): UploadJournal {
       return ended
     },
     sweep(end) {
-      sweeping = sweeping.catch(() => undefined).then(() => sweep(end)) // its own caller heard of it
+      sweeping = sweeping.catch(() => undefined).then(() => sweep(end)) // its caller handled it
       return sweeping
     }
   }
 }
 
-/** All of it or nothing: a part that a full disk took would shift what is added later. */
+/** Appends all rows or none: a partial write on a full disk would misalign later rows. */
 async function append(path: string, rows: Buffer): Promise<void> {
   const file = await open(path, 'a')
   try {
@@ -152,8 +152,8 @@ function rowsOf(keys: readonly BlockKey[]): Buffer {
 }
 
 /**
- * How long ago a file was written, ms, by the clock of people: it is from an earlier run. One from the future
- * is of a clock that was wrong. It counts from now on.
+ * The age of a file from an earlier run, ms, by the wall clock. A modification time in the future is reset to
+ * now.
  */
 async function ageOf(path: string): Promise<number> {
   const nowMs = Date.now()
@@ -163,7 +163,7 @@ async function ageOf(path: string): Promise<number> {
     return Math.max(0, nowMs - mtimeMs)
   } catch (error) {
     unlessGone(error)
-    return 0 // it has just ended
+    return 0 // it was just finished
   }
 }
 
@@ -197,7 +197,9 @@ async function headOf(path: string): Promise<{ begun: number; replicas: number }
   return { begun: head.readDoubleBE(), replicas: head[HEAD_BYTES - 1] as number }
 }
 
-/** Some 40 bytes a block: of a terabyte 40 MB, read at once. A part at the end is left out. */
+/**
+ * Reads the whole journal at once (about 40 bytes per block, 40 MB per terabyte). Ignores a torn last row.
+ */
 async function* batches(path: string): AsyncGenerator<BlockKey[], void> {
   const bytes = await readFile(path)
   let keys = new Set<BlockKey>()

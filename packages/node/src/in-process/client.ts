@@ -1,4 +1,4 @@
-/** A node as its own client: what applications use over HTTP, by the same interface, without any server. */
+/** In-process client: the `Client` interface on an embedded node, without an HTTP server. */
 import { parseCid } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/parts'

@@ -11,17 +11,17 @@ type Node = Omit<CairnNode, 'client'>
 type Json = Record<string, unknown>
 
 interface Asked {
-  /** The parts of the path that stand where its route has a `:`. */
+  /** The path segments that match the route's `:` placeholders. */
   params: readonly string[]
   query: URLSearchParams
   body: Json
-  /** A CAR. */
+  /** The blocks of a CAR body. */
   blocks(): Promise<PutBlock[]>
   signal?: AbortSignal
 }
 type Answer = (node: Node, asked: Asked) => unknown
 
-/** @throws CairnError what the node says; BAD_REQUEST for what only a server has */
+/** @throws CairnError from the node; BAD_REQUEST for routes that only a server has */
 export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> {
   const { pathname, searchParams: query } = new URL(call.path, 'http://node')
   const words = pathname.split('/').slice(2).map(decodeURIComponent)
@@ -39,7 +39,7 @@ export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> 
     params: words.filter((_, i) => found.path[i] === ':'),
     query,
     body: typeof body === 'string' ? (JSON.parse(body) as Json) : {},
-    // copied: who sends them uses the memory again, while some members may still be sent them
+    // copied, because the caller reuses the buffer while replication may still be in progress
     blocks: () => blocksIn(new Uint8Array(body as Uint8Array)),
     ...(signal === undefined ? {} : { signal })
   })

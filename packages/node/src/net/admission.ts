@@ -38,25 +38,25 @@ import { lpStream } from '@libp2p/utils'
 import type { Network } from '../home/network.ts'
 
 export const HELLO_PROTOCOL = '/cairn/hello/1'
-/** The longest message of a hello, bytes. */
+/** Size limit of a handshake message, bytes. */
 const HELLO_BYTES_MAX = 1_024
 const NONCE_BYTES = 32
 const PROOF_BYTES = 32
 const ADDRESSES_MAX = 8
 const ADDRESS_BYTES_MAX = 100
 /**
- * The version that a hello has in networks for strangers. Above that of all others, so that a node which does
- * not know such networks tells its owner to update.
+ * The handshake version of permissionless networks. It is higher than all others, so that a node without
+ * support for them asks its operator to update.
  */
 export const PUBLIC_VERSION = 1_001
 
-/** What a connection is for. Control messages never wait behind bulk. */
+/** The role of a connection. Separate connections keep control messages from queueing behind bulk data. */
 const ROLES = ['control', 'bulk'] as const
 export type Role = (typeof ROLES)[number]
 
-/** What a node knows of its network when it says hello: nothing, what an invite tells, or everything. */
+/** A node's knowledge of its network at the handshake: nothing, the content of an invite, or everything. */
 export type Credentials = Partial<Network> & {
-  /** It is a network for strangers, and not let in by whoever says that it is another. */
+  /** The network is permissionless; a peer that claims another kind is rejected. */
   isPublic?: true
 }
 
@@ -68,7 +68,7 @@ const REASONS = ['version', 'network', 'secret', 'unready'] as const
 type Reason = (typeof REASONS)[number]
 
 const proof = optional(fixed(PROOF_BYTES))
-/** Where a node says that it can be dialled. */
+/** The addresses that a node advertises. */
 export const addresses = list(text(ADDRESS_BYTES_MAX), ADDRESSES_MAX)
 
 const message = union(
@@ -86,16 +86,16 @@ const message = union(
   { opening: 1, challenge: 2, answer: 3, welcome: 4, refusal: 5 }
 )
 export type Hello = Decoded<typeof message>
-/** What a message of a hello looks like on the wire. */
+/** The wire format of a handshake message. */
 export const helloCodec: Codec<{ version: number; hello: Hello }> = struct({ version: u16, hello: message })
 
-/** What the two ends learn of each other. */
+/** The result of a successful handshake. */
 export interface Admitted {
   role: Role
   network: Network
-  /** Where the other side can be dialled, as it says, without `/p2p`. */
+  /** The peer's advertised addresses, without `/p2p`. */
   addresses: string[]
-  /** How long the last exchange took, ms; undefined for who only listened. */
+  /** The duration of the last round trip, ms, if this side measured one. */
   rttMs: number | undefined
 }
 
@@ -104,9 +104,9 @@ export interface HelloFacts {
   peer: PeerId
   credentials: Credentials
   addresses: readonly string[]
-  /** Ends the hello. */
+  /** Aborts the handshake. */
   signal: AbortSignal
-  /** The version that this node says it has. Only tests set another one. */
+  /** The protocol version to announce. Only tests override it. */
   version?: number
 }
 
@@ -116,7 +116,7 @@ interface Line {
 }
 
 /**
- * The side that dials.
+ * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
 export async function sayHello(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
@@ -157,9 +157,9 @@ export async function sayHello(stream: Stream, role: Role, facts: HelloFacts): P
 }
 
 /**
- * The side that listens. Once it resolves, the other side is admitted. `admit` is called before the other
- * side hears of it, so that nothing that it sends next is refused.
- * @throws CairnError as `sayHello`; the other side was told the reason
+ * Runs the listener's side of the handshake. `admit` is called before the welcome is sent, so that the peer's
+ * next stream is not refused.
+ * @throws CairnError as `sayHello`, after sending the reason to the peer
  */
 export async function hearHello(
   stream: Stream,
@@ -245,7 +245,7 @@ function proves(
   return given !== undefined && timingSafeEqual(given, prove(secret, side, bound))
 }
 
-/** Messages over a stream. Each begins with the version, so that a node of any other version can say so. */
+/** Message framing. Each message starts with the version, so that any version can report a mismatch. */
 function lineOf(stream: Stream, facts: HelloFacts): Line {
   const { peer, signal, version = PROTOCOL_VERSION } = facts
   const frames = lpStream(stream, { maxDataLength: HELLO_BYTES_MAX, maxBufferSize: 4 * HELLO_BYTES_MAX })
@@ -270,7 +270,7 @@ function lineOf(stream: Stream, facts: HelloFacts): Line {
   }
 }
 
-/** libp2p rejects with events and errors of many kinds. All mean that the other side is gone or silent. */
+/** Maps libp2p's many kinds of rejection to TIMEOUT or UNREACHABLE. */
 export async function transfer<T>(peer: PeerId, signal: AbortSignal, act: () => Promise<T>): Promise<T> {
   try {
     return await act()

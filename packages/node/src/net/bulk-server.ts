@@ -1,7 +1,7 @@
 /**
- * The serving side of `/cairn/bulk/1`. It takes pushed frames and answers each once it is durable. It sends
- * wanted blocks as far as the asker's credit goes. How much one peer, and all of them together, can make this
- * node hold in memory is limited here. A peer that goes beyond its share breaks the protocol.
+ * Server side of `/cairn/bulk/1`. It acknowledges each pushed frame once it is durable, and sends requested
+ * blocks within the requester's credit. Memory is bounded per peer and in total; exceeding the credit is a
+ * protocol violation.
  */
 import { type BlockKey, CairnError, type PeerId } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
@@ -25,63 +25,61 @@ import {
 } from '../channels/frame.ts'
 import { createReadPriority, type ReadPriority } from './read-priority.ts'
 
-/** Bytes on one stream that were pushed and not answered. */
+/** Unacknowledged pushed bytes per stream. */
 export const PUSH_CREDIT_BYTES = 16 * 1024 * 1024
 /**
- * A push with such a number, or a higher one, wants no receipt: what it brings only ends claims, and nobody
- * relies on that. Older members don't know this, and give one.
+ * Push ids from this number on request no receipt: they only end claims, so nobody relies on one. Older nodes
+ * send a receipt anyway.
  */
 export const UNSIGNED_FROM = 2 ** 32
-/** What each frame costs at least, so that a flood of empty ones ends, too: 64 unanswered frames. */
+/** Minimum credit charged per frame, which limits a flood of empty frames to 64 unacknowledged ones. */
 const FRAME_COST_MIN = 256 * 1024
-/** Bytes of one request that were sent and not used yet, and requests under way on one stream. */
+/** Unconsumed bytes per request, and concurrent requests per stream. */
 export const WANT_CREDIT_BYTES = 4 * 1024 * 1024
 export const WANTS_MAX = 4
-/** Wanted blocks are sent once a frame has this many bytes. */
+/** Target size of a response frame. */
 const BLOCKS_FRAME_BYTES = 1024 * 1024
 /**
- * Bytes of pushed blocks in memory, for all peers, and of blocks that are being read for them. Guesses, to
- * stay within 300 MB a node.
+ * Memory limits across all peers, for pushed blocks and for reads. Estimates, to keep a node within 300 MB.
  */
 const RECEIVING_BYTES_MAX = 64 * 1024 * 1024
 const READING_BYTES_MAX = 32 * 1024 * 1024
-/** The same for repairs, apart, so that readers and repairs do not wait for each other. */
+/** A separate read limit for repair, so that readers and repair do not block each other. */
 const PULLING_BYTES_MAX = 16 * 1024 * 1024
-/** Reads of one request at a time, so that small blocks share the cost of reading. */
+/** Concurrent reads per request, so that reads of small blocks can be batched. */
 const READS_AT_ONCE = 64
-/** An asker that uses nothing of what it was sent for this long is given up, ms. A guess. */
+/** A requester that returns no credit for this long is disconnected, ms. An estimate. */
 const CREDIT_WAIT_MS = 60_000
 
-/** Bytes of claims that are sent with one block. */
+/** Maximum size of the claims sent with one block. */
 const CLAIMS_BYTES_MAX = PROOFS_MAX * PROOF_BYTES_MAX
 
-/** What became of the entries in one frame. */
+/** The outcomes of the entries in one frame. */
 export interface Answer {
   items: { key: BlockKey; outcome: Outcome; reason?: string }[]
   /** A receipt for the entries that are held, in their order. */
   receipt?: Uint8Array
 }
 
-/** What a node does with blocks that others push and want. */
+/** The node's handlers for pushed and requested blocks. */
 export interface BulkServer {
   /**
-   * Resolves once everything is durable, with an item for each entry in the same order. After that the
-   * entries' bytes are used again, so anything that is kept must be copied. `signs`: with a receipt.
+   * Resolves once everything is durable, with one item per entry in the same order. The entries' buffers are
+   * reused afterwards, so copy anything that is retained. `signs`: include a receipt.
    */
   receive(from: PeerId, entries: OutEntry[], signs: boolean): Promise<Answer>
-  /** Called with all keys of a request as it arrives. Returns the bytes of each block that is held. */
+  /** Called with all keys of a request on arrival. Returns the size of each stored block. */
   sizes(from: PeerId, keys: readonly BlockKey[]): Promise<(number | undefined)[]>
   /**
-   * A block that is held, with its claims. Otherwise the reason why it is not given, if there is one. The
-   * bytes are not verified, and belong to the caller, who gives them back. `forRepair`: nobody waits to see
-   * it.
+   * Reads a block with its claims, or returns the reason for refusing it, or undefined if it is absent. The
+   * bytes are not verified; the caller returns their buffer to the pool. `forRepair`: no reader is waiting.
    */
   read(
     from: PeerId,
     key: BlockKey,
     forRepair: boolean
   ): Promise<{ bytes: Uint8Array; proofs: readonly Uint8Array[] } | { reason: string } | undefined>
-  /** Claims on a block that is held, or was collected. None if it is unknown. */
+  /** The claims on a stored or garbage-collected block. Empty if the block is unknown. */
   claims(from: PeerId, key: BlockKey): Promise<readonly Uint8Array[]>
 }
 
@@ -90,9 +88,9 @@ export interface ServerBudgets {
   reading: Budget
   pulling: Budget
   courtesy: ReadPriority
-  /** Bytes of blocks that were sent to others, since the start. */
+  /** Block bytes served to other nodes since startup. */
   servedBytes: number
-  /** Bytes of blocks that others pushed here, since the start. */
+  /** Block bytes pushed to this node since startup. */
   receivedBytes: number
 }
 
@@ -113,7 +111,7 @@ export function frameCost(bytes: number): number {
 
 interface Read {
   entry: OutEntry
-  /** How many bytes it has of its budget. */
+  /** The bytes that it holds of the memory budget. */
   bytes: number
 }
 
@@ -125,13 +123,13 @@ interface Want {
   /** Bytes of each block; 0 if it is not held. */
   sizes: number[]
   asked: number
-  /** Reads under way, in the order of the keys, and how many bytes they will bring. */
+  /** Reads in progress, in key order, and their total size. */
   reads: Promise<Read>[]
   reading: number
-  /** Blocks that were read and will go out as one frame, and their bytes. */
+  /** The blocks for the next frame, and their total size. */
   frame: Read[]
   frameBytes: number
-  /** Bytes that were sent and not given back yet. */
+  /** Bytes sent for which no credit has been returned. */
   outstanding: number
   wake: (() => void) | undefined
   cancelled: boolean
@@ -194,7 +192,7 @@ async function answerPush(session: Session, id: number, entries: OutEntry[]): Pr
   try {
     await session.channel.send([encodeHeader({ type: 'answer', id, outcomes, receipt })])
   } catch {
-    // The stream is gone. What was stored stays, and the sender will ask again.
+    // The stream is gone. The blocks stay stored, and the sender retries.
   }
 }
 
@@ -233,7 +231,7 @@ function cancelWant(session: Session, id: number): void {
   want.wake?.()
 }
 
-/** Reads ahead only as far as credit goes, so that a slow asker takes nothing of the others' budget. */
+/** Reads ahead only within the credit, so that a slow requester cannot exhaust the shared memory budget. */
 async function serveWant(session: Session, want: Want): Promise<void> {
   const { budgets, wants, server, from } = session
   const { type } = want
@@ -293,7 +291,7 @@ async function flush(session: Session, want: Want, last = false): Promise<void> 
   want.frame = []
   want.frameBytes = 0
   want.outstanding += frameBytes
-  // before it is sent, because the asker may begin another request at once
+  // before sending, because the requester may start another request at once
   if (last) session.wants.delete(want.id)
   try {
     const entries = frame.map(({ entry }) => entry)
@@ -330,7 +328,7 @@ async function fail(session: Session, want: Want, cause: unknown): Promise<void>
   try {
     await session.channel.send([encodeHeader({ type: 'failed', id: want.id, reason: reasonOf(cause) })])
   } catch {
-    // The stream ended meanwhile, which tells the asker the same.
+    // The stream has ended, which also fails the request.
   }
 }
 
@@ -357,7 +355,7 @@ async function readOne(
   }
 }
 
-/** An entry without a block has the reason in place of a proof. */
+/** For a refused block, the reason takes the place of a proof. */
 function entryOf(key: BlockKey, block: Awaited<ReturnType<BulkServer['read']>>): OutEntry {
   if (block === undefined) return { key, proofs: [] }
   if ('reason' in block) return { key, proofs: [Buffer.from(reasonOf(new Error(block.reason)))] }

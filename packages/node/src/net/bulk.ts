@@ -21,26 +21,24 @@ import { type Answer, frameCost, UNSIGNED_FROM, WANT_CREDIT_BYTES } from './bulk
 import { type Lane, type LaneOptions, openLane, type Pending } from './lane.ts'
 
 /**
- * Bytes that a pushed frame has at most: three chunks of 1 MiB with their claims. Each frame is stored,
- * synced, signed for and answered once. With five within the credit, disk and link stay busy.
+ * Maximum size of a pushed frame: three 1 MiB chunks with their claims. Each frame costs one sync, one
+ * signature and one acknowledgement. The credit allows about five, which keeps disk and link busy.
  */
 export const PUSH_FRAME_BYTES = 3.25 * 1024 * 1024
-/**
- * Credit is given back after this many bytes: a quarter of a request's, so that few frames carry it alone.
- */
+/** Credit is returned in steps of a quarter of the window, to keep credit frames rare. */
 const CREDIT_BACK_BYTES = WANT_CREDIT_BYTES / 4
 
-/** A block that was asked for. */
+/** The response for one requested block. */
 export interface Got {
   key: BlockKey
-  /** Absent if it is not held there. Not verified: the asker does that. */
+  /** Absent if the peer does not have it. The caller must verify the bytes. */
   bytes?: Uint8Array
   proofs: readonly Uint8Array[]
 }
 
 export interface SendOptions {
   signal?: AbortSignal
-  /** No receipt is wanted. An older member gives one all the same. */
+  /** Requests no receipt. An older node sends one anyway. */
   unsigned?: boolean
   /** Called for each frame, with its items and their receipt, as they become durable. */
   onAnswer(answer: Answer): void
@@ -50,9 +48,9 @@ export interface FetchOptions {
   signal?: AbortSignal
   /** Fetch only the claims. */
   claimsOnly?: boolean
-  /** For a repair: uses a stream of its own, and is served after readers. */
+  /** For repair: uses a separate stream, and has lower priority than readers. */
   yields?: boolean
-  /** Called once for each key, in any order. The sender is slowed down until the promise settles. */
+  /** Called once per key, in any order. The returned promise applies backpressure to the sender. */
   onBlock(got: Got): void | Promise<void>
 }
 
@@ -60,7 +58,7 @@ export interface Bulk {
   /** Once it settles, the entries' bytes are not used any more. */
   sendBlocks(to: PeerId, entries: readonly OutEntry[], options: SendOptions): Promise<void>
   fetchBlocks(from: PeerId, keys: readonly BlockKey[], options: FetchOptions): Promise<void>
-  /** Calls of both kinds under way, and bytes of blocks that they sent and brought since the start. */
+  /** Transfers in progress, and block bytes pushed and fetched since startup. */
   moved(): Moved
   close(): void
 }
@@ -142,7 +140,7 @@ export function createBulk(options: LaneOptions): Bulk {
       for (const lane of lanes.values()) {
         lane.then(
           ({ channel }) => channel.abort(end),
-          () => {} // if it never opened, whoever waits for it is told
+          () => {} // the callers of a lane that never opened get its error
         )
       }
     }
@@ -150,9 +148,9 @@ export function createBulk(options: LaneOptions): Bulk {
 }
 
 /**
- * Runs parts side by side. The first failure stops the others, and is the result. `until` is aborted by a
- * failure, and by the signals that are given. These are connected with listeners, because a combined signal
- * is garbage that is only collected late.
+ * Runs tasks concurrently. The first failure aborts the rest and is thrown. `until` aborts on a failure or
+ * with any of the given signals. It uses listeners, because `AbortSignal.any` signals are garbage-collected
+ * late.
  */
 async function all(
   enders: readonly (AbortSignal | undefined)[],
@@ -211,9 +209,9 @@ function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
 }
 
 /**
- * Sends one frame and waits for its answer. The answer brings the frame's credit back, even if nobody waits
- * for it any more. If it is given up, it settles once the frame is sent, because its bytes are in use until
- * then. A frame that was not begun is not sent.
+ * Sends one frame and waits for its acknowledgement, which returns the frame's credit even after an abort. An
+ * aborted call settles only when the send has finished, because the bytes are in use until then. A frame that
+ * has not started is not sent.
  */
 function pushFrame(
   lane: Lane,
@@ -232,7 +230,7 @@ function pushFrame(
       act()
     }
     const pending: Pending = {
-      busy: true, // while it waits for its turn
+      busy: true, // while queued for sending
       heardMs: performance.now(),
       hear(message) {
         if (message.type !== 'answer' || message.outcomes.length !== frame.entries.length) {
@@ -277,7 +275,7 @@ function answerOf(frame: Frame, { outcomes, receipt }: Extract<Message, { type: 
   return { items, ...(receipt === undefined ? {} : { receipt }) }
 }
 
-/** Asks for keys, and passes on what comes, within the credit of one request. */
+/** Requests keys and delivers the responses, within the credit of one request. */
 async function wantKeys(
   lane: Lane,
   keys: readonly BlockKey[],

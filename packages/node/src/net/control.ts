@@ -1,7 +1,7 @@
 /**
- * Control frames: `/cairn/control/1`. There is one long-lived stream for each peer and direction, never on a
- * connection with bulk. Frames are like datagrams: a full queue drops the oldest, a lost stream loses the
- * newest, and whoever needs an answer asks again. A stream for each request would cost seven times as much.
+ * Control frames, `/cairn/control/1`: one long-lived stream per peer and direction, never on a bulk
+ * connection. Delivery is best-effort: a full queue drops the oldest frames, a lost stream loses the newest,
+ * and senders retry. A stream per request would cost seven times as much.
  */
 import { CairnError, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
@@ -10,12 +10,12 @@ import { createRateLimit, type RateLimit } from './rate-limit.ts'
 export const CONTROL_PROTOCOL = '/cairn/control/1'
 export const CONTROL_FRAME_BYTES_MAX = 64 * 1024
 /**
- * Frames and bytes that may wait for one peer. Beyond either the oldest are dropped. Some seconds of the
- * busiest gossip: a guess.
+ * Send queue limits per peer; beyond either, the oldest frames are dropped. An estimate of a few seconds of
+ * peak gossip.
  */
 const QUEUE_FRAMES_MAX = 256
 const QUEUE_BYTES_MAX = 1024 * 1024
-/** Frames that the stream gets at a time. */
+/** Frames per write. */
 const BATCH_FRAMES_MAX = 32
 const LENGTH_BYTES = 4
 
@@ -24,7 +24,7 @@ export interface Control {
   send(peer: PeerId, bytes: Uint8Array): void
   /** Reads frames from a peer's stream until its end. @throws CairnError BAD_MESSAGE */
   receive(peer: PeerId, channel: ByteChannel): Promise<void>
-  /** Frames that were dropped because there was no room or no connection. */
+  /** Number of frames dropped because of a full queue or a missing connection. */
   dropped(): number
 }
 
@@ -55,7 +55,7 @@ export function createControl(options: {
         await channel.send(batch.flatMap((frame) => [lengthOf(frame), frame]))
       }
     } catch (cause) {
-      // The stream may be stuck without being closed. It would swallow everything that follows.
+      // A stuck stream that stays open would swallow all later frames.
       channel.abort(cause as Error)
       throw cause
     }
@@ -65,8 +65,7 @@ export function createControl(options: {
     lane.running = true
     run(peer, lane)
       .catch(() => {
-        // There is no connection, or it was lost. As with a datagram, what waited is gone, and the next frame
-        // tries again.
+        // No connection. As with datagrams, the queued frames are lost, and the next frame dials again.
         while (lane.queue.length > 0) dropOldest(lane)
       })
       .finally(() => {

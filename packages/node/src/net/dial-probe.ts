@@ -4,13 +4,13 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { peerOf } from '../channels/address.ts'
 import { probeIdentity } from './identity-probe.ts'
 
-/** How long an answer may take, ms. */
+/** Probe timeout, ms. */
 const REACH_MS = 5_000
 
 /**
- * The first of the addresses at which the peer that they name answers.
- * @param patience how many times as long as usual it may take
- * @throws when it does at none
+ * The first address at which the expected peer answers.
+ * @param patience timeout multiplier
+ * @throws if it answers at none
  */
 export function dialAnew(addresses: readonly Multiaddr[], patience: number): Promise<Multiaddr> {
   return Promise.any(addresses.map((address) => answersAt(address, patience)))
@@ -22,10 +22,7 @@ async function answersAt(address: Multiaddr, patience: number): Promise<Multiadd
   throw new CairnError('UNREACHABLE', `${address}: another node answers there`)
 }
 
-/**
- * The same for a peer that may be busy, and late with its answer. Its system accepts a connection all the
- * same.
- */
+/** Like `dialAnew`, but an accepted TCP connection is enough, because a busy peer may answer late. */
 export async function isThere(addresses: readonly Multiaddr[], patience: number): Promise<boolean> {
   const tries = addresses.map((address) =>
     answersAt(address, patience).catch((cause) => {

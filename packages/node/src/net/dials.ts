@@ -1,7 +1,4 @@
-/**
- * Making connections: to somebody at an address, to a known peer when there is something to say, or to see
- * whether it is possible.
- */
+/** Outbound connections: to an address, to a known peer on demand, or to test reachability. */
 import { CairnError, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -11,13 +8,13 @@ import { dialAnew, isThere } from './dial-probe.ts'
 import { greet } from './handshake.ts'
 import { idOf, isOpen, notOutside, type Peer, peerAt, refusedBy, type State } from './peers.ts'
 
-/** How long all addresses of one peer have together, ms. A handshake takes 30 ms, under load seconds. */
+/** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
 const DIAL_MS = 10_000
-/** How long a peer behind a router has to hear that it is wanted, and to dial, ms. Five round trips. */
+/** Time for a peer behind NAT to receive a dial-back request and connect, ms. It takes five round trips. */
 const CALL_MS = 3_000
-/** How long the next dial waits after a failed one, ms. One probe period of the membership. */
+/** Delay after a failed dial, ms: one SWIM probe period. */
 const REDIAL_MS = 1_000
-/** A dial may get the connection of another one for the other role. Then it is tried again. */
+/** libp2p may return a concurrent dial's connection, which has the other role. The dial is then retried. */
 const DIAL_TRIES_MAX = 3
 
 async function connect(state: State, known: Multiaddr[], role: Role): Promise<Connection> {
@@ -36,7 +33,7 @@ async function connect(state: State, known: Multiaddr[], role: Role): Promise<Co
   throw new CairnError('BUSY', `${addresses.map(String).join(', ')}: too many dials at once`)
 }
 
-/** Tries the addresses of one peer after another, until one lets this node in. */
+/** Tries the addresses peer by peer until one admits this node. */
 export async function dialAny(state: State, texts: readonly string[], expected?: PeerId): Promise<PeerId> {
   const refusal = expected && refusedBy(state, expected)
   if (refusal !== undefined) throw refusal
@@ -44,7 +41,7 @@ export async function dialAny(state: State, texts: readonly string[], expected?:
   for (const { peer: id, addresses } of groupsOf(texts, expected)) {
     if (id !== undefined && state.peers.get(id)?.connections.control.some(isOpen)) return id
     try {
-      // A member tries a candidate again before a busy one has answered.
+      // The membership protocol may retry a candidate before a busy one has answered.
       return idOf(
         await (expected === undefined
           ? connect(state, addresses, 'control')
@@ -58,7 +55,7 @@ export async function dialAny(state: State, texts: readonly string[], expected?:
   throw failure
 }
 
-/** Dials a peer, or waits for the dial that is under way. */
+/** Dials a peer, or joins the dial in progress. */
 function once(state: State, id: PeerId, addresses: Multiaddr[]): Promise<Connection> {
   const before = state.dials.get(id)
   if (before !== undefined) return before
@@ -128,7 +125,7 @@ export async function reachAnew(
   }
 }
 
-/** Has a peer asked to dial this node. @throws CairnError UNREACHABLE when it does not */
+/** Requests a dial-back from a peer. @throws CairnError UNREACHABLE if it does not connect */
 function called(state: State, id: PeerId, peer: Peer): Promise<Connection> {
   return new Promise<Connection>((resolve, reject) => {
     const late = () =>

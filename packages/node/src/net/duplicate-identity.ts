@@ -1,17 +1,17 @@
 /**
- * Finds two processes with one identity, as after copying a home. Each contradicts what the other says of
- * itself, and the other members believe the last. After a restart, this node's own old messages come back
- * once or twice. Newer ones that come again and again are from a twin. The first to notice stops, so that one
- * is left. What this identity has not signed counts for nothing: else any member could stop any other.
+ * Detection of two processes with one identity, as after copying a data directory. Each refutes the other's
+ * gossip about that identity. After a restart, a node's own old gossip returns once or twice; repeated newer
+ * incarnations come from a duplicate. The first process to notice stops, so that one remains. Only gossip
+ * signed by this identity counts, or any node could stop any other.
  */
 import { CairnError, type Crypto, hasSigned, type Member, type Message } from '@cairn/core'
 
-/** Contradictions within `WITHIN_MS`. A restart causes one, or two if the last run's file was lost. */
+/** Refutations tolerated within `WITHIN_MS`. A restart causes one, or two if the last run's file was lost. */
 const CONTRADICTIONS_MAX = 3
 const WITHIN_MS = 60_000
 
 export interface DuplicateWatch {
-  /** Looks at what a peer says. Returns the reason if this node must stop. */
+  /** Inspects a peer's message. Returns an error if this node must stop. */
   hear(message: Message, own: Member, nowMs: number): CairnError | undefined
 }
 

@@ -15,12 +15,12 @@ import { answerStranger, greetStranger, PUBLIC_HELLO_PROTOCOL } from './public-h
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
 const CONNECTIONS_A_PEER_MAX = 8
-/** Inbound connections that have said no hello yet. `links.ts` has how many one host may have. */
+/** Inbound connections awaiting admission. The per-host limit is in `links.ts`. */
 const STRANGERS_MAX = 256
-/** How long the other side has to read why it was refused, ms. */
+/** Time for the peer to read a refusal before the connection is closed, ms. */
 const REFUSAL_LINGER_MS = 500
 
-/** An inbound connection says hello within `helloMs`, or ends. */
+/** Closes an inbound connection that is not admitted within `helloMs`. */
 export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection: Connection): void {
   if (connection.direction === 'outbound') return
   const leave = strangers.size < STRANGERS_MAX ? ofHost.enter(connection.remoteAddr) : undefined
@@ -43,13 +43,13 @@ export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection
   })
 }
 
-/** A connection that is no stranger's any more: it was let in, or has ended. */
+/** Releases a connection's pre-admission permit, once it is admitted or closed. */
 export function known(strangers: State['strangers'], connection: Connection): void {
   strangers.get(connection)?.()
   strangers.delete(connection)
 }
 
-/** What this node says in a hello, and how long it waits for the other's. */
+/** This node's handshake parameters and timeout. */
 function helloFacts(state: State, connection: Connection) {
   return {
     self: state.self,
@@ -61,7 +61,7 @@ function helloFacts(state: State, connection: Connection) {
   }
 }
 
-/** Lets a connection in whose hello was accepted. @throws CairnError UNREACHABLE when it ended, BUSY */
+/** Registers a connection after a successful handshake. @throws CairnError UNREACHABLE if it closed, BUSY */
 function admit(state: State, connection: Connection, hello: Admitted): void {
   const id = idOf(connection)
   if (state.closed || connection.status !== 'open') throw lost(id)
@@ -86,7 +86,7 @@ function admit(state: State, connection: Connection, hello: Admitted): void {
   if (hello.role === 'control') peer.awaited?.(connection)
 }
 
-/** Says hello, once, on a connection that this node dialled. */
+/** Runs the handshake once on an outbound connection. */
 export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
   const known = state.greetings.get(connection)
   if (known !== undefined) return known
@@ -113,7 +113,7 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
   const before = { ...credentials }
   Object.assign(credentials, result.network)
   if (isNew) {
-    // The address may come from a node that does not know that strangers tell the next ones.
+    // The invite may come from a node with a private address, which a public network must not dial.
     if (!state.gate.mayDial(connection.remoteAddr)) {
       forgetNetwork(credentials, before)
       throw notOutside([connection.remoteAddr])
@@ -125,19 +125,19 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
   return result
 }
 
-/** Else this node would take itself for a member, and could dial none. */
+/** Restores the credentials. Otherwise this node would count as joined but be unable to dial any peer. */
 function forgetNetwork(credentials: Credentials, before: Credentials): void {
   for (const key of Object.keys(credentials)) delete credentials[key as keyof Credentials]
   Object.assign(credentials, before)
 }
 
-/** Hears the hello of a connection that the other side dialled; ends the connection if it is refused. */
+/** Answers the handshake of an inbound connection, and closes the connection on refusal. */
 export async function answerHello(state: State, stream: Stream, connection: Connection): Promise<void> {
   const { greetings } = state
   try {
     if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
     greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
-    greetings.get(connection)?.catch(() => {}) // only marks that there was a hello
+    greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
     const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? answerStranger : hearHello
     await hear(stream, helloFacts(state, connection), (result) => admit(state, connection, result))
     await stream.close()
@@ -159,7 +159,7 @@ export async function roleOf(
   )
 }
 
-/** How a node says hello that knows of which kind its network is; else the other side decides. */
+/** The handshake protocols to offer. If the kind of network is unknown, the peer chooses. */
 function hellosOf({ genesis, isPublic, open, secret }: Credentials): string[] {
   if (genesis !== undefined || isPublic === true) return [PUBLIC_HELLO_PROTOCOL]
   return open === undefined && secret === undefined

@@ -11,13 +11,13 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { agree, derive, KEY_BYTES, makeKey } from '../channels/key-agreement.ts'
 import { verifier } from '../home/identity.ts'
 
-/** What is said and answered before Noise: each line has its length before it. */
+/** The multistream-select exchange before Noise. Each line is prefixed with its length. */
 const AGREED = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 const LENGTH_BYTES = 2
-/** An identity, a signature and what libp2p adds take some 300. */
+/** The identity, the signature and libp2p's extensions take about 300 bytes. */
 const ANSWER_BYTES_MAX = 4_096
 
-/** Also the first hash and the first key, because it has as many bytes as these. */
+/** The Noise protocol name. At 32 bytes, it is also the initial hash and chaining key. */
 const PATTERN = Buffer.from('Noise_XX_25519_ChaChaPoly_SHA256')
 const TAG_BYTES = 16
 const SIGNED = Buffer.from('noise-libp2p-static-key:')
@@ -25,8 +25,8 @@ const SIGNED = Buffer.from('noise-libp2p-static-key:')
 const { verify } = verifier()
 
 /**
- * @throws CairnError TIMEOUT when somebody accepted the connection, and did not say who it is; BAD_MESSAGE;
- * and the error of the system when nobody accepted it
+ * @throws CairnError TIMEOUT if the connection was accepted but not answered; BAD_MESSAGE; or the system
+ * error if it was not accepted
  */
 export async function probeIdentity(address: Multiaddr, limitMs: number): Promise<PeerId> {
   const [host, port] = address.getComponents()
@@ -49,7 +49,7 @@ export async function probeIdentity(address: Multiaddr, limitMs: number): Promis
   }
 }
 
-/** The first message of the other side, once it is whole. */
+/** Reads the peer's first Noise message. */
 function answerOn(socket: Socket): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let come = Buffer.alloc(0)
@@ -69,7 +69,7 @@ function answerOn(socket: Socket): Promise<Buffer> {
   })
 }
 
-/** Reads `e, ee, s, es` and the identity under it. @throws CairnError BAD_MESSAGE */
+/** Processes `e, ee, s, es` and verifies the identity payload. @throws CairnError BAD_MESSAGE */
 function identityIn(message: Buffer, { publicKey, privateKey }: ReturnType<typeof makeKey>): PeerId {
   const fixedAt = KEY_BYTES
   const identityAt = fixedAt + KEY_BYTES + TAG_BYTES
@@ -99,7 +99,7 @@ function hashOf(...parts: readonly Uint8Array[]): Buffer {
   return hash.digest()
 }
 
-/** Each key opens one message here, so its number is always 0. */
+/** Each key decrypts only one message, so the nonce is always 0. */
 function unseal(key: Uint8Array, hash: Uint8Array, sealed: Buffer): Buffer {
   const cipher = createDecipheriv('chacha20-poly1305', key, Buffer.alloc(12), { authTagLength: TAG_BYTES })
   const content = sealed.subarray(0, -TAG_BYTES)
@@ -108,7 +108,7 @@ function unseal(key: Uint8Array, hash: Uint8Array, sealed: Buffer): Buffer {
   return Buffer.concat([cipher.update(content), cipher.final()])
 }
 
-/** The first two fields of a protobuf message that has bytes alone, each shorter than 16 KiB. */
+/** The first two fields of a protobuf message whose fields are all bytes shorter than 16 KiB. */
 function identityFields(bytes: Buffer): { key: Uint8Array; signature: Uint8Array } {
   const fields = new Map<number, Uint8Array>()
   for (let at = 0; at < bytes.length; ) {

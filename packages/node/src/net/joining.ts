@@ -1,6 +1,6 @@
 /**
- * Getting into a network: what a node knows of it before its first contact, and that contact. A node that
- * knows the network in full needs none. It starts alone, and meets the others later.
+ * Joining a network: credentials from invites, and the first contact. A node that already knows its network
+ * needs no first contact; it starts alone and connects later.
  */
 import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
@@ -8,27 +8,24 @@ import { type Network, parseInvite } from '../home/network.ts'
 import type { Credentials } from './admission.ts'
 import type { Transport } from './transport.ts'
 
-/** The first contact is given up after this, ms. A person waits, and the error says what was tried. */
+/** Timeout of the first contact, ms. It is short because a person is waiting. */
 const FIRST_CONTACT_MS = 10_000
-/** The same when looking on the local network, ms: three questions, one each 5 s. */
+/** The timeout with LAN discovery, ms: three queries, 5 s apart. */
 const FIRST_FOUND_MS = 16_000
-/**
- * How long a node that was let in waits for what other given members say, ms. They were dialled with the
- * first.
- */
+/** After the first admission, the time to wait for the other concurrent dials, ms. */
 const COMPARE_MS = 1_000
 /** Between rounds of trying all addresses, ms. */
 const AGAIN_MS = 500
 
-/** How often to look whether this machine has other addresses, ms. */
+/** Interval for checking whether this machine's addresses have changed, ms. */
 const MOVED_MS = 10_000
 
-/** Errors that would come again. */
+/** Errors that a retry would not fix. */
 const FINAL = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_INVITE', 'FORBIDDEN']
-/** Peers found on the local network that are dialled. */
+/** Limit on the peers dialled after LAN discovery. */
 const FOUND_MAX = 64
 
-/** Peers on the local network, until one of them lets this node in. */
+/** Peers discovered on the LAN before this node is admitted. */
 export interface Found {
   readonly peers: Map<PeerId, string[]>
   add(peer: PeerId, addresses: string[]): void
@@ -44,21 +41,21 @@ export function foundPeers(): Found {
   }
 }
 
-/** Where a node may join, and what was said of the network. */
+/** The addresses and credentials for joining. */
 interface Known {
   credentials: Credentials
   addresses: string[]
 }
 
 interface Expected {
-  /** Which network it is is known, so that a member which has moved to another one is passed over. */
+  /** The network id is known, so a node that has moved to another network is skipped. */
   isNamed?: boolean
-  /** Members may be found on the local network, too, when none that was given lets this node in. */
+  /** LAN discovery is enabled as a fallback to the given addresses. */
   isLooking?: boolean
 }
 
 export const joinNetwork = {
-  /** @throws CairnError BAD_INVITE; WRONG_NETWORK when the home or another invite is of another network */
+  /** @throws CairnError BAD_INVITE; WRONG_NETWORK if the invites or the data directory disagree */
   credentials(known: Network | undefined, join: string | readonly string[] | undefined): Known {
     const invites = (typeof join === 'string' ? [join] : (join ?? [])).map(parseInvite)
     const named = invites.filter(({ network }) => network !== undefined)
@@ -86,9 +83,8 @@ export const joinNetwork = {
   },
 
   /**
-   * Dials members at the addresses that were given, all at once, and then those on the local network, one
-   * after the other, until one admits this node.
-   * @throws CairnError WRONG_NETWORK when given addresses lead to different networks, and more
+   * Dials the given addresses concurrently, then LAN peers one by one, until a node admits this one.
+   * @throws CairnError WRONG_NETWORK if the addresses lead to different networks, or a dial error
    */
   async firstContact(
     transport: Pick<Transport, 'dial' | 'network'>,
@@ -113,9 +109,9 @@ export const joinNetwork = {
 type Dialler = Pick<Transport, 'dial' | 'network'>
 
 /**
- * Dials each given member. One that is let in by the first waits a little for the others, to hear if they are
- * of another network.
- * @throws CairnError when they are, or when all refuse for good
+ * Dials each given node. After the first admission, waits briefly to learn whether the others belong to a
+ * different network.
+ * @throws CairnError if they do, or if all refuse permanently
  */
 async function dialGiven(
   transport: Dialler,
@@ -145,7 +141,7 @@ async function dialGiven(
   return failures[0]
 }
 
-/** Whoever will never let this node in is not asked again. */
+/** Dials discovered peers, and drops those that refuse permanently. */
 async function dialFound(transport: Dialler, { peers }: Found): Promise<CairnError | undefined> {
   let failure: CairnError | undefined
   for (const [peer, where] of [...peers]) {
@@ -160,7 +156,7 @@ async function dialFound(transport: Dialler, { peers }: Found): Promise<CairnErr
   return failure
 }
 
-/** Addresses by the member that they name. */
+/** Groups addresses by peer id. */
 function membersAt(addresses: readonly string[]): string[][] {
   const members = new Map<string, string[]>()
   for (const address of addresses) {
@@ -176,12 +172,12 @@ function different({ message }: { message: string }): CairnError {
   })
 }
 
-/** The addresses that a member tells others. */
+/** The addresses that this node advertises in gossip. */
 export function advertisedAddresses(transport: Pick<Transport, 'addresses'>): string[] {
   return transport.addresses().slice(0, MEMBER_LIMITS.addresses)
 }
 
-/** Tells the others when this node's addresses change. Returns a function that ends that. */
+/** Announces changes of this node's addresses. Returns a function that stops it. */
 export function announceAddressChanges(
   transport: Pick<Transport, 'addresses'>,
   dispatch: (event: CoreEvent) => void

@@ -1,7 +1,6 @@
 /**
- * A lane: one long-lived stream to a peer, on which many transfers run side by side. A number tells which
- * transfer an answer belongs to. A transfer that the peer stalls fails, and a lane that is not used is
- * closed.
+ * Lane: a long-lived stream to a peer that multiplexes transfers by request id. Stalled transfers fail, and
+ * an idle lane is closed.
  */
 import { CairnError, type PeerId } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
@@ -9,22 +8,22 @@ import type { ByteChannel } from '../channels/channel.ts'
 import { bytesOf, type Message, malformed, readMessage } from '../channels/frame.ts'
 import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANTS_MAX } from './bulk-server.ts'
 
-/** A transfer without a frame of its own for this many stall times fails, even if others move. A guess. */
+/** A transfer with no frame for this many stall timeouts fails, even if others progress. An estimate. */
 const QUIET_STALLS_MAX = 30
-/** A lane that is not used for this long is closed, ms. A guess. */
+/** Idle timeout of a lane, ms. An estimate. */
 const IDLE_MS = 60_000
 
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
   open(peer: PeerId, how: { signal: AbortSignal; gives: boolean }): Promise<ByteChannel>
-  /** The peer has broken the protocol. */
+  /** Reports a protocol violation by the peer. */
   rejected(peer: PeerId, error: CairnError): void
   stallMs: number
 }
 
-/** One pushed frame, or one request, until it ends. */
+/** A pushed frame or a request in flight. */
 export interface Pending {
-  /** Whether it waits for this node itself. That is no stall of the peer. */
+  /** Whether it is waiting for this node, which does not count as a stall of the peer. */
   busy: boolean
   heardMs: number
   hear(message: Message): void | Promise<void>
@@ -72,7 +71,7 @@ export async function openLane(
   return lane
 }
 
-/** Fails transfers of a peer that stalls, and closes a lane that is not used. */
+/** Fails stalled transfers, and closes the lane when it is idle. */
 function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
   let moved = -1
   let movedMs = performance.now()
@@ -99,7 +98,7 @@ function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
   }
 }
 
-/** Messages that only the asking side may send. */
+/** Message types that only the client may send. */
 const ASKING: readonly Message['type'][] = ['push', 'want', 'pull', 'ask', 'credit', 'cancel']
 
 /** Reads the lane's stream, and gives each frame to its transfer. */
@@ -111,7 +110,7 @@ async function listen(lane: Lane): Promise<void> {
     }
     if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')
     const asked = pending.get(next.id)
-    // The transfer was given up, so its blocks are dropped.
+    // The transfer was aborted, so its blocks are discarded.
     if (asked === undefined && next.type === 'blocks') await channel.skip(bytesOf(next.entries))
     if (asked === undefined) continue
     asked.heardMs = performance.now()

@@ -1,7 +1,7 @@
 /**
- * Connections to other members. They are dialled when needed (`dials.ts`), and nothing is said on them before
- * a hello admits them (`handshake.ts`). One is for control, one for bulk. A peer is connected from its first
- * admitted connection to the end of its last.
+ * Peer connections, one for control and one for bulk. They are dialled on demand (`dials.ts`) and carry
+ * nothing until the handshake admits them (`handshake.ts`). A peer is connected while it has at least one
+ * admitted connection.
  */
 import type { CairnError, PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -13,38 +13,36 @@ import { countOf, createRefusals, type LinkOptions, refusedBy, type State, setAd
 
 export const HELLO_MS = 5_000
 
-/** Inbound connections of one host that have said no hello yet. */
+/** Inbound connections per host that are awaiting admission. */
 const STRANGERS_OF_HOST_MAX = 128
 
 export interface Links {
   /**
-   * Connects, says hello, and resolves with the peer's id. With `peer`, one that was refused lately is not
-   * tried again. Without it a person asks, and every address is tried.
+   * Connects, runs the handshake, and resolves with the peer's id. With `peer`, a recently refused peer is
+   * not retried. Without it, the request comes from a user, and every address is tried.
    * @throws CairnError
    */
   dial(addresses: readonly string[], peer?: PeerId): Promise<PeerId>
-  /** Dials a peer anew, though it may be connected. Resolves with the address that worked, if one did. */
+  /** Probes a peer's addresses, ignoring existing connections. Resolves with the one that works, if any. */
   reach(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
   /** An admitted connection for a role. Dials if there is none. @throws CairnError UNREACHABLE and more */
   connection(peer: PeerId, role: Role): Promise<Connection>
-  /** `isHidden`: nobody can dial it, so it is asked to dial this node whenever there is something to say. */
+  /** `isHidden`: the peer cannot be dialled, so it is asked to dial back when needed. */
   setAddresses(peer: PeerId, addresses: readonly string[], isHidden?: boolean): void
   isHidden(peer: PeerId): boolean
-  /** Whether a peer can be dialled at its addresses, whatever connections there are. */
+  /** Whether a peer can be dialled at its addresses. */
   canDial(peer: PeerId): Promise<boolean>
   /** Ends all connections to a peer. The next frame dials again. */
   disconnect(peer: PeerId): void
   connectedPeers(): PeerId[]
   rttMs(peer: PeerId): number | undefined
-  /**
-   * The role that a connection was admitted for; undefined if it was not. Waits for a hello of this node's.
-   */
+  /** The role for which a connection was admitted, or undefined. Waits for a pending outbound handshake. */
   roleOf(connection: Connection): Promise<Role | undefined>
-  /** Answers a hello. */
+  /** Answers a handshake. */
   greeted(stream: Stream, connection: Connection): Promise<void>
-  /** Where a connected peer is, as this node sees it. */
+  /** The observed host of a connected peer. */
   hostOf(peer: PeerId): string | undefined
-  /** Whether a connected peer is reached by a new connection to this port of where it is. */
+  /** Whether a connected peer accepts a new connection on this port of its observed host. */
   reaches(peer: PeerId, port: number): Promise<boolean>
   /** The reason if this peer was refused a short while ago. */
   refused(peer: PeerId): CairnError | undefined

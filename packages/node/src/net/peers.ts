@@ -10,14 +10,14 @@ import type { PerHost } from '../channels/host-limit.ts'
 import type { Gate } from '../channels/public-addresses.ts'
 import type { Admitted, Credentials, Role } from './admission.ts'
 
-/** How long a peer of another network, or without the secret, is left alone, ms. */
+/** How long a permanent refusal (wrong network, secret or version) is cached, ms. */
 const REFUSED_MS = 5 * 60_000
 const REFUSED_MAX = 1_000
 
 export interface LinkEvents {
   connected(peer: PeerId, addresses: string[]): void
   disconnected(peer: PeerId): void
-  /** There is something to say to a peer that this node can't dial. The peer may still dial this node. */
+  /** A peer is needed but cannot be dialled. It may still dial this node. */
   unreached(peer: PeerId): void
   rejected(who: string, error: CairnError): void
 }
@@ -29,40 +29,40 @@ export interface Peer {
   dialling: Partial<Record<Role, Promise<Connection>>>
   notBeforeMs: number
   isHidden: boolean
-  /** Told of the next control connection that the peer makes itself. */
+  /** Callback for the peer's next control connection, while a dial-back is awaited. */
   awaited: ((connection: Connection) => void) | undefined
 }
 
 export interface LinkOptions {
   libp2p: Libp2p
   self: PeerId
-  /** Read at each hello. The first member that admits this node fills them in. */
+  /** Read at each handshake. Completed from the first node that admits this one. */
   credentials: Credentials
   /** Which addresses may be dialled. */
   gate: Gate
-  /** Called when this node has joined a network for strangers, before it says so to anybody. */
+  /** Called after joining a permissionless network, before the connection is admitted. */
   joinedPublic?: (() => Promise<void>) | undefined
   addresses(): string[]
   on: LinkEvents
   helloMs: number
-  /** How many times as long as usual a dial may take (1). */
+  /** Timeout multiplier for dials. Default 1. */
   patience?: number | undefined
   /** Another protocol version, for tests. */
   version?: number | undefined
 }
 
-/** What is known of other members' connections, by the functions below. */
+/** The state shared by `dials.ts`, `handshake.ts` and `links.ts`. */
 export interface State extends LinkOptions {
   patience: number
   peers: Map<PeerId, Peer>
-  /** Dials of peers that the membership asked for, until they end. */
+  /** Dials in progress that the membership protocol requested. */
   dials: Map<PeerId, Promise<Connection>>
-  /** What was said in the hello of each connection that was let in. */
+  /** The handshake result of each admitted connection. */
   admitted: WeakMap<Connection, Admitted>
-  /** Hellos that were begun, by either side: each connection has one. */
+  /** Handshakes started by either side, at most one per connection. */
   greetings: WeakMap<Connection, Promise<Admitted>>
   refusals: Lru<PeerId, CairnError>
-  /** Inbound connections that have said no hello yet. */
+  /** Inbound connections awaiting admission. */
   strangers: Map<Connection, () => void>
   ofHost: PerHost
   closed: boolean

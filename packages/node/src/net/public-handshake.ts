@@ -1,10 +1,9 @@
 /**
- * The hello of a network for strangers: `/cairn/hello/2`. There is no secret to prove. The one question is
- * whether both ends are of one network, and the answer is its genesis: the joiner hashes it, and then follows
- * the rules in it.
+ * Handshake of permissionless networks, `/cairn/hello/2`. There is no secret to prove. The listener sends the
+ * genesis; the dialler checks that it hashes to the network id, and adopts its rules.
  *
  *     dialler   opening { version, role, network?, addresses }
- *     listener  welcome { version, genesis, addresses }              or a refusal
+ *     listener  welcome { version, genesis, addresses } or a refusal
  */
 import {
   bytes,
@@ -56,7 +55,7 @@ type PublicHello = Decoded<typeof message>
 const codec = struct({ version: u16, hello: message })
 
 /**
- * The side that dials.
+ * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
 export async function greetStranger(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
@@ -75,7 +74,7 @@ export async function greetStranger(stream: Stream, role: Role, facts: HelloFact
   return { role, network: networkOf(genesis), addresses: welcome.addresses, rttMs }
 }
 
-/** The side that listens. `admit` is called before the other side hears of it. @throws CairnError as above */
+/** Runs the listener's side. `admit` is called before the welcome is sent. @throws CairnError as above */
 export async function answerStranger(
   stream: Stream,
   facts: HelloFacts,

@@ -2,8 +2,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 
 /**
- * Frames and bytes of one peer in a second, and as many again at once after a rest. Comparing and repairing
- * small blocks takes some hundred frames and 1 MiB. Decoding this much takes a tenth of a core.
+ * Frames and bytes per peer and second, with a burst of the same size. Anti-entropy and repair of small
+ * blocks need a few hundred frames and 1 MiB. Decoding at the limit takes a tenth of a CPU core.
  */
 export const FRAMES_A_SECOND = 1_000
 export const FRAME_BYTES_A_SECOND = 4 * 1024 * 1024
@@ -13,7 +13,7 @@ export interface RateLimit {
   spend(bytes: number): Promise<void> | undefined
 }
 
-/** One for all streams of a peer. `nowMs` never goes back. */
+/** A token bucket for all streams of one peer. `nowMs` must be monotonic. */
 export function createRateLimit(nowMs: () => number): RateLimit {
   let frames = FRAMES_A_SECOND
   let bytes = FRAME_BYTES_A_SECOND

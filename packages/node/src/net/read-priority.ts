@@ -1,16 +1,16 @@
 /**
- * Readers first. Whoever gives blocks for repair waits while readers are served, but never for long, because
- * a node that is read from all day must be repaired from, too.
+ * Priority of readers over repair. Repair reads wait while readers are served, but only briefly, so that
+ * constant read load cannot starve repair.
  */
 
 export interface ReadPriority {
-  /** A reader is being served, until the returned function is called. */
+  /** Marks a read as in progress until the returned function is called. */
   reading(): () => void
-  /** Resolves once no reader is being served, and in any case after a while. */
+  /** Resolves once no read is in progress, or after `WAIT_MS_MAX`. */
   giveWay(): Promise<void>
 }
 
-/** How long one piece of a repair waits for readers, ms: some reads of 1 MiB on a busy disk. A guess. */
+/** Maximum wait of one repair step, ms: a few 1 MiB reads on a busy disk. An estimate. */
 const WAIT_MS_MAX = 100
 
 export function createReadPriority(): ReadPriority {

@@ -9,19 +9,19 @@ import { lpStream } from '@libp2p/utils'
 
 const MANY = '/cairn/question/2'
 export const QUESTION_PROTOCOLS = [MANY, '/cairn/question/1'] as const
-/** Bytes of a question, and of an answer. */
+/** Size limit of a request or response, bytes. */
 export const QUESTION_BYTES_MAX = 1024 * 1024
 const SUBJECT_BYTES_MAX = 32
-/** Bytes of a message on the stream: the question, its subject and their lengths. */
+/** Size limit of a frame: the request, its subject and their lengths. */
 const FRAME_BYTES_MAX = QUESTION_BYTES_MAX + 64
-/** Questions under way with one member, and answered at a time. Their messages are in memory. */
+/** Concurrent requests per peer, and concurrent handlers in total. Both bound memory. */
 export const QUESTIONS_A_PEER_MAX = 16
 const ANSWERING_MAX = 64
-/** How long sending a question or an answer may take, ms. Working the answer out may take `ANSWER_MS`. */
+/** Timeout for sending a request or response, ms. The handler may take `ANSWER_MS`. */
 const SEND_MS = 10_000
-/** A vote among slow members takes seconds. A guess. */
+/** A vote among slow nodes takes seconds. An estimate. */
 const ANSWER_MS = 60_000
-/** A stream on which nothing was asked for so long is closed by who opened it, ms. */
+/** Idle timeout after which the requester closes a stream, ms. */
 const UNUSED_MS = 30_000
 
 const question = struct({ subject: text(SUBJECT_BYTES_MAX), content: bytes(QUESTION_BYTES_MAX) })
@@ -30,15 +30,15 @@ export type RpcResponder = (from: PeerId, content: Uint8Array) => Promise<Uint8A
 
 export interface Rpc {
   /**
-   * The member's answer. Undefined if the member does not know this kind of question.
-   * @throws CairnError UNREACHABLE when it can't be asked, or ended before it answered
+   * Sends a request. Resolves with undefined if the peer does not support the subject.
+   * @throws CairnError UNREACHABLE if the peer cannot be reached or does not respond
    */
   ask(peer: PeerId, subject: string, content: Uint8Array): Promise<Uint8Array | undefined>
-  /** Answers a question on a stream that an admitted member opened. */
+  /** Serves requests on a stream opened by an admitted peer. */
   answer(peer: PeerId, stream: Stream): Promise<void>
 }
 
-/** A stream, and the messages on it. */
+/** A stream with its message framing. */
 interface Line {
   readonly stream: Stream
   readonly frames: ReturnType<typeof lpStream>
@@ -48,16 +48,16 @@ interface Line {
 export function createRpc(options: {
   /** An admitted control connection. */
   connection(peer: PeerId): Promise<Connection>
-  /** Gives who answers questions about a subject. Undefined if nobody does. */
+  /** The handler for a subject, if there is one. */
   answererOf(subject: string): RpcResponder | undefined
 }): Rpc {
-  /** Of each connection, the streams that wait for the next question. */
+  /** Idle streams per connection. */
   const unused = new WeakMap<Connection, Line[]>()
   let answering = 0
 
   const answerOne = async (peer: PeerId, { frames }: Line, message: Uint8Array): Promise<void> => {
     const { subject, content } = decode(question, message)
-    // An empty answer says that there is none.
+    // An empty response means that the subject is unsupported.
     const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
     await frames.write(answer, { signal: AbortSignal.timeout(SEND_MS) })
   }
@@ -88,12 +88,12 @@ export function createRpc(options: {
           if (answering >= ANSWERING_MAX) throw new Error('too many concurrent requests')
           answering++
           await answerOne(peer, line, asked).finally(() => answering--)
-          // As long as the connection lasts: there are few streams, and nothing is kept for one that waits.
+          // No timeout: streams are few, and an idle one holds no memory.
           asked = stream.protocol === MANY ? await nextQuestion(line) : undefined
         }
         await stream.close()
       } catch (cause) {
-        stream.abort(cause as Error) // the asker goes another way
+        stream.abort(cause as Error) // the requester falls back
       }
     }
   }
@@ -104,7 +104,7 @@ const lineOn = (stream: Stream): Line => ({
   frames: lpStream(stream, { maxDataLength: FRAME_BYTES_MAX })
 })
 
-/** Undefined if the member does not know the protocol. */
+/** Returns undefined if the peer does not support the protocol. */
 async function openLine(connection: Connection, peer: PeerId): Promise<Line | undefined> {
   try {
     const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: QUESTIONS_A_PEER_MAX }
@@ -123,7 +123,7 @@ function takeLine(lines: Line[]): Line | undefined {
   return undefined
 }
 
-/** For the next question. */
+/** Keeps a stream for reuse. */
 function keepLine(lines: Line[], line: Line): void {
   lines.push(line)
   line.unused = setTimeout(() => {

@@ -1,11 +1,11 @@
 /**
- * Sends messages to other members. One that can't be encoded is a defect, and is left out: like one that the
- * network lost, it is asked for again by whoever needs it, and the node goes on.
+ * Encoding and sending of control messages. A message that cannot be encoded is a bug; it is logged and
+ * dropped, and the protocol recovers as from any lost message.
  */
 import { encodeMessage, MESSAGE_BYTES_MAX, type Message, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 
-/** Between two lines about such messages, ms. */
+/** Minimum interval between log lines about dropped messages, ms. */
 const SAY_EVERY_MS = 60_000
 
 export type Send = (to: PeerId, message: Message) => void
@@ -15,10 +15,10 @@ export function createSend(by: {
   log(level: 'error', text: string): void
   nowMs(): number
 }): Send {
-  /** Some go to several members, one after the other. */
+  /** The last encoding, cached because a message often goes to several peers in a row. */
   let last: { message: Message; bytes: Uint8Array | undefined } | undefined
   let saidMs = Number.NEGATIVE_INFINITY
-  /** Since the last line. */
+  /** Messages dropped since the last log line. */
   let leftOut = 0
 
   const say = (message: Message, cause: unknown): void => {

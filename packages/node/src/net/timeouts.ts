@@ -1,12 +1,12 @@
 /** Scaling of dial and handshake timeouts. */
 import { type Config, DEFAULTS } from '@cairn/core'
 
-/** Two minutes for a dial. */
+/** At most two minutes per dial. */
 const PATIENCE_MAX = 12
 
 /**
- * How many times as long as usual: as much longer as a probe may take. Where hundreds of nodes share a
- * machine, dials that are given up cost as much as others, and are tried again.
+ * The timeout multiplier, which scales with the probe timeout. When hundreds of nodes share a machine, dials
+ * that time out waste their work and are retried.
  */
 export function timeoutsOf({ probeTimeoutMs = DEFAULTS.probeTimeoutMs }: Partial<Config> = {}): number {
   return Math.min(PATIENCE_MAX, Math.max(1, probeTimeoutMs / DEFAULTS.probeTimeoutMs))

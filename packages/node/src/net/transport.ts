@@ -34,7 +34,7 @@ import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type Rpc
 export const BULK_PROTOCOL = '/cairn/bulk/1'
 const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
 
-/** A transfer without a byte for this long fails, ms. */
+/** Stall timeouts, ms. */
 const BULK_STALL_MS = 10_000
 const CONTROL_STALL_MS = 10_000
 
@@ -44,17 +44,17 @@ export interface TransportLimits {
 }
 
 export interface TransportEvents {
-  /** A control frame has come. */
+  /** A control frame has arrived. */
   message(peer: PeerId, bytes: Uint8Array): void
-  /** The first connection to a peer was admitted. Addresses are without `/p2p`, one that works first. */
+  /** The first connection to a peer was admitted. Addresses have no `/p2p`; a working one is first. */
   connected(peer: PeerId, addresses: string[]): void
   /** The last connection to a peer was closed. */
   disconnected(peer: PeerId): void
-  /** There is something to say to a peer that this node can't dial. */
+  /** A peer is needed but cannot be dialled. */
   unreached?(peer: PeerId): void
-  /** A peer was found on the local network. Peers that were refused lately are left out. */
+  /** A peer was discovered on the LAN. Recently refused peers are omitted. */
   found(peer: PeerId, addresses: string[]): void
-  /** A hello failed, or a peer has broken a protocol. */
+  /** A handshake failed, or a peer violated a protocol. */
   rejected(who: string, error: CairnError): void
 }
 
@@ -62,29 +62,29 @@ export interface TransportOptions {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
   /**
-   * What is known of the network: everything, what an invite tells, or nothing. Then the first member of an
-   * open network tells it.
+   * The network's credentials: complete, from an invite, or empty. If empty, the first node of an open
+   * network supplies them.
    */
   admission: Credentials
   /**
-   * Its network for strangers lies on this machine or in this house: private addresses are dialled, and told.
-   * In other networks they always are.
+   * The permissionless network is confined to this machine or LAN, so private addresses are dialled and
+   * advertised, as they always are in other networks.
    */
   local?: boolean | undefined
-  /** Whether this node always asks for others on the local network, and answers them. */
+  /** Whether LAN discovery runs continuously. */
   mdns?: boolean
   limits?: Partial<TransportLimits>
-  /** How many times as long as usual others have to answer when a connection is made (1). */
+  /** Timeout multiplier for connection setup. Default 1. */
   patience?: number | undefined
   on: TransportEvents
   bulk: BulkServer
-  /** Gives who answers questions about a subject. Undefined if nobody does. */
+  /** The RPC handler for a subject, if there is one. */
   answererOf?: ((subject: string) => RpcResponder | undefined) | undefined
   /** Replaces the channel that a peer is served on. */
   servedOn?: (channel: ByteChannel) => ByteChannel
   /**
-   * The port for bulk by TLS. If it is 0 or absent, the system chooses one. With false there is none, and
-   * other members' ports are not dialled.
+   * The TLS bulk port. If 0 or absent, the system chooses one. False disables TLS bulk channels in both
+   * directions.
    */
   bulkPort?: number | false | undefined
   /** Another protocol version, for tests. */
@@ -95,55 +95,53 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
   readonly id: PeerId
   /** Where this node listens, with `/p2p`. Addresses that others can use are first. */
   addresses(): string[]
-  /** The network, once it is known in full. */
+  /** The network, once its credentials are complete. */
   network(): Network | undefined
   /**
-   * Connects to the first member that answers, and resolves once it has admitted this node. With `peer`, one
-   * that was refused within the last minutes is not tried again.
+   * Connects to the first node that answers, and resolves once it has admitted this node. With `peer`, a
+   * recently refused peer is not retried.
    * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, UNREACHABLE, BUSY, TIMEOUT
    */
   dial(addresses: readonly string[], peer?: PeerId): Promise<PeerId>
-  /** Whether this node has no address by itself that strangers could dial. */
+  /** Whether this node needs a public address and listens on none. */
   lacksAddress(): boolean
-  /** Where strangers were found to reach it then: it tells that. */
+  /** Sets the external addresses at which peers have reached this node, to be advertised. */
   learned(addresses: readonly string[]): void
-  /** Ports on which this node listens for members. */
+  /** The ports on which this node listens for peers. */
   ports(): number[]
   hostOf: Links['hostOf']
   reaches: Links['reaches']
-  /**
-   * Whether the members are strangers: what they say of servers is not followed, nor are they told of any.
-   */
+  /** Whether peers are untrusted, so that HTTP URLs are neither accepted from them nor advertised. */
   isAmongStrangers(): boolean
-  /** Dials a peer anew, though it may be connected. Resolves with the address that worked, if one did. */
+  /** Probes a peer's addresses, ignoring existing connections. Resolves with the one that works, if any. */
   reach(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
   /** Sets where a peer is dialled when there is something to send. An empty list forgets it. */
   setAddresses: Links['setAddresses']
   canDial: Links['canDial']
   /**
-   * Ends all connections to a peer that was found dead. TCP would go on resending, more and more slowly, and
-   * notice late that the peer is back. The next frame dials again instead.
+   * Closes all connections to a dead peer. TCP's retransmission backoff would notice its return late; the
+   * next frame dials again instead.
    */
   disconnect(peer: PeerId): void
   /** Sends a control frame of at most 64 KiB, which may get lost. */
   send(peer: PeerId, bytes: Uint8Array): void
-  /** A member's answer to a question; undefined if it knows no such. @throws CairnError UNREACHABLE */
+  /** Sends an RPC. Resolves with undefined for an unsupported subject. @throws CairnError UNREACHABLE */
   ask: Rpc['ask']
   /**
-   * Whether this node may ask for members on the local network. Not if no other machine could reach it. In an
-   * open network not on its own, because that lets in whoever hears of it.
+   * Whether this node may use LAN discovery. Unless `mdns` is set, it requires a non-loopback address and a
+   * private network, because an open network admits anyone who discovers it.
    */
   looks(): boolean
-  /** Asks now, or only answers others, until it is `off`. With `mdns` the node always does both. */
+  /** Sets the discovery mode: query now, only respond, or `off`. With `mdns` the node always does both. */
   look(how: Looking): void
   connectedPeers(): PeerId[]
-  /** The round trip of the last hello, ms. */
+  /** The round-trip time of the last handshake, ms. */
   rttMs(peer: PeerId): number | undefined
   /** Control frames that were dropped here. */
   droppedFrames(): number
   /** Open bulk channels by TLS. The others are libp2p streams. */
   secureChannels(): { dialled: number; accepted: number }
-  /** Blocks on their way to other members and from them. */
+  /** Block transfer statistics. */
   flow(): Omit<Flow, 'puttingBytes' | 'repaired' | 'asked'>
   close(): Promise<void>
 }
@@ -161,7 +159,7 @@ export async function openTransport(options: TransportOptions): Promise<Transpor
   })
   const named = (all: Multiaddr[]) => all.map((address) => `${withoutPeer(address)}/p2p/${id}`)
   const addresses = () => named(parts.own())
-  // who asks on the local network is in this house
+  // LAN discovery may reveal private addresses, since its queries are local
   const here = () => named(advertisable(libp2p.services.listeners.addresses()))
   const lan = lanOf(options, { self: id, addresses: here, links, gate: parts.gate })
   if (options.mdns === true) lan.look('always')
@@ -171,7 +169,7 @@ export async function openTransport(options: TransportOptions): Promise<Transpor
 type Limits = Required<TransportLimits>
 type Made = ReturnType<typeof partsOf>
 
-/** Everything that works on libp2p, connected with each other. */
+/** Creates and wires the components on top of libp2p. */
 function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
   const { on, admission: credentials } = options
   const limits: Limits = { bulkStallMs: BULK_STALL_MS, helloMs: HELLO_MS, ...options.limits }
@@ -347,7 +345,7 @@ async function openStream(connection: Connection, role: Role, peer: PeerId): Pro
   }
 }
 
-/** One stream for each peer. Once it has ended, a new one is opened. */
+/** Caches one channel per peer, and reopens it after it ends. */
 function keptChannels(open: (peer: PeerId) => Promise<ByteChannel>): (peer: PeerId) => Promise<ByteChannel> {
   const channels = new Map<PeerId, ByteChannel>()
   return async (peer) => {
@@ -409,7 +407,7 @@ type Offer = (
 
 const peerOf = ({ remotePeer }: Connection) => remotePeer.toString() as PeerId
 
-/** Serves protocols only on connections that a hello has admitted. */
+/** Registers protocols that are served only on admitted control connections. */
 function offerTo(libp2p: Libp2p<Parts>, { roleOf }: Links): Offer {
   return (protocol, maxInboundStreams, answer) =>
     libp2p.handle(
@@ -422,7 +420,7 @@ function offerTo(libp2p: Libp2p<Parts>, { roleOf }: Links): Offer {
     )
 }
 
-/** A ticket admits a peer to bulk without any other proof. */
+/** A ticket alone grants access to bulk transfers, so it is issued only after admission. */
 async function offerSecure(offer: Offer, secure: Secure, dials: boolean): Promise<void> {
   await offer(TICKET_PROTOCOL, STREAMS_A_PROTOCOL_MAX, (stream, connection) =>
     secure.answer(stream, peerOf(connection))

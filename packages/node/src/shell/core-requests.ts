@@ -1,10 +1,10 @@
-/** Puts questions to the core, and through it to the members. Each gets an answer, by its number. */
+/** Promise-based requests to the core, and through it to other nodes, matched to results by request id. */
 import type { AuditEvent, BlockKey, CoreEvent, PeerId } from '@cairn/core'
 import type { Answered, Shell } from './shell.ts'
 
-/** Keys of one inquiry, which is the core's limit. */
+/** The core's limit on keys per inquiry. */
 export const INQUIRY_KEYS = 512
-/** How often silent members are asked: they answer a limited number of questions a second. */
+/** Attempts while some nodes are silent, since they rate-limit their responses. */
 const TRIES_MAX = 3
 
 let nextRequest = 1
@@ -15,7 +15,7 @@ type Question =
   | Omit<Extract<CoreEvent, { type: 'ask-doomed' }>, 'request'>
   | Omit<Extract<AuditEvent, { type: 'challenge' }>, 'request'>
 
-/** Puts a question to the members. */
+/** Dispatches a request and resolves with the core's result. */
 export function ask(shell: Shell, event: Question): Promise<Answered> {
   const request = nextRequest++
   return new Promise((resolve, reject) => {
@@ -25,14 +25,14 @@ export function ask(shell: Shell, event: Question): Promise<Answered> {
   })
 }
 
-/** Which members hold these blocks, at most `INQUIRY_KEYS`. Silent members are asked again. */
+/** Finds the holders of at most `INQUIRY_KEYS` blocks. Retries if some nodes are silent. */
 export async function inquire(shell: Shell, keys: BlockKey[]): Promise<Answered & { type: 'inquired' }> {
   const answer = await askAgain(shell, { type: 'inquire', keys })
   if (answer.type !== 'inquired') throw new TypeError('unexpected result type for an inquiry')
   return answer
 }
 
-/** The reports of all members added up; with `without`, as if these were lost. Asks silent ones again. */
+/** Aggregates all nodes' reports; with `without`, as if those nodes were lost. Retries silent nodes. */
 export async function survey(
   shell: Shell,
   without?: readonly PeerId[]

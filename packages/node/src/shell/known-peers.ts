@@ -7,7 +7,7 @@ import { readAddress, withoutPeer } from '../channels/address.ts'
 import { providerOf } from '../channels/public-addresses.ts'
 import type { Shell } from './shell.ts'
 
-/** With `/p2p`, the best first. As many as an invite has room for. */
+/** The number of addresses that fit in an invite. */
 const PEERS_MAX = 8
 
 export function knownPeers(shell: Shell): string[] {
@@ -23,12 +23,12 @@ export function knownPeers(shell: Shell): string[] {
     const provider = providerOf(address)
     return !seen.has(provider) && seen.add(provider)
   })
-  // on one machine, and in a young network, all may be in one place
+  // on one machine or in a young network, all peers may share one range
   const rest = others.filter((address) => !elsewhere.includes(address))
   return [...first, ...elsewhere, ...rest].slice(0, PEERS_MAX)
 }
 
-/** Members tell their addresses with or without their id. */
+/** A node's first address with `/p2p`, which gossiped addresses may lack. */
 function firstOf({ id, addresses }: Member): string[] {
   const first = addresses.map(readAddress).find((one) => one !== undefined)
   return first === undefined ? [] : [`${withoutPeer(first)}/p2p/${id}`]

@@ -1,33 +1,33 @@
 /**
- * The loop that connects the core with the world. Events go in one at a time, actions are performed in their
- * order, and one timer waits for the next deadline. Nothing is decided here.
+ * The event loop around the pure core. It feeds events one at a time, performs actions in order, and keeps
+ * one timer for the next deadline. It makes no decisions.
  */
 import { type Core, type CoreAction, type CoreEvent, coreDeadline, coreStep, isGossip } from '@cairn/core'
 
 /** Longer waits are split, because setTimeout takes 31 bits of milliseconds. */
 const TIMER_MS_MAX = 60_000
 /**
- * After this long, ms, the loop lets sockets and disk have their turn. Where these take long, on a machine
- * that has too much to do, it gets half as long as they took, or events would wait for seconds. Guesses.
+ * Time slice after which the loop yields to I/O, ms. On an overloaded machine the slice grows to half of the
+ * last pause, or events would wait for seconds. Estimates.
  */
 const SLICE_MS = 8
 const SLICE_MOST_MS = 64
 
 export interface Loop {
   dispatch(event: CoreEvent): void
-  /** Resolves once the core has taken everything that was dispatched before. */
+  /** Resolves once the core has processed all events dispatched so far. */
   taken(): Promise<void>
-  /** Events that wait for their turn. */
+  /** The number of queued events. */
   waiting(): number
   stop(): void
 }
 
-/** Where the loop's time comes from: the machine, or a test. */
+/** The loop's clock and scheduler, replaceable in tests. */
 export interface Timing {
   nowMs(): number
   /** Runs something after a time. The returned function cancels it. */
   after(ms: number, run: () => void): () => void
-  /** Runs something after everything else that waits for the thread. */
+  /** Schedules a callback after pending I/O. */
   soon(run: () => void): void
 }
 
@@ -40,13 +40,13 @@ const machineTiming: Timing = {
   soon: (run) => void setImmediate(run)
 }
 
-/** Milliseconds of a clock that never jumps. It does not tell the time of day. */
+/** Monotonic time in milliseconds, unrelated to the wall clock. */
 export function monotonicMs(): number {
   return performance.now()
 }
 
 export interface LoopOptions {
-  /** Performs one action. Events that it dispatches wait for their turn. */
+  /** Performs one action. Events that it dispatches are queued. */
   perform(action: CoreAction): void
   /** The core or `perform` threw. That is a bug, and the node must not go on. */
   failed(error: unknown): void
@@ -57,18 +57,18 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   let waiting: CoreEvent[] = []
   let next = 0
   /**
-   * Gossip has the first half of each slice: a probe that waits behind the work on data would have this node
-   * taken for dead.
+   * Gossip gets the first half of each slice: a probe queued behind data events would get this node declared
+   * dead.
    */
   const gossip: CoreEvent[] = []
-  /** How many events were dispatched to each. What does not wait any more the core has taken. */
+  /** Events dispatched to each queue. Those no longer queued have been processed. */
   const given = { waiting: 0, gossip: 0 }
   let busy = false
   let stopped = false
   /** When the last slice ended. */
   let restedSinceMs = timing.nowMs()
   let disarm = (): void => undefined
-  /** When the timer goes off; never, while there is none. */
+  /** When the timer fires, or infinity if it is not set. */
   let ringsAtMs = Number.POSITIVE_INFINITY
 
   const left = (): number => waiting.length - next + gossip.length
@@ -105,8 +105,8 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
     }
   }
   /**
-   * Sets the timer. One that goes off before the deadline stays: most events put the deadline off, and to
-   * wind the timer anew after each costs more than to find once that it was early.
+   * Sets the timer, unless it already fires before the deadline. Most events postpone the deadline, and one
+   * early wake-up costs less than resetting the timer after each.
    */
   const arm = (): void => {
     if (stopped) return

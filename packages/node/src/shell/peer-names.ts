@@ -1,4 +1,4 @@
-/** Members by their names, as sentences have them. */
+/** Lists of node names for messages. */
 import { isLiving, members, type PeerId } from '@cairn/core'
 import type { Shell } from './shell.ts'
 
@@ -9,7 +9,7 @@ export function namesOf(shell: Shell, peers: readonly PeerId[]): string {
   return peers.length > NAMES_MAX ? `${names} and ${peers.length - NAMES_MAX} others` : names
 }
 
-/** Living members among strangers whose copies do not count yet, because they have no seat. */
+/** Live nodes of a permissionless network whose replicas do not count yet, because they have no seat. */
 export function newcomersOf({ core: { membership, holders } }: Shell): PeerId[] {
   if (holders.seating === undefined) return []
   const unplaced = members(membership).filter(({ id }) => !holders.placement.has(id))

@@ -1,4 +1,7 @@
-/** The shared context of a running node: core, event loop, store, transport and subsystems. */
+/**
+ * The context of a running node: core, event loop, store, transport and subsystems. Only the wiring code uses
+ * all of it; each subsystem declares the members that it needs with `Pick`.
+ */
 import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import type { NodeEvent } from '../api/node.ts'
@@ -25,20 +28,20 @@ import type {
 export interface Shell {
   readonly id: PeerId
   readonly home: Home
-  /** What goes to other members. */
+  /** Egress accounting and limits. */
   readonly lending: Lending
   readonly network: Network
   readonly crypto: Crypto
   /** Signs the claims of refs. */
   readonly claimer: Claimer
-  /** Of the owners whose encrypted buckets this node serves. */
+  /** The secrets of the encrypted buckets that this node serves. */
   readonly secrets: () => Promise<readonly Uint8Array[]>
   readonly core: Core
   readonly store: Store
   readonly transport: Transport
-  /** Sends a message to another member. */
+  /** Sends a control message to another node. */
   readonly send: Send
-  /** Who answers the questions of other members, by subject. */
+  /** RPC handlers by subject. */
   readonly answerers: Map<string, RpcResponder>
   readonly uploads: Uploads
   readonly reads: Reads
@@ -52,31 +55,31 @@ export interface Shell {
   readonly roundTrips: RoundTrips
   /** Headers of claims whose signature was verified. */
   readonly trusted: TrustedHeaders
-  /** Callers that wait for answers of the members, by the number of their request. */
+  /** Pending requests to the core, by request id. */
   readonly asked: Map<number, Asking>
   dispatch(event: CoreEvent): void
-  /** Resolves once the core has taken everything that was dispatched before the call. */
+  /** Resolves once the core has processed all events dispatched so far. */
   taken(): Promise<void>
-  /** Somebody's read or write is being served, so repair should leave room. */
+  /** Reports foreground traffic, so that repair is throttled. */
   served(): void
-  /** The store has changed. The core soon hears what. */
+  /** Reports a change of the store. The core receives the new slot summaries soon. */
   changed(): void
-  /** Somebody asks how safe the data is, so the core should hear soon what has changed. */
+  /** Speeds up the delivery of slot summaries, because a status request needs them. */
   hasten(): void
-  /** Another member compares with us, and its hash is `root`. Its message waits for what this returns. */
+  /** A peer has started anti-entropy with the hash `root`. Its message waits for the returned promise. */
   compared(by: PeerId, root: string): Promise<void> | undefined
-  /** Resolves once the core knows everything that changed on disk before the call. */
+  /** Resolves once the core knows of all store changes made before the call. */
   told(): Promise<void>
-  /** Work that uses the disk. A stop waits for it. */
+  /** Tracks work that uses the disk, so that shutdown waits for it. */
   during<T>(work: Promise<T>): Promise<T>
-  /** Resolves once the present work has ended. */
+  /** Resolves once the currently tracked work has ended. */
   settled(): Promise<void>
-  /** @throws CairnError UNREACHABLE once the node was told to stop */
+  /** @throws CairnError UNREACHABLE once shutdown has begun */
   usable(): void
-  /** A member's name, as people know it. */
+  /** A node's display name. */
   nameOf(peer: PeerId): string
   log(level: 'info' | 'warn' | 'error', text: string): void
-  /** Something broke that must not: the node stops. */
+  /** Stops the node because of a fatal error. */
   fail(error: CairnError): void
 }
 

@@ -20,17 +20,17 @@ import type { Claimer } from '../home/claim-signer.ts'
 
 export interface Reads {
   /**
-   * Reads a block from this disk or from other members. With `ref`, mirrors of that ref are asked, too. With
-   * `asItIs`, a copy on this disk is not verified.
+   * Reads a block from this disk or from other nodes. With `ref`, that ref's mirrors are also asked. With
+   * `asItIs`, a local replica is not verified.
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
   get(cid: CID, signal?: AbortSignal, ref?: string, asItIs?: boolean): Promise<Uint8Array>
   fetch(action: CoreAction & { type: 'fetch-blocks' }): void
   cancel(transfer: number): void
   over(action: CoreAction & { type: 'read-over' }): void
-  /** What repair has stored since the start. */
+  /** Blocks and bytes stored by repair since startup. */
   repaired(): { blocks: number; bytes: number }
-  /** Fails all reads, present and future ones. */
+  /** Fails all current and future reads. */
   close(error: CairnError): void
 }
 
@@ -50,62 +50,62 @@ export interface Uploads {
     blocks: readonly Pending[],
     options?: PutOptions & WriteMode & { claim?: Claimant }
   ): Promise<Outcome>
-  /** Claims blocks that are held already, or ends claims on them. */
+  /** Claims blocks that are already stored, or ends claims on them. */
   claim(
     upload: string,
     keys: readonly BlockKey[],
     options: PutOptions & { claim: Claimant }
   ): Promise<Outcome>
-  /** A pin is about to take over the claims of an upload. Returns their id. Undefined if there are none. */
+  /** Hands an upload's claims over to a pin. Returns their id, or undefined if there are none. */
   adopt(upload: string): Promise<string | undefined>
-  /** An upload is over. `sweep` ends its claims, unless something else keeps its blocks. */
+  /** Finishes an upload, so that `sweep` ends its claims. */
   finish(upload: string): Promise<void>
-  /** Ends the claims of uploads that are over. @throws TOO_FEW_REPLICAS while their holders are away */
+  /** Ends the claims of finished uploads. @throws TOO_FEW_REPLICAS while their holders are offline */
   sweep(): Promise<void>
-  /** Ends uploads that nobody has continued for this long. Returns their ids. */
+  /** Finishes uploads that have been idle for this long. Returns their ids. */
   abandon(idleMs: number): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void
   settled(action: Settled): void
   over(action: CoreAction & { type: 'put-over' }): void
-  /** Fails all puts, present and future ones. */
+  /** Fails all current and future puts. */
   close(error: CairnError): void
-  /** Puts whose bytes are still in memory, and how many these are. */
+  /** The number and total size of puts that are still in memory. */
   held(): { puts: number; bytes: number }
 }
 
-/** The claim for a put that is not the upload's own, and who signs it. */
+/** The claim to use in place of the upload's own, and its signer. */
 export type Claimant = Pick<Change, 'kind' | 'id' | 'sequence' | 'live'> & {
   by: Pick<Claimer, 'id' | 'crypto'>
 }
 
-/** A block to be kept. Without bytes, its holders must have it already. */
+/** A block to store. Without bytes, its holders must already have it. */
 export interface Pending {
   cid: CID
   bytes?: Uint8Array
-  /** The bytes were just compared with the CID. */
+  /** The bytes were just verified against the CID. */
   verified?: true
 }
 
-/** The blocks that one root has and another has not, so that a small change of a large tree costs little. */
+/** The blocks that a new root adds to the previous one, so that a small change to a large tree is cheap. */
 export interface Added extends WriteMode {
   readonly root: CID
-  /** The other root. Undefined where the blocks are all that there is below `trees`. */
+  /** The previous root. Undefined if `blocks` is everything below `trees`. */
   readonly before?: CID
-  /** What the name keeps besides that comes whole with the blocks. */
+  /** Further trees that the name retains, whose blocks are all included. */
   readonly trees?: readonly CID[]
-  /** With their bytes, if nobody has them yet. */
+  /** Blocks that are not stored yet include their bytes. */
   readonly blocks: readonly Pending[]
-  /** Which receipts the blocks need before the vote. A majority by default. */
+  /** The acknowledgements required before the vote. A majority by default. */
   readonly ack?: Ack | undefined
-  /** Told what became of the blocks, once they are stored. */
+  /** Called with the outcome once the blocks are stored. */
   readonly onStored?: (outcome: Outcome) => void
 }
 
-/** What else goes with an update. */
+/** Additional options of a ref update. */
 export interface RefMeans {
-  /** What the new root has beyond the one before, where that is known. */
+  /** The blocks that the new root adds, if known. */
   added?: Added | undefined
-  /** Told how far the removal of a name is. */
+  /** Reports the progress of removing a name. */
   onProgress?: OnWork | undefined
 }
 
@@ -127,7 +127,7 @@ export interface NodeRefs {
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
   tidyPast(ref: { owner: PeerId; name: string }): Promise<void>
-  /** Goes on with what an earlier run began. */
+  /** Resumes the work of an earlier run. */
   start(): void
   close(error: CairnError): void
 }
@@ -135,31 +135,31 @@ export interface NodeRefs {
 export type RefName = { owner: PeerId; name: string }
 
 export interface NodeMirrors {
-  /** Begins to mirror a ref, or changes the lag or the lease. @throws BAD_REQUEST, FULL */
+  /** Starts mirroring a ref, or changes the lag or the lease. @throws BAD_REQUEST, FULL */
   add(ref: RefName, asked?: MirrorAsked): Promise<MirrorView>
   list(): MirrorView[]
   /** @throws NOT_FOUND */
   remove(ref: RefName): Promise<void>
-  /** Makes a new ref of the last whole root. @throws NOT_FOUND, BAD_REQUEST, BUSY */
+  /** Creates a new ref from the last complete root. @throws NOT_FOUND, BAD_REQUEST, BUSY */
   promote(ref: RefName, asked?: PromoteAsked): Promise<Promotion>
   perform(action: Exclude<MirrorAction, { type: 'mirror-look' }>): void
-  /** Goes on with the mirrors of the last run. */
+  /** Resumes the mirrors of the last run. */
   start(): void
   close(error: CairnError): void
 }
 
-/** Notices members whose clock is wrong. */
+/** Clock skew monitor. */
 export interface Clocks {
-  /** A member signed something at this time of its clock, just now. */
+  /** Records a timestamp that a peer has just signed. */
   heard(peer: PeerId, timeMs: number, nowMs?: number): void
 }
 
 export interface Damage {
-  /** A copy was found damaged. */
+  /** Records a corrupt replica. */
   found(key: BlockKey, replicas: number): void
-  /** Whether the copy here was damaged, and is not known to be whole again. */
+  /** Whether the local replica was corrupt and is not yet known to be repaired. */
   isDamaged(key: BlockKey): boolean
-  /** Whether it was a spare copy, which nothing replaces. */
+  /** Whether it was a surplus replica, which is not replaced. */
   isBesides(key: BlockKey): boolean
   status(): DamageStatus
   close(): Promise<void>
@@ -170,10 +170,12 @@ export interface NetworkScrubs {
   run(options: ScrubOptions): Promise<NetworkScrub>
 }
 
-/** Where members on the internet reach a node that stands behind a router. */
+/** Discovery of the external address of a node behind NAT. */
 export interface Outside {
-  /** Asks them, and the router if they can't, and tells the address that works. */
+  /**
+   * Has peers probe this node, maps a port on the router if they fail, and advertises the working address.
+   */
   seek(): void
-  /** Has the router let nobody in any more. */
+  /** Removes the port mappings. */
   close(): Promise<void>
 }
