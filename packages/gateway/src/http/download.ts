@@ -1,5 +1,6 @@
 /** Response bodies with backpressure, in memory that is bounded however many clients stall. */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError } from '@cairn/core'
 import { blockBuffers, createSemaphore, type Range } from '@cairn/node'
 import { write } from './streams.ts'
@@ -39,9 +40,9 @@ const MIB = 1024 * 1024
 const WIDE_BLOCKS = 16
 const NARROW_BLOCKS = 1
 /** Memory of all downloads of this process: blocks fetched ahead, and blocks that sockets still refer to. */
-const READ_AHEAD_BYTES = 96 * MIB
+const READ_AHEAD_BYTES = 64 * MIB
 const readAheadMemory = createSemaphore(READ_AHEAD_BYTES)
-const socketMemory = createSemaphore(32 * MIB)
+const socketMemory = createSemaphore(16 * MIB)
 /** The most that a stalled client holds once `socketMemory` is used up. */
 const SLICE_BYTES = 64 * 1024
 /** After so many bytes a download lets waiting ones go first, or widens its read-ahead. */
@@ -77,8 +78,8 @@ export async function sendRange(res: ServerResponse, download: Download): Promis
       !wasStalled && readAheadMemory.free - memoryFor(WIDE_BLOCKS) >= READ_AHEAD_BYTES / 4
     const blocks = isWide ? WIDE_BLOCKS : NARROW_BLOCKS
     const release = size <= SLICE_BYTES ? undefined : await readAheadMemory.acquire(memoryFor(blocks), signal)
-    const source = download.read({ start, end: range.end }, blocks)
-    const turn: Turn = await sendTurn(res, source, download, isWide).finally(() => release?.())
+    const read = () => download.read({ start, end: range.end }, blocks)
+    const turn: Turn = await sendTurn(res, read, download, isWide).finally(() => release?.())
     if (turn.sent === 0) throw new CairnError('BAD_DAG', 'the file is shorter than its recorded size')
     start += turn.sent
     wasStalled = turn.blocked !== undefined
@@ -93,14 +94,15 @@ interface Turn {
   blocked?: Promise<void>
 }
 
+/** Opens the source itself, so that nothing refers to its blocks while the caller waits for the client. */
 async function sendTurn(
   res: ServerResponse,
-  source: AsyncIterable<Uint8Array>,
+  read: () => AsyncIterable<Uint8Array>,
   { status, headers, signal }: Download,
   isWide: boolean
 ): Promise<Turn> {
   let sent = 0
-  for await (const piece of source) {
+  for await (const piece of read()) {
     if (!res.headersSent) res.writeHead(status, headers)
     for (let at = 0; at < piece.length; ) {
       const { bytes, onTaken } = lend(res, piece, at)
@@ -115,11 +117,17 @@ async function sendTurn(
   return { sent }
 }
 
+/** Apart from `lend`, whose closures would keep the whole piece alive. */
+function copyOf(slice: Uint8Array): ReturnType<typeof lend> {
+  const bytes = Buffer.from(slice)
+  return { bytes, onTaken: () => freeNow(bytes) }
+}
+
 /** The whole piece without a copy if `socketMemory` allows it, else a copy of its next slice. */
 function lend(res: ServerResponse, piece: Uint8Array, at: number): { bytes: Uint8Array; onTaken(): void } {
   const release =
     at === 0 && piece.length > SLICE_BYTES && !res.destroyed && socketMemory.tryAcquire(piece.length)
-  if (!release) return { bytes: Buffer.from(piece.subarray(at, at + SLICE_BYTES)), onTaken() {} }
+  if (!release) return copyOf(piece.subarray(at, at + SLICE_BYTES))
   const onClose = (): void => release()
   res.once('close', onClose)
   blockBuffers.share(piece)

@@ -1,8 +1,10 @@
+// beside others
 /** Stalled downloads and uploads hold no resource that other clients need. */
 import { randomBytes } from 'node:crypto'
 import { PassThrough, type Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
+import { blockBuffers, createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { KEY, withBucket } from '../support/s3.ts'
@@ -51,5 +53,22 @@ test(
     }
   })
 )
+
+test('a read that ends early returns its read-ahead to the buffer pool', async () => {
+  const node = await createNode({ home: ':memory:', create: { open: false, replicas: 1 } })
+  try {
+    const bytes = randomBytes(3 * 1024 * 1024)
+    const { cid } = await node.files.put(new PassThrough().end(bytes))
+    for (let reads = 0; reads < 3; reads++) {
+      const pieces = node.files.get(cid, { reuse: true })[Symbol.asyncIterator]()
+      const { value } = await pieces.next()
+      assert.ok(bytes.subarray(0, value.length).equals(value))
+      await pieces.return?.()
+      assert.not.ok(blockBuffers.has(value))
+    }
+  } finally {
+    await node.stop()
+  }
+})
 
 test.run()

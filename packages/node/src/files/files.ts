@@ -26,6 +26,7 @@ import { holdDownload } from '../blocks/download-holds.ts'
 import { checkServed } from '../blocks/serving-policy.ts'
 import type { Shell } from '../shell/shell.ts'
 import { putInBatches } from './batches.ts'
+import { borrowLeaves } from './borrowed-leaves.ts'
 import { chunkFile } from './chunking.ts'
 import { inlinedFile, readIfInlinable } from './inline.ts'
 import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
@@ -143,13 +144,16 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
     },
     async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) {
       const release = holdDownload(shell, cid)
+      const getBlock = (of: CID) => plainBlock(of, signal)
+      const leaves = reuse ? borrowLeaves(getBlock) : undefined
       try {
-        yield* readFile(cid, (of) => plainBlock(of, signal), {
+        yield* readFile(cid, leaves?.getBlock ?? getBlock, {
           readAhead,
-          done: reuse ? blockBuffers.give : undefined,
+          done: leaves?.done,
           ...(range === undefined ? {} : { offset: range.start, length: range.end - range.start + 1 })
         })
       } finally {
+        leaves?.close()
         release()
       }
     },
