@@ -1,6 +1,6 @@
 /**
- * Repair on five real nodes with default settings. One node is killed, or paused with its sockets open. Reports
- * the time to detection and to full redundancy, and the latency of block reads before and during the repair.
+ * Repair on five real nodes with default settings. One node is killed, or paused with its sockets open.
+ * Reports the time to detection and to full redundancy, and read latency before and during the repair.
  *
  * Run: npm run bench -- repair [--mib 1024] [--how kill|stop]
  */
