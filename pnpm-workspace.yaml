@@ -1,11 +1,11 @@
 packages: [packages/*, scripts, test/node24]
 allowBuilds:
-  classic-level: false # its prebuilt binary is in the package; nothing is compiled or fetched
-  esbuild: false # the same: its script only looks whether the package of this system is there
+  classic-level: false # ships a prebuilt binary, so nothing needs compiling or downloading
+  esbuild: false # likewise: its install script only checks that the platform package is present
 autoInstallPeers: false
-ignoreScripts: true # `prepare` at the root is for those who install by URL
-# What is imported from anywhere in the clone lies at the root, though its manifest does not name it: npm
-# would bring all that to whoever installs by URL, and knows no `workspace:`.
+ignoreScripts: true # the root `prepare` script is only for installs from a git URL
+# Packages that are imported throughout the clone are hoisted instead of listed in the root manifest. npm
+# would install listed ones for everyone who installs from a git URL, and does not support `workspace:`.
 publicHoistPattern:
   - "@cairn/*"
   - "node-linux-*"

@@ -1,8 +1,8 @@
-# Three nodes on one machine, to try them. The first makes a network, the others join it by its invite:
+# A three-node trial network on one machine. The first node creates it and the others join with an invite:
 #   docker compose up -d one
 #   CAIRN_JOIN=$(docker compose exec one /cairn --quiet invite) docker compose up -d
 #   docker compose exec one /cairn status
-# Later `docker compose up -d` is enough: each node knows its network.
+# After that, `docker compose up -d` is enough, because each node remembers its network.
 x-node: &node
   image: cairn
   restart: unless-stopped

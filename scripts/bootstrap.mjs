@@ -1,7 +1,7 @@
 /**
- * Runs one of the project's scripts from an empty clone with nothing but Node 20 and npm: installs what
- * the lockfile names if that is not yet there, then starts the script on the pinned Node from its source.
- * Plain JavaScript without imports from packages, because it runs before any is installed.
+ * Script launcher that works in a fresh clone with only Node 20 and npm. Installs the locked dependencies if
+ * necessary, then runs the script from source on the pinned Node. Plain JavaScript with no package imports,
+ * because it runs before any package is installed.
  */
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -12,23 +12,21 @@ import { makeCommand } from './made.mjs'
 
 /** pnpm 11 does not run on Node 20; 12 is a native binary and needs no Node at all. */
 const PNPM = 'pnpm@12.21.0'
-/** How much of what an install said is shown if it fails: its end. */
+/** Number of trailing characters of the installer's output that are shown if it fails. */
 const SAID_CHARS = 8_000
-/** The first Node that runs TypeScript without a flag. Asked of the user's own Node only. */
+/** The first Node that runs TypeScript without a flag. Required only when there is no pinned Node. */
 const NODE_LEAST = [22, 18]
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const bin = join(root, 'node_modules', '.bin')
 const pinned = join(root, 'node_modules', `node-${process.platform}-${process.arch}`, 'bin', 'node')
 /**
- * `npx cairn` reads every package that it finds below the root, for a second of processor time, before it
- * runs the root's own command. It passes over a folder that it can't list: one with a file named as a scope.
+ * `npx cairn` spends a second of CPU time reading every package below the root before it runs the root's own
+ * command. It skips a directory that it cannot list, such as one that contains a file named like a scope.
  */
 const unlisted = join(root, 'node_modules', '@npx')
 
-/**
- * What starts nodes, which is quicker with the command in one piece. Of tests only some do: `test.ts` knows.
- */
+/** Scripts that start nodes and so benefit from the bundled CLI. For tests, `test.ts` decides. */
 const START_NODES = ['packages/cli/src/main.ts', 'scripts/testnet.ts', 'scripts/bench.ts']
 
 function fail(message, next) {
@@ -40,18 +38,18 @@ function bytesOf(path) {
   return existsSync(path) ? readFileSync(path) : undefined
 }
 
-/** pnpm leaves a copy of the lockfile that it installed. Asking pnpm itself takes a minute offline. */
+/** Compares with the copy of the lockfile that pnpm leaves behind. Asking pnpm takes a minute offline. */
 function isInstalled() {
   const installed = bytesOf(join(root, 'node_modules', '.pnpm', 'lock.yaml'))
   return installed?.equals(readFileSync(join(root, 'pnpm-lock.yaml'))) === true
 }
 
-/** Starts a child that gets this process's signals, and resolves to the exit code to pass on. */
+/** Runs a child process, forwards signals to it, and resolves to its exit code. */
 function run(command, args, { onOutput, ...options }) {
   const child = spawn(command, args, { cwd: root, ...options })
   if (onOutput !== undefined) for (const stream of [child.stdout, child.stderr]) stream.on('data', onOutput)
   const forward = (signal) => child.kill(signal)
-  const ignore = () => {} // the terminal gives SIGINT to the child too; it decides when to end
+  const ignore = () => {} // the terminal also sends SIGINT to the child, which decides when to exit
   process.on('SIGINT', ignore).on('SIGTERM', forward).on('SIGHUP', forward)
   return new Promise((resolve, reject) => {
     child.once('error', reject)
@@ -64,24 +62,24 @@ function run(command, args, { onOutput, ...options }) {
 
 async function install() {
   const args = ['--yes', PNPM, 'install', '--frozen-lockfile', '--reporter=append-only']
-  process.stderr.write('installing what pnpm-lock.yaml names (once; later starts need no network)\n')
+  process.stderr.write('installing dependencies from pnpm-lock.yaml (once; later starts need no network)\n')
   const shell = process.platform === 'win32'
   let said = ''
-  // stdout is the script's own; what pnpm says beside its progress is shown if it fails
+  // stdout belongs to the script. Only pnpm's progress is shown, unless the install fails.
   const onOutput = (piece) => {
     said = (said + piece).slice(-SAID_CHARS)
     const [counts] = `${piece}`.match(/resolved \d+.*added \d+/g)?.slice(-1) ?? []
     if (counts !== undefined) process.stderr.write(`  packages: ${counts}\n`)
   }
   const code = await run('npx', args, { stdio: ['ignore', 'pipe', 'pipe'], shell, onOutput }).catch((cause) =>
-    fail(`npx could not be started: ${cause.message}`, 'install npm, which brings npx, and try again')
+    fail(`npx could not be started: ${cause.message}`, 'install npm, which includes npx, and try again')
   )
   if (code > 128) process.exit(code)
   if (code !== 0) {
     process.stderr.write(said)
     fail(
-      `the install ended with code ${code}`,
-      'the first run needs the network: check it and run the same command again; what was fetched is kept'
+      `the install failed with exit code ${code}`,
+      'the first run needs the network: check it and run the same command again; downloads are cached'
     )
   }
 }
@@ -92,7 +90,7 @@ function spareNpx() {
   try {
     writeFileSync(unlisted, '')
   } catch {
-    // in a clone that can't be written to, `npx cairn` starts slower
+    // Read-only clone: `npx cairn` still works, but starts more slowly.
   }
 }
 
@@ -110,11 +108,11 @@ function nodeToUse() {
 const [entry, ...args] = process.argv.slice(2)
 // An invite contains the network secret, and this process lives as long as the node.
 if (args.some((arg) => /^(?:join|--join(?:=.*)?)$/s.test(arg))) process.title = 'cairn join'
-if (entry === undefined) fail('no script named', 'node scripts/bootstrap.mjs SCRIPT [ARGUMENTS]')
+if (entry === undefined) fail('no script given', 'node scripts/bootstrap.mjs SCRIPT [ARGUMENTS]')
 if (!isInstalled()) await install()
 spareNpx()
 const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) }
-// what runs from source starts others with the same flags
+// Child processes that run from source inherit these flags.
 const stripped = pathToFileURL(join(root, 'scripts', 'stripped.mjs')).href
 const together = pathToFileURL(join(root, 'scripts', 'together.mjs')).href
 const imports = ['--import', stripped, '--import', together]

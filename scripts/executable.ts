@@ -1,10 +1,10 @@
 /**
- * `npm run executable`: Cairn as one file that needs nothing installed, `dist/cairn-VERSION-SYSTEM`, made of
- * what the lockfile names.
+ * `npm run executable`: builds a self-contained executable, `dist/cairn-VERSION-SYSTEM`, from the locked
+ * dependencies.
  *
- *   npm run executable -- --for linux-arm64    or win32-x64; for macOS run it on a Mac, which signs it
+ *   npm run executable -- --for linux-arm64    or win32-x64; macOS builds must be signed on a Mac
  *   npm run executable -- --out DIR
- *   npm run executable -- --root DIR           the file system of a container: it and its libraries
+ *   npm run executable -- --root DIR           container root file system: executable and libraries
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,9 +29,7 @@ const { values } = parseArgs({
 const system = values.for
 const isMac = system.startsWith('darwin')
 if (isMac && process.platform !== 'darwin') {
-  process.stderr.write(
-    'error: a program for macOS must be signed, which only a Mac can\nhint: build it there\n'
-  )
+  process.stderr.write('error: a macOS executable must be signed on a Mac\nhint: build it on a Mac\n')
   process.exit(2)
 }
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))
@@ -41,7 +39,7 @@ try {
   rmSync(join(folder, 'dist', 'web'), { recursive: true })
   layLevel(root, folder, system)
   if (!layBlake3(root, folder, system)) {
-    process.stderr.write(`note: no native BLAKE3 for ${system} is installed here; the program does without\n`)
+    process.stderr.write(`note: native BLAKE3 for ${system} is not installed; using the JavaScript version\n`)
   }
   const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string }
   const name = `cairn-${version}-${system}${system.startsWith('win32') ? '.exe' : ''}`

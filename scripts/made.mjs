@@ -1,7 +1,6 @@
 /**
- * The command of a clone in one piece, which starts in half the time of its sources: a node loads 90 files
- * instead of 1,200. `pack/command.ts` makes it; here is where it lies, and whether the sources are as they
- * were.
+ * Cache of the bundled CLI in a clone: its location and staleness check. The bundle starts twice as fast as
+ * the sources, because a node loads 90 files instead of 1,200. `pack/command.ts` builds it.
  */
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
@@ -13,16 +12,16 @@ export const source = join(root, 'packages', 'cli', 'src', 'main.ts')
 export const folder = join(root, 'node_modules', '.cache', 'cairn', 'command')
 const listed = join(folder, 'made.json')
 const maker = join(root, 'scripts', 'pack', 'command.ts')
-/** It takes a second or two, and ten on a busy machine. */
+/** Build timeout. Bundling takes a second or two, and ten on a busy machine. */
 const MAKE_MS = 60_000
 
-/** Another whenever a file was written; undefined when there is none. */
+/** Returns a stamp that changes whenever the file is written, or undefined if the file is missing. */
 export function stampOf(path) {
-  const stats = statSync(root + path, { throwIfNoEntry: false }) // 600 are asked for at each start
+  const stats = statSync(root + path, { throwIfNoEntry: false }) // called 600 times per start
   return stats && `${stats.mtimeMs} ${stats.size}`
 }
 
-/** Where it begins; undefined when it was never made, or a source has changed since. */
+/** Returns the bundle's entry point, or undefined if the bundle is missing or stale. */
 export function madeCommand() {
   let made
   try {
@@ -35,15 +34,14 @@ export function madeCommand() {
 }
 
 /**
- * Makes it unless it is there: before nodes start. Where that fails the sources run, and say what is wrong
- * with them.
+ * Builds the bundle unless it is current. If the build fails, the sources run instead and report the error.
  */
 export function makeCommand(node, flags) {
   if (!existsSync(maker) || madeCommand() !== undefined || !canWrite()) return
   spawnSync(node, [...flags, maker], { stdio: 'ignore', timeout: MAKE_MS })
 }
 
-/** A clone may be there to be read only. */
+/** A clone may be read-only. */
 function canWrite() {
   try {
     mkdirSync(folder, { recursive: true })

@@ -1,11 +1,11 @@
 /**
- * `npm run pack`: the package that is published, as `dist/cairn-store-VERSION.tgz`. It installs with npm,
- * pnpm and yarn, and needs nothing of the clone.
+ * `npm run pack`: builds the published package, `dist/cairn-store-VERSION.tgz`. It installs with npm, pnpm
+ * and yarn, and does not depend on the clone.
  *
- *   npm run pack -- --repository https://example.org/us/cairn.git    where its sources are; else git's origin
+ *   npm run pack -- --repository https://example.org/us/cairn.git    source URL; default: git's origin
  *   npm run pack -- --out DIR
- *   npm run pack -- --branch package     as that branch, too: `npm install git+URL#package` builds nothing
- *   npm run pack -- --here               only what the root's own manifest names: `scripts/prepare.mjs`
+ *   npm run pack -- --branch package     also commit it to a branch, for `npm install git+URL#package`
+ *   npm run pack -- --here               build in place, for `scripts/prepare.mjs`
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -25,14 +25,14 @@ const { values } = parseArgs({
   }
 })
 
-/** Git's own word for where the clone came from, if others can reach that, too. */
+/** The URL of git's `origin` remote, if it is one that others can reach. */
 function origin(): string | undefined {
   try {
     const url = execFileSync('git', ['remote', 'get-url', 'origin'], { cwd: root, stdio: 'pipe' }).toString()
     const address = url.trim().replace(/^git@([^:/]+):/, 'ssh://git@$1/')
     return /^(?:https|ssh):\/\//.test(address) ? `git+${address}` : undefined
   } catch {
-    return undefined // an archive of the sources has no git
+    return undefined // a source archive is not a git repository
   }
 }
 
@@ -44,7 +44,9 @@ const out = resolve(values.out)
 const folder = join(out, 'package')
 const repository = values.repository === undefined ? origin() : `git+${values.repository}`
 if (repository === undefined) {
-  process.stderr.write('warning: the package names no repository\n  try: npm run pack -- --repository URL\n')
+  process.stderr.write(
+    'warning: the package has no repository URL\n  try: npm run pack -- --repository URL\n'
+  )
 }
 mkdirSync(out, { recursive: true })
 await layFolder({ root, folder, withTypes: true, repository })

@@ -1,6 +1,4 @@
-/**
- * Puts the page into the compiled package, as text in a module: `npm run build` does this after the compiler.
- */
+/** Embeds the built web UI in the compiled package as a module. `npm run build` runs this after `tsc`. */
 import { writeFile } from 'node:fs/promises'
 import { builtPage } from '@cairn/page'
 

@@ -1,10 +1,9 @@
 /**
- * Runs sources without waiting for Node to take their types off and to look their packages up each time,
- * which is more than half of a command's start: `node --import ./scripts/stripped.mjs`. What was made of
- * each source is kept with its hash, so that it is made anew when that changes; where modules of packages
- * were found, until others are installed. JavaScript itself, since nothing is stripped yet.
+ * Module loader that caches type stripping and package resolution, which take more than half of the CLI's
+ * start time: `node --import ./scripts/stripped.mjs`. Stripped sources are validated by content hash.
+ * Resolved paths are valid until the next install. Plain JavaScript, because it cannot strip itself.
  *
- * The command runs in one piece while that is made of the sources as they are.
+ * The bundled CLI replaces the sources while it is current.
  */
 import { hash } from 'node:crypto'
 import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
@@ -28,7 +27,7 @@ registerHooks({
   resolve(specifier, context, next) {
     const { parentURL: parent = '', conditions } = context
     if (parent.startsWith(pieces)) {
-      // what runs the command again runs its source, since the piece may be old by then
+      // Child processes start from the CLI's source, because the bundle may be stale by then.
       const url =
         specifier === '#command' ? command : specifier.startsWith('./') && new URL(specifier, parent).href
       return url ? { url, format: 'module', shortCircuit: true } : next(specifier, context)
@@ -36,7 +35,7 @@ registerHooks({
     if (parent.endsWith('.ts') && /^\.\.?\/.*\.ts$/.test(specifier)) {
       return { url: new URL(specifier, parent).href, format: 'module', shortCircuit: true }
     }
-    // what our own packages export is theirs to change, and `require` finds other files than `import`
+    // Do not cache workspace packages, whose exports may change, or `require`, which resolves differently.
     const isKept = !specifier.startsWith('@cairn/') && conditions.includes('import')
     if (installed === undefined || made !== undefined || !isKept) return next(specifier, context)
     const known = found.urls[parent]?.[specifier]
@@ -61,7 +60,7 @@ process.on('exit', () => {
   if (isNew) keep(foundAt, JSON.stringify(found))
 })
 
-/** Another after each installation that changed anything; undefined when there was none. */
+/** Returns a stamp that changes with each install that changed anything, or undefined before the first. */
 function installation() {
   const stats = statSync(join(modules, '.pnpm', 'lock.yaml'), { throwIfNoEntry: false })
   return stats && `${stats.mtimeMs} ${stats.size}`
@@ -72,7 +71,7 @@ function readFound() {
     const kept = JSON.parse(readFileSync(foundAt, 'utf8'))
     if (kept.installed === installed) return kept
   } catch {
-    // nothing was kept yet
+    // No cache yet.
   }
   return { installed, urls: {} }
 }
@@ -85,7 +84,7 @@ function stripped(url) {
     const kept = readFileSync(at, 'utf8')
     if (kept.endsWith(mark)) return kept
   } catch {
-    // it was never made
+    // Cache miss.
   }
   const made = stripTypeScriptTypes(text) + mark
   keep(at, made)
@@ -98,6 +97,6 @@ function keep(at, text) {
     writeFileSync(`${at}.${process.pid}`, text)
     renameSync(`${at}.${process.pid}`, at)
   } catch {
-    // a clone that can't be written to starts as slowly as before
+    // Read-only clone: run without the cache.
   }
 }

@@ -24,10 +24,10 @@ import { lastLine, report, sum } from './test/report.ts'
 import { type Outcome, runFile } from './test/run.ts'
 import { withSkipsAsFailures } from './test/skips.ts'
 
-/** Test files that run at once: half of their time most of them wait. */
+/** Number of test files that run concurrently. Most spend half their time waiting. */
 const AT_ONCE = availableParallelism() + 1
 
-/** Tests below these start nodes by the command. */
+/** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -63,7 +63,7 @@ if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder
 
 const asked = filters.length > 0 ? [] : checks
 await runAll(asked.filter(({ isLong }) => !isLong))
-// the longest first, so that none of them is left to run on its own at the end
+// Longest first, so that no slow file runs alone at the end.
 const together = (filters.length > 0 ? chosen : batched(chosen, AT_ONCE))
   .filter(({ exclusive }) => !exclusive)
   .sort((a, b) => b.limitMs - a.limitMs)
@@ -77,7 +77,7 @@ async function runAll(some: typeof ALL_CHECKS): Promise<void> {
   for await (const outcome of runChecks(root, some)) show(outcome)
 }
 
-/** Takes from the queue that all workers share until it is empty. */
+/** Runs files from the workers' shared queue until it is empty. */
 async function runEach(queue: Iterator<TestFile, undefined>): Promise<void> {
   for (let next = queue.next(); next.done !== true; next = queue.next()) {
     let owner: Owner | undefined
@@ -110,7 +110,7 @@ interface Options {
   node: string
   checks: typeof ALL_CHECKS
   choice: Choice
-  /** Take what sees a file that differs from this revision. */
+  /** Run only the tests affected by files that differ from this revision. */
   changed: string | undefined
   noSkips: boolean
   filters: string[]

@@ -1,11 +1,11 @@
 /**
- * `npm start`: five real nodes keep a real directory. It starts them, puts a directory in, kills a node,
- * watches the others heal it, lets a sixth join, and gets the directory back. Each step says what it
- * measured; one that does not hold says what was expected and what was seen, and the script exits with 1.
+ * `npm start`: a demonstration on a local five-node network. Stores a directory, kills a node, waits for
+ * repair, adds a sixth node and reads the directory back. Each step prints its measurements. A failed step
+ * prints the expected and actual results, and the script exits with 1.
  *
- *   npm start                    some 40 MB of node_modules; the network stays up until Ctrl-C
- *   npm start -- DIR             a directory of your own
- *   npm start -- --once          stops and deletes everything at the end; 0 only if every step held
+ *   npm start                    stores about 40 MB of node_modules; the network runs until Ctrl-C
+ *   npm start -- DIR             stores your own directory
+ *   npm start -- --once          stops and deletes everything at the end; exits with 0 if all steps passed
  */
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -34,15 +34,17 @@ import { aliveAt, LOOK_EVERY_MS, settledUsage, shortAt, usageOf } from './testne
 
 const NODES = 5
 const REPLICAS = 3
-/** Short, so that the demonstration is; 15 s by default, for a restart to move nothing. */
+/** Shortened for the demonstration. The default is 15 s, so that a restart moves no data. */
 const REPAIR_DELAY_MS = 3_000
-/** For the others to agree that a killed node is dead. Five seconds on an idle machine. */
+/** Time limit for the survivors to detect the failure. It takes five seconds on an idle machine. */
 const DETECT_LIMIT_MS = 20_000
 const REPAIR_LIMIT_MS = 90_000
 const JOIN_LIMIT_MS = 90_000
-/** Of an even share, what the sixth must hold at least: placement is random, but not by this much. */
+/**
+ * Minimum fraction of an even share that the sixth node must hold. Random placement varies less than this.
+ */
 const SHARE_LEAST = 0.5
-/** Between lines that say how far the repair is. */
+/** Interval between repair progress lines. */
 const TELL_EVERY_MS = 1_000
 const STEPS = 6
 
@@ -59,19 +61,19 @@ interface Run {
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
 
 async function startNodes({ options }: Run): Promise<ClusterNode[]> {
-  step(1, STEPS, `Start ${NODES} nodes: a process and a directory each, on this machine only`)
+  step(1, STEPS, `Start ${NODES} nodes on this machine, each with its own process and data directory`)
   const startedMs = performance.now()
   const nodes = await startCluster(NODES, options)
   for (const { k, name, url, pid } of nodes) fact(`n${k}  ${name.padEnd(16)} ${url}  process ${pid}`)
   held(
-    `ready in ${seconds(performance.now() - startedMs)}; every block is kept on ${REPLICAS} of them, ` +
-      `repair starts ${seconds(REPAIR_DELAY_MS)} after a loss (15 s by default)`
+    `ready in ${seconds(performance.now() - startedMs)}; replication factor ${REPLICAS}, ` +
+      `repair starts ${seconds(REPAIR_DELAY_MS)} after a node fails (15 s by default)`
   )
   return nodes
 }
 
 async function putSample({ sample, signal }: Run, nodes: ClusterNode[]): Promise<PutResult> {
-  step(2, STEPS, `Put a directory in: ${sample.name}, ${plural(sample.files, 'file')}, ${size(sample.bytes)}`)
+  step(2, STEPS, `Store a directory: ${sample.name}, ${plural(sample.files, 'file')}, ${size(sample.bytes)}`)
   const client = await clientOf(targetsOf(nodes))
   const startedMs = performance.now()
   const upload = client.putDir(treeOf(sample), { name: sample.name, replicas: REPLICAS, signal })
@@ -81,17 +83,17 @@ async function putSample({ sample, signal }: Run, nodes: ClusterNode[]): Promise
   fact(result.cid.toString())
   expect(
     result.replicas === REPLICAS,
-    `receipts of ${REPLICAS} members for every block`,
-    `${result.replicas} for some`
+    `receipts from ${REPLICAS} nodes for every block`,
+    `only ${result.replicas} for some blocks`
   )
   held(
-    `${plural(result.blocks, 'block')} confirmed by ${REPLICAS} members each in ${seconds(tookMs)}, ` +
+    `${plural(result.blocks, 'block')} stored on ${REPLICAS} nodes each in ${seconds(tookMs)}, ` +
       `${rate((1_000 * sample.bytes) / tookMs)}`
   )
   return result
 }
 
-/** The node whose loss is the greatest. */
+/** The node that stores the most blocks. */
 async function fullest(nodes: ClusterNode[]): Promise<{ victim: ClusterNode; had: Usage }> {
   const all = await Promise.all(nodes.map(async (victim) => ({ victim, had: await usageOf(victim) })))
   return all.reduce((one, other) => (other.had.blocks > one.had.blocks ? other : one))
@@ -99,8 +101,8 @@ async function fullest(nodes: ClusterNode[]): Promise<{ victim: ClusterNode; had
 
 async function killOne({ home, signal }: Run, nodes: ClusterNode[]): Promise<ClusterNode[]> {
   const { victim, had } = await fullest(nodes.slice(1))
-  step(3, STEPS, `Kill n${victim.k}, ${victim.name}: SIGKILL, as a power cut would`)
-  fact(`it held ${plural(had.blocks, 'block')}, ${size(had.bytes)}; from here on this script only watches`)
+  step(3, STEPS, `Kill n${victim.k} (${victim.name}) with SIGKILL to simulate a crash`)
+  fact(`it held ${plural(had.blocks, 'block')}, ${size(had.bytes)}; recovery is automatic`)
   await killNode(home, victim.k)
   const killedMs = performance.now()
   const survivors = nodes.filter(({ k }) => k !== victim.k)
@@ -108,17 +110,17 @@ async function killOne({ home, signal }: Run, nodes: ClusterNode[]): Promise<Clu
   const agreed = await until(
     async () => {
       alive = await aliveAt(survivors)
-      live(`${seconds(performance.now() - killedMs)}: alive as each sees it: ${alive.join(', ')}`)
+      live(`${seconds(performance.now() - killedMs)}: nodes online, as seen by each: ${alive.join(', ')}`)
       return alive.every((members) => members === NODES - 1) ? true : undefined
     },
     { limitMs: DETECT_LIMIT_MS, everyMs: LOOK_EVERY_MS, signal }
   )
   expect(
     agreed === true,
-    `all others to see ${NODES - 1} members within ${seconds(DETECT_LIMIT_MS)}`,
+    `every survivor to see ${NODES - 1} nodes online within ${seconds(DETECT_LIMIT_MS)}`,
     alive.join(', ')
   )
-  held(`all ${survivors.length} others agree that it is dead after ${seconds(performance.now() - killedMs)}`)
+  held(`all ${survivors.length} other nodes detected the failure in ${seconds(performance.now() - killedMs)}`)
   await watchHeal(survivors, { killedMs, signal })
   return survivors
 }
@@ -129,7 +131,7 @@ interface Loss {
 }
 
 async function watchHeal(survivors: ClusterNode[], { killedMs, signal }: Loss): Promise<void> {
-  step(4, STEPS, `Watch the others repair it`)
+  step(4, STEPS, `Watch the other nodes restore the lost copies`)
   let worst = 0
   let worstBytes = 0
   let lastTold = -1
@@ -152,23 +154,25 @@ async function watchHeal(survivors: ClusterNode[], { killedMs, signal }: Loss): 
   expect(
     healed === true,
     `no block below ${REPLICAS} copies within ${seconds(REPAIR_LIMIT_MS)}`,
-    worst === 0 ? 'no block ever counted as short' : `${count(lastTold)} blocks still short`
+    worst === 0
+      ? 'no block was ever reported as under-replicated'
+      : `${count(lastTold)} blocks still under-replicated`
   )
   const tookMs = performance.now() - killedMs
   held(
-    `at most ${plural(worst, 'block')}, ${size(worstBytes)}, lacked a copy; ` +
-      `${REPLICAS} copies of everything ${seconds(tookMs)} after the kill ` +
-      `(detection, ${seconds(REPAIR_DELAY_MS)} of waiting, copying)`
+    `up to ${plural(worst, 'block')}, ${size(worstBytes)}, lacked a copy; ` +
+      `back to ${REPLICAS} copies ${seconds(tookMs)} after the crash ` +
+      `(detection, ${seconds(REPAIR_DELAY_MS)} repair delay, copying)`
   )
 }
 
 async function joinSixth({ options, signal }: Run, survivors: ClusterNode[]): Promise<ClusterNode[]> {
-  step(5, STEPS, 'A sixth node joins by one string, the invite, and takes its share')
+  step(5, STEPS, 'Add a sixth node with an invite and wait for rebalancing')
   const startedMs = performance.now()
   const sixth = await addNode(options)
   fact(`n${sixth.k}  ${sixth.name.padEnd(16)} ${sixth.url}  process ${sixth.pid}`)
   const nodes = [...survivors, sixth]
-  // All that is kept: beside the files' blocks, those of the record of their digests.
+  // The total includes the blocks of the digest record as well as those of the files.
   const kept = await (await clientOf(targetsOf(survivors))).status()
   const even = (kept.blocks * REPLICAS) / nodes.length
   let seen = ''
@@ -176,7 +180,7 @@ async function joinSixth({ options, signal }: Run, survivors: ClusterNode[]): Pr
     async () => {
       const alive = await aliveAt(nodes)
       const { blocks, bytes } = await usageOf(sixth)
-      seen = `${plural(blocks, 'block')}, ${size(bytes)} there; alive as each sees it: ${alive.join(', ')}`
+      seen = `${plural(blocks, 'block')}, ${size(bytes)}; nodes online, as seen by each: ${alive.join(', ')}`
       live(`${seconds(performance.now() - startedMs)}: ${seen}`)
       if (alive.some((members) => members !== nodes.length) || blocks < SHARE_LEAST * even) return undefined
       const short = await shortAt(nodes)
@@ -187,20 +191,20 @@ async function joinSixth({ options, signal }: Run, survivors: ClusterNode[]): Pr
   )
   expect(
     settled === true,
-    `${count(SHARE_LEAST * even)} blocks or more on it within ${seconds(JOIN_LIMIT_MS)}, none short anywhere`,
+    `${count(SHARE_LEAST * even)}+ blocks on it within ${seconds(JOIN_LIMIT_MS)}, and none under-replicated`,
     seen
   )
   const usage = await settledUsage(sixth, { limitMs: JOIN_LIMIT_MS, signal })
   const share = Math.round((100 * usage.blocks) / even)
   held(
-    `it holds ${plural(usage.blocks, 'block')}, ${size(usage.bytes)}: ${share} % of an even share, ` +
-      `${seconds(performance.now() - startedMs)} after its start`
+    `it holds ${plural(usage.blocks, 'block')}, ${size(usage.bytes)} (${share} % of an even share) ` +
+      `${seconds(performance.now() - startedMs)} after it started`
   )
   return nodes
 }
 
 async function getBack({ home, sample, signal }: Run, nodes: ClusterNode[], put: PutResult): Promise<void> {
-  step(6, STEPS, 'Get the directory back and compare it, byte for byte')
+  step(6, STEPS, 'Download the directory and compare it byte for byte')
   const target = join(home, 'fetched')
   await rm(target, { recursive: true, force: true })
   const client = await clientOf(targetsOf(nodes))
@@ -210,16 +214,16 @@ async function getBack({ home, sample, signal }: Run, nodes: ClusterNode[], put:
     await writeTree(put.cid, (cid) => client.getBlock(cid, { signal }), target, {
       onProgress: (progress) => {
         bytes += progress.bytes
-        live(`got ${size(bytes)}`)
+        live(`downloaded ${size(bytes)}`)
       }
     })
     const tookMs = performance.now() - startedMs
-    fact(`fetched in ${seconds(tookMs)}, ${rate((1_000 * sample.bytes) / tookMs)}, every block verified`)
+    fact(`downloaded in ${seconds(tookMs)}, ${rate((1_000 * sample.bytes) / tookMs)}, every block verified`)
     const same = await compareTrees(sample.folder, target, sample.names).catch((error: Error) => {
-      throw new StepFailed('two equal directories', error.message)
+      throw new StepFailed('identical directories', error.message)
     })
     held(
-      `the same to the last byte: ${plural(same.files, 'file')}, ` +
+      `identical to the original: ${plural(same.files, 'file')}, ` +
         `${plural(same.directories, 'directory', 'directories')}, ${plural(same.symlinks, 'symlink')}, ` +
         size(same.bytes)
     )
@@ -228,7 +232,7 @@ async function getBack({ home, sample, signal }: Run, nodes: ClusterNode[], put:
   }
 }
 
-/** The most memory that any of the nodes ever had, where /proc tells. */
+/** The highest peak RSS of any node, or undefined without /proc. */
 async function peakMemory(nodes: ClusterNode[]): Promise<number | undefined> {
   const peaks = await Promise.all(
     nodes.map(async ({ pid }) => {
@@ -250,29 +254,29 @@ async function allSteps(run: Run): Promise<void> {
   const peak = await peakMemory(six)
   line()
   heading(
-    `Every step held, in ${seconds(performance.now() - startedMs)}.` +
-      (peak === undefined ? '' : ` The largest node took ${size(peak)} of memory at its peak.`)
+    `All steps passed in ${seconds(performance.now() - startedMs)}.` +
+      (peak === undefined ? '' : ` Peak memory of the largest node: ${size(peak)}.`)
   )
 }
 
 function sayHowToGoOn(home: string): void {
   const shown = relative(process.cwd(), home) || '.'
   line()
-  line(`The network stays up until Ctrl-C. In another terminal, in ${process.cwd()}:`)
+  line(`The network runs until you press Ctrl-C. Try these in another terminal, in ${process.cwd()}:`)
   for (const text of [
     `export CAIRN_HOME=$PWD/${shown}`,
-    'npx cairn status                    how safe everything is',
-    'npx cairn open                      the same in a browser, as it happens',
-    'npx cairn peers                     who is there',
-    'echo hello | npx cairn put -        keep something',
-    'npx cairn ls                        what is kept',
-    'npx cairn cluster kill 2            lose another node, then: npx cairn status',
-    'npx cairn cluster add               one more node',
-    'npx cairn cluster stop --wipe       stop it and delete it all'
+    'npx cairn status                    show replication health',
+    'npx cairn open                      open the web UI',
+    'npx cairn peers                     list the nodes',
+    'echo hello | npx cairn put -        store data',
+    'npx cairn ls                        list stored data',
+    'npx cairn cluster kill 2            kill another node, then run: npx cairn status',
+    'npx cairn cluster add               add a node',
+    'npx cairn cluster stop --wipe       stop the network and delete its data'
   ]) {
     line(`  ${text}`)
   }
-  line(`The next \`npm start\` begins anew and deletes what this network holds.`)
+  line(`The next \`npm start\` deletes this network's data and starts a new network.`)
 }
 
 interface Arguments {
@@ -284,11 +288,11 @@ function parseArguments(args: readonly string[]): Arguments {
   const unknown = args.find((arg) => arg.startsWith('-') && arg !== '--once')
   const folders = args.filter((arg) => !arg.startsWith('-'))
   if (unknown !== undefined || folders.length > 1) {
-    throw new CairnError('BAD_REQUEST', `not understood: ${unknown ?? folders.join(' ')}`, {
+    throw new CairnError('BAD_REQUEST', `unexpected argument: ${unknown ?? folders.join(' ')}`, {
       hint: 'npm start -- [DIR] [--once]'
     })
   }
-  // npm runs scripts in the project's root and says in INIT_CWD where the user was
+  // npm runs scripts in the project root and passes the user's working directory in INIT_CWD.
   const from = process.env.INIT_CWD ?? process.cwd()
   return {
     once: args.includes('--once'),
@@ -302,7 +306,7 @@ async function prepare({ once, folder }: Arguments, signal: AbortSignal): Promis
   if (!once) {
     const running = await runningNodes(home)
     if (running.length > 0) {
-      throw new CairnError('LOCKED', `a test network of ${running.length} nodes already runs in ${home}`, {
+      throw new CairnError('LOCKED', `a ${running.length}-node test network is already running in ${home}`, {
         hint: `CAIRN_HOME=${home} npx cairn cluster stop`
       })
     }
@@ -334,7 +338,7 @@ function tellFailure(error: unknown): void {
   } else process.stderr.write(`${error instanceof Error ? error.stack : error}\n`)
 }
 
-/** The exit code. */
+/** Returns the exit code. */
 async function main(args: readonly string[]): Promise<number> {
   const stop = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort())
@@ -344,7 +348,7 @@ async function main(args: readonly string[]): Promise<number> {
   try {
     const parsed = parseArguments(args)
     once = parsed.once
-    heading('Cairn: five real nodes keep a real directory')
+    heading('Cairn demo: a five-node network survives a node failure')
     run = await prepare(parsed, stop.signal)
     await allSteps(run)
     if (!once) {
@@ -358,7 +362,7 @@ async function main(args: readonly string[]): Promise<number> {
   if (run !== undefined) {
     if (!once) line('stopping the nodes')
     await cleanUp(run, once)
-    line(once ? 'All stopped, everything deleted.' : `Stopped. What the nodes held is in ${run.home}.`)
+    line(once ? 'Stopped all nodes and deleted their data.' : `Stopped. The data remains in ${run.home}.`)
   }
   return exit
 }

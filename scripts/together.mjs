@@ -1,8 +1,8 @@
 /**
- * Ends this process cleanly once the one that started it is gone, however that ended: SIGKILL can't be passed
- * on, but it closes the channel between the two. Without a channel nothing happens.
+ * Parent-death watchdog: stops this process cleanly when its parent exits. SIGKILL cannot be forwarded, but
+ * it closes the IPC channel. Does nothing if there is no channel.
  */
 if (process.channel !== undefined) {
   process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'))
-  process.channel.unref() // the channel alone keeps nothing alive
+  process.channel.unref() // the channel must not keep the process alive
 }

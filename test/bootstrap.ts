@@ -110,7 +110,7 @@ starts('a failed install says what to do, and the script does not run', () =>
     const { code, stdout, stderr } = await bootstrap(root, ['scripts/entry.ts'], { path })
     assert.is(code, 1)
     assert.is(stdout, '')
-    assert.match(stderr, /no such registry\nerror: the install ended with code 1\nhint: .*network/)
+    assert.match(stderr, /no such registry\nerror: the install failed with exit code 1\nhint: .*network/)
   })
 )
 
@@ -137,7 +137,7 @@ starts('the command installs, too, in a clone where nobody ran anything yet', ()
         env
       }
     )
-    assert.match(stderr, /^installing what pnpm-lock.yaml names/)
+    assert.match(stderr, /^installing dependencies from pnpm-lock.yaml/)
     assert.equal(JSON.parse(stdout).args, ['status'])
     assert.is(code, 3)
   })

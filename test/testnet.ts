@@ -38,7 +38,7 @@ testnet('-- --once shows all six steps, exits with 0 and leaves nothing', async 
     console.log(output.trimEnd())
     assert.is(code, 0, output)
     for (let step = 1; step <= 6; step++) assert.match(output, `${step}/6`, `step ${step} of 6`)
-    assert.match(output, 'Every step held')
+    assert.match(output, 'All steps passed')
     assert.equal(await readdir(folder), [], 'what it left in its directory')
   } finally {
     await rm(folder, { recursive: true, force: true })

@@ -1,12 +1,12 @@
-/** The package as a branch of this repository, so that a git URL installs it with no step that builds. */
+/** Package branch: commits the built package to git, so that a git URL installs without a build step. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 /**
- * Commits the folder's files as the whole content of a branch. Neither the files nor the index of the clone
- * change. `settings`: more of git's environment.
+ * Commits the folder as the entire content of a branch, without touching the clone's work tree or index.
+ * `settings` holds additional environment variables for git.
  */
 export function commitFolder(
   root: string,

@@ -1,6 +1,6 @@
 /**
- * The program in a few files: all of Cairn's own packages and every library in plain JavaScript, by lockfile.
- * What has a native part stays a dependency, since each system needs another.
+ * esbuild bundle of Cairn's packages and all pure JavaScript libraries, at their locked versions. Native
+ * addons remain dependencies, because they differ by platform.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -8,13 +8,13 @@ import { builtPage } from '@cairn/page'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { direct } from './direct.ts'
 
-/** What is not in the bundle. Without the second, plain JavaScript does the same. */
+/** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
 
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i
-/** The packages that the command uses. */
+/** The packages that the CLI uses. */
 export const INDEXES = ['core', 'blocks', 'client', 'store', 'node', 'gateway']
-/** Libraries that are CommonJS ask for Node's modules by `require`. */
+/** CommonJS libraries load Node's built-in modules with `require`. */
 const REQUIRE = "const require = process.getBuiltinModule?.('node:module').createRequire(import.meta.url);"
 
 const common: BuildOptions = {
@@ -22,16 +22,16 @@ const common: BuildOptions = {
   format: 'esm',
   conditions: ['cairn-src'],
   minifySyntax: true,
-  minifyWhitespace: true, // names stay: stack traces are read
-  legalComments: 'none', // the licences are shipped whole
+  minifyWhitespace: true, // identifiers are kept, for readable stack traces
+  legalComments: 'none', // the licences ship in a separate file
   metafile: true,
   logLevel: 'warning'
 }
 
 /**
- * Node's own modules as they are given to CommonJS. `import` of one reads all that it exports, and with that
- * loads what nobody asked for: `node:http` the whole of `fetch`, 70 ms of processor at each start. A Node
- * that is too old for this gives none of them, and is refused in words before any is used.
+ * Loads Node's built-in modules the CommonJS way. `import` evaluates every export and so triggers lazy loads:
+ * `node:http` pulls in all of `fetch`, 70 ms of CPU per start. On a Node without `getBuiltinModule` the
+ * exports are undefined, and the version check exits with a message before any is used.
  */
 const builtins: Plugin = {
   name: 'builtins',
@@ -54,7 +54,7 @@ function contentsOf(path: string): string {
   ].join('\n')
 }
 
-/** All that Node runs, but for the page: the package and a clone have that from elsewhere. */
+/** Build options for Node. The web UI is excluded: the package and a clone each supply it differently. */
 export const forNode = (root: string): BuildOptions => ({
   ...common,
   absWorkingDir: root,
@@ -66,7 +66,7 @@ export const forNode = (root: string): BuildOptions => ({
   banner: { js: REQUIRE }
 })
 
-/** LevelDB's native part, which is found by the package that it came with. */
+/** Resolves LevelDB's native addon through its own package. */
 const level: Plugin = {
   name: 'level',
   setup({ onResolve }) {
@@ -74,7 +74,7 @@ const level: Plugin = {
   }
 }
 
-/** The page that nodes show: in a clone it is made when a browser asks, here now. */
+/** Embeds the built web UI. A clone builds it on the first request instead. */
 const page: Plugin = {
   name: 'page',
   setup({ onResolve, onLoad }) {
@@ -86,8 +86,8 @@ const page: Plugin = {
 }
 
 /**
- * Writes `dist/code` (Node) and `dist/web` (browsers, the client alone) below a folder; gives the licences of
- * what is in them. `package.json` lies two folders up from the code, as it does from each package's sources.
+ * Writes `dist/code` (Node) and `dist/web` (the client for browsers) below a folder, and returns the licences
+ * of the bundled libraries. `package.json` is two levels above the code, as it is for each package's sources.
  */
 export async function bundle(root: string, folder: string): Promise<string> {
   const source = (path: string) => join(root, 'packages', path)
@@ -105,7 +105,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
     }),
     build({
       ...common,
-      // each by itself, so that a page need not load the words of recovery phrases
+      // Separate entry points, so that a web page need not load the recovery phrase word list.
       entryPoints: Object.fromEntries(
         [
           'index',
@@ -125,7 +125,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
       platform: 'browser',
       target: 'es2022'
     }),
-    // the page is in the code as a text: this tells what that was made of
+    // The web UI is embedded as text. This build only lists its inputs, for their licences.
     build({
       ...common,
       entryPoints: [source('page/src/main.tsx')],
@@ -137,7 +137,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
       jsxImportSource: 'preact'
     })
   ])
-  // imports run in their order, and bundlers put those of shared code first
+  // The version check must run first, but the bundler puts imports of shared chunks before it.
   const index = join(folder, 'dist', 'code', 'index.js')
   writeFileSync(index, `import './refuse-old.js'\n${readFileSync(index, 'utf8')}`)
   return licencesOf(
@@ -146,7 +146,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
   )
 }
 
-/** The notices that each bundled library wants to be passed on with it. */
+/** The licence notices that must be distributed with the bundled libraries. */
 function licencesOf(root: string, metafiles: readonly Metafile[]): string {
   const inputs = metafiles.flatMap(({ inputs }) => Object.keys(inputs))
   const folders = new Set(

@@ -1,6 +1,4 @@
-/**
- * Makes the command of a clone in one piece: see `../made.mjs`. `makeCommand` there runs this.
- */
+/** Builds the bundled CLI of a clone. Run by `makeCommand` in `../made.mjs`. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -9,14 +7,14 @@ import { folder, source, stampOf } from '../made.mjs'
 import { forNode, INDEXES } from './bundle.ts'
 
 /**
- * Of all that is kept beside it: earlier ones, whose nodes may still load what they need later, sources
- * without their types, and what Node compiled. One has 5 MB.
+ * Size limit of the whole cache: type-stripped sources, Node's compile cache, and earlier bundles (5 MB
+ * each), from which running nodes may still load chunks.
  */
 const KEPT_BYTES = 300_000_000
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const code = join(folder, 'dist', 'code')
-/** What it is made of beside the sources that are in it. */
+/** Build inputs other than the bundled sources. */
 const ABOUT = [
   'package.json',
   'node_modules/.pnpm/lock.yaml',
@@ -24,7 +22,7 @@ const ABOUT = [
   ...['bundle', 'command', 'direct'].map((name) => `scripts/pack/${name}.ts`)
 ]
 
-/** The page stays a source: it is made when a browser asks, from the files beside it. */
+/** The web UI is not bundled: it is built from source on the first request. */
 const page: Plugin = {
   name: 'page',
   setup({ onResolve }) {
@@ -33,14 +31,14 @@ const page: Plugin = {
   }
 }
 
-/** Others see a file whole or not at all. */
+/** Writes a file atomically. */
 function write(path: string, text: string | Uint8Array): void {
   const part = `${path}.${process.pid}`
   writeFileSync(part, text)
   renameSync(part, path)
 }
 
-/** The oldest go. */
+/** Evicts the oldest files above the size limit. */
 function removeOld(): void {
   const entries = readdirSync(dirname(folder), { recursive: true, withFileTypes: true })
   const paths = entries
@@ -59,17 +57,17 @@ function statOf(path: string): { mtimeMs: number; size: number } {
 }
 
 const node = forNode(root)
-// a source that changes while it is read makes all of this old
+// A source that changes during the build makes the bundle stale.
 const startedMs = Date.now()
 const { outputFiles, metafile } = await build({
   ...node,
   entryPoints: { main: source },
   entryNames: '[name]-[hash]',
-  minifyWhitespace: false, // stack traces are read
+  minifyWhitespace: false, // for readable stack traces
   outdir: code,
   write: false,
   metafile: true,
-  logLevel: 'silent', // the sources run in its place, and say what is wrong with them
+  logLevel: 'silent', // on failure the sources run instead and report the error
   plugins: [page, ...(node.plugins ?? [])]
 })
 mkdirSync(code, { recursive: true })

@@ -1,14 +1,14 @@
 /**
- * How the code is cut into files. Imports from a package's index become imports from the files that it names:
- * bundlers put into what is loaded first whatever an index reaches, so that `cairn status` would load the
- * node. For pages what only few calls of the client need is one file, since they would load all that two
- * files have in common.
+ * Code-splitting plugin. Rewrites imports from a package's index to imports from the defining files;
+ * otherwise the first chunk would contain everything the index reaches, and `cairn status` would load the
+ * node. For browsers, rarely used client code goes into a single lazy chunk, because code shared between
+ * several chunks would be loaded eagerly.
  */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
-/** What the client loads by a call that few programs make. */
+/** Client files that are loaded lazily, by rarely used calls. */
 const LATER_FILES = [
   'client/src/lazy-calls.ts',
   'client/src/names/ref-write.ts',
@@ -22,7 +22,7 @@ const LATER_FILES = [
 ]
 const LATER = /\bimport\('\.[^']+'\)/g
 
-/** Marks a path that is being looked up, so that it is not taken for a new one. */
+/** Marks this plugin's own lookups, to prevent recursion. */
 const OWN = Symbol('own')
 
 const OF_INDEX = /^(import|export) \{([^}]*)\} from '@cairn\/([a-z]+)'$/gm
@@ -36,7 +36,7 @@ const valuesIn = (list: string): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '' && !name.startsWith('type '))
 
-/** Where each value of an index is from: a file, or what the package's own `imports` choose. */
+/** Maps each value exported by an index to its source: a file, or an entry of the package's `imports`. */
 function sourcesOf(index: string): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   const text = readFileSync(index, 'utf8')
@@ -51,9 +51,9 @@ function sourcesOf(index: string): ReadonlyMap<string, string> {
 
 export interface Cut {
   root: string
-  /** Packages whose index is passed by. */
+  /** Packages whose index is bypassed. */
   indexes: readonly string[]
-  /** Whether the client is for pages. */
+  /** Whether the client is built for browsers. */
   forPages: boolean
 }
 
@@ -79,7 +79,7 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
           importer: join(folderOf(name), 'index.ts')
         })
       })
-      // SHA-512 stands in one file with SHA-256, which every page needs: what comes later has its own copy
+      // SHA-512 shares a file with SHA-256, which is always loaded, so the lazy chunk gets its own copy.
       onResolve({ filter: /^@noble\/hashes\/sha2\.js$/ }, async ({ path, importer, ...how }) => {
         if (!forPages || how.pluginData === OWN || !/(hashes\.web|ed25519-fallback)\.ts$/.test(importer))
           return undefined
@@ -96,7 +96,7 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
           OF_INDEX,
           (whole, verb: string, list: string, of: string) => (indexes.has(of) ? from(verb, list, of) : whole)
         )
-        // LevelDB's JavaScript belongs to the code: it would be thirty files more at each start
+        // Bundle LevelDB's JavaScript, which saves loading thirty files at each start.
         const level = text.replace("load('classic-level')", "require('classic-level')")
         return { contents: forPages ? text.replace(LATER, "import('later')") : level, loader: 'ts' }
       })

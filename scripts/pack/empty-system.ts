@@ -1,9 +1,9 @@
-/** A file system that has the program, the libraries that its binary asks for, and no more. */
+/** Minimal container root file system: the executable and the shared libraries it links to. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** Anybody may write there, and remove what is theirs. */
+/** World-writable with the sticky bit. */
 const SHARED = 0o1777
 
 export function layRoot(program: string, root: string): void {

@@ -1,4 +1,4 @@
-/** Lays the published package out in a folder: code, types, manifest, README and licences. */
+/** Directory layout of the published package: code, types, manifest, README and licences. */
 import { execFileSync } from 'node:child_process'
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ const LICENCES = ['LICENSE-APACHE', 'LICENSE-MIT']
 export interface Laid {
   root: string
   folder: string
-  /** Without it the package has no types: enough to run it. */
+  /** Whether to include type declarations, which are not needed to run the package. */
   withTypes: boolean
   repository?: string | undefined
 }
@@ -26,7 +26,7 @@ export async function layFolder({ root, folder, withTypes, repository }: Laid): 
   copyFileSync(join(root, 'packages', 'cli', 'README.md'), join(folder, 'README.md'))
 }
 
-/** Only what is built, into `dist` of a folder, which may be the root itself. */
+/** Writes only the build output, to `dist` in a folder. The folder may be the repository root. */
 export async function layCode({ root, folder, withTypes }: Omit<Laid, 'repository'>): Promise<void> {
   const notices = await bundle(root, folder)
   writeFileSync(join(folder, 'dist', 'LICENSES-OF-LIBRARIES'), notices)

@@ -1,20 +1,20 @@
-/** A folder of files and a Node become one program (Node's single executable applications). */
+/** Single executable application: injects a folder of files into a Node binary. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { chmodSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { build } from 'esbuild'
 
-/** What postject looks for in Node's binary: the place that says whether anything was put in. */
+/** The sentinel in Node's binary that postject flips to mark an injected application. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
 const SEGMENT = ['--macho-segment-name', 'NODE_SEA']
 
 export interface Injected {
   root: string
-  /** The folder that is laid into the cache when the program first starts. */
+  /** The folder that the executable unpacks into the cache on its first start. */
   folder: string
   scratch: string
-  /** Node's binary for the system that the program is for. */
+  /** The Node binary of the target platform. */
   binary: string
   isMac: boolean
   out: string
@@ -59,7 +59,7 @@ export async function inject({ root, folder, scratch, binary, isMac, out }: Inje
   })
   copyFileSync(binary, out)
   chmodSync(out, 0o755)
-  // a signature is of the binary as it was; without any, Apple's processors run nothing
+  // Injection invalidates the signature, and Apple silicon runs only signed code, so sign again below.
   if (isMac) execFileSync('codesign', ['--remove-signature', out])
   const postject = join(root, 'node_modules', '.bin', 'postject')
   const how = ['NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE, ...(isMac ? SEGMENT : [])]

@@ -1,13 +1,13 @@
 /**
- * The manifest of the published package: the root's, without what belongs to the clone. The root's is what a
- * git URL installs.
+ * Manifest of the published package: the root manifest without its clone-only fields. Installing from a git
+ * URL uses the root manifest itself.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 type Manifest = Record<string, unknown>
 
-/** @param repository where the sources are to be had; left out when it is not known */
+/** @param repository URL of the sources; omitted from the manifest if unknown */
 export function manifest(root: string, repository: string | undefined): Manifest {
   const about = (...path: string[]): Manifest =>
     JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8')) as Manifest

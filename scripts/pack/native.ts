@@ -1,9 +1,9 @@
-/** The native parts for one system, laid beside the code so that it finds them as after an install. */
+/** Native addons for one platform, placed in `node_modules` as an install would place them. */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 
-/** LevelDB's binary. @throws when none is shipped for the system */
+/** Copies LevelDB's addon. @throws if there is no prebuilt binary for the platform */
 export function layLevel(root: string, folder: string, system: string): void {
   const require = createRequire(join(root, 'packages', 'store', 'package.json'))
   const from = dirname(require.resolve('classic-level/package.json'))
@@ -17,7 +17,7 @@ export function layLevel(root: string, folder: string, system: string): void {
         .includes(arch)
     )
   })
-  // with several, as for musl, Node itself needs glibc, whose binary has no such word
+  // Choose the glibc build, because the Node binary needs glibc.
   const binary = readdirSync(join(from, 'prebuilds', place ?? '')).find((name) => !name.includes('musl'))
   if (place === undefined || binary === undefined)
     throw new Error(`classic-level has no binary for ${system}`)
@@ -28,7 +28,7 @@ export function layLevel(root: string, folder: string, system: string): void {
   writeFileSync(join(to, 'package.json'), '{ "main": "binding.js" }\n')
 }
 
-/** BLAKE3's, if it is installed here for that system: without it plain JavaScript does the same. */
+/** Copies BLAKE3's addon if it is installed for that platform. Otherwise the JavaScript fallback is used. */
 export function layBlake3(root: string, folder: string, system: string): boolean {
   const require = createRequire(join(root, 'packages', 'blocks', 'package.json'))
   const beside = dirname(dirname(require.resolve('@napi-rs/blake-hash')))

@@ -1,4 +1,4 @@
-/** The declarations that the published package needs, out of those that `tsc -b` wrote for each package. */
+/** Type declarations of the published package, selected from the output of `tsc -b`. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 
@@ -9,7 +9,7 @@ interface Manifest {
   exports: Record<string, { types: string }>
 }
 
-/** Copies `packages/cli/dist/library.d.ts` and all that it leads to; gives the copy's path below `folder`. */
+/** Copies `packages/cli/dist/library.d.ts` and its transitive imports. Returns its path within `folder`. */
 export function copyTypes(root: string, folder: string): string {
   const packages = join(root, 'packages')
   const placeOf = (path: string): string => relative(packages, path).replace('/dist/', '/')
@@ -34,7 +34,7 @@ export function copyTypes(root: string, folder: string): string {
   return `dist/types/${placeOf(first)}`
 }
 
-/** The declarations that an import means; undefined for those of Node and of libraries. */
+/** Resolves an import to its declaration file, or to undefined for Node's modules and libraries. */
 function targetOf(packages: string, path: string, name: string): string | undefined {
   if (name.startsWith('.')) return join(dirname(path), name.replace(/\.[jt]s$/, '.d.ts'))
   const [, own, below] = /^@cairn\/([^/]+)(?:\/(.+))?$/.exec(name) ?? []

@@ -1,6 +1,6 @@
 /**
- * Which tests see a changed file: those that import it, or import what does. What a package exports is
- * followed by name, or a change in core would be seen by every test there is.
+ * Test selection for `--changed`: the transitive importers of the changed files. Package exports are followed
+ * by name, because otherwise any change in core would select every test.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -16,18 +16,18 @@ const DECLARED =
 interface Import {
   from: string
   isExport: boolean
-  /** As they are called there; undefined for all of them. */
+  /** The names as exported by the imported module, or undefined for all exports. */
   names: readonly string[] | undefined
 }
 
-/** Files that differ from `base`, and those that git does not know yet. */
+/** Files that differ from `base`, and untracked files. */
 export function changedSince(base: string, root: string): string[] {
   const git = (...args: string[]) => execFileSync('git', args, { cwd: root, encoding: 'utf8' })
   const listed = git('diff', '--name-only', base) + git('ls-files', '--others', '--exclude-standard')
   return listed.split('\n').filter((path) => path.endsWith('.ts'))
 }
 
-/** All files that see one of `changed`, itself included. */
+/** The changed files and all their transitive importers. */
 export function seers(changed: readonly string[]): Set<string> {
   const importers = new Map<string, string[]>()
   for (const path of FOLDERS.flatMap((folder) => filesBelow(folder, '.ts'))) {
@@ -65,7 +65,7 @@ function importsIn({ code, strings }: Source): Import[] {
   })
 }
 
-/** The source that `@cairn/NAME/SUBPATH` stands for. */
+/** The source file that `@cairn/NAME/SUBPATH` resolves to. */
 function entryOf(from: string): string | undefined {
   const [, name = '', subpath = ''] = /^@cairn\/([^/]+)(\/.+)?$/.exec(from) ?? []
   if (!PACKAGES.includes(name)) return undefined
@@ -75,7 +75,7 @@ function entryOf(from: string): string | undefined {
 
 const known = new Map<string, Map<string, string>>()
 
-/** Where each name that a file exports is declared. */
+/** Maps each name that a file exports to the file that declares it. */
 function exportsOf(path: string): Map<string, string> {
   const before = known.get(path)
   if (before !== undefined) return before

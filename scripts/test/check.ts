@@ -1,4 +1,4 @@
-/** The checks that are no test files: format, lint, types, seeds of the simulator. Each counts as a test. */
+/** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
 import { spawn } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -8,15 +8,15 @@ const CORES = availableParallelism()
 
 interface Check {
   name: string
-  /** A command that the project installs. */
+  /** A command in `node_modules/.bin`. */
   command: string
   args: readonly string[]
-  /** Whether it runs beside the tests, which mostly wait. */
+  /** Whether it runs concurrently with the tests, which mostly wait. */
   isLong?: true
 }
 
 const seeds = (count: number, threads: number): Check => ({
-  name: `check: ${count} seeds of the simulator`,
+  name: `check: ${count} simulator seeds`,
   isLong: true,
   command: 'node',
   args: [
@@ -33,11 +33,11 @@ export const ALL_CHECKS: readonly Check[] = [
   },
   { name: 'check: tsc -b', command: 'tsc', args: ['-b', '--pretty', 'false'] },
   { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', '--pretty', 'false'] },
-  seeds(50, Math.ceil(CORES / 2)) // the tests of whole nodes need time, too
+  seeds(50, Math.ceil(CORES / 2)) // leaves CPU for the tests that run nodes
 ]
 
 export const CORE_CHECKS: readonly Check[] = [
-  { name: 'check: types of core', command: 'tsc', args: ['-b', 'packages/core', '--pretty', 'false'] },
+  { name: 'check: core types', command: 'tsc', args: ['-b', 'packages/core', '--pretty', 'false'] },
   seeds(20, CORES)
 ]
 

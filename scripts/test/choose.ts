@@ -1,13 +1,13 @@
 /**
- * Which tests a run takes, and which of them share a process. `npm test` takes those that declare no limit of
- * their own: they are over in seconds. What needs more, such as a whole network, is left to `test:all`.
+ * Test selection and batching. `npm test` runs the files that declare no time limit, which finish in seconds.
+ * Slower files, such as cluster tests, run only in `test:all`.
  */
 import type { TestFile } from './find.ts'
 import { isInMemory } from './pure.ts'
 
-/** The folders below which tests share a process, if they are pure. */
+/** Directories whose quick tests share a process. */
 const TOGETHER = ['packages/core/test/', 'packages/blocks/test/dag/', 'packages/blocks/test/bucket/']
-/** How long a whole batch of them may take, ms. They take some 25 s on one core. */
+/** Time limit of one batch, in ms. They take about 25 s on one core. */
 const BATCH_LIMIT_MS = 240_000
 
 export type Choice = 'quick' | 'rest' | 'all' | 'core'
@@ -18,7 +18,7 @@ export function choose(files: readonly TestFile[], choice: Choice): TestFile[] {
   return files.filter(({ quick }) => quick === (choice === 'quick'))
 }
 
-/** The pure ones in as many batches as there are workers, each a file to the runner; others as they are. */
+/** Groups the pure tests into one batch per worker. The runner treats each batch as one file. */
 export function batched(files: readonly TestFile[], workers: number): TestFile[] {
   const isPure = ({ path, quick }: TestFile): boolean =>
     quick && (TOGETHER.some((start) => path.startsWith(start)) || isInMemory(path))

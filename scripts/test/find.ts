@@ -1,16 +1,16 @@
 /**
- * Which files are tests. A test is a TypeScript file below packages/<name>/test or test/ that imports
- * 'uvu' itself; any other file there is help for the tests that import it. Directories named `fixtures`
- * are never looked into: what lies there may be broken on purpose.
+ * Test discovery. A test is a TypeScript file in packages/<name>/test or test/ that imports 'uvu' directly;
+ * other files there are support code. `fixtures` directories are skipped, because their contents may be
+ * broken on purpose.
  */
 import { type Dirent, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
-/** A file that declares nothing gets this long. Ten times what the slowest unit test takes: a guess. */
+/** Default time limit of a file. A guess: ten times the duration of the slowest unit test. */
 const LIMIT_DEFAULT_S = 60
-/** The most that a file may declare, so that one hang never eats the time of a whole run. */
+/** Highest limit that a file may declare, so that one hang cannot use up the time of a whole run. */
 const LIMIT_MAX_S = 600
-/** Only the head of a file is searched for its limit. */
+/** Only the start of a file is searched for directives. */
 const HEAD_CHARS = 2_000
 const NEVER_SEARCHED = new Set(['node_modules', 'fixtures', 'dist', 'node24'])
 
@@ -20,18 +20,15 @@ export interface TestFile {
   /** The files of a batch, which run in one process. */
   paths?: readonly string[]
   limitMs: number
-  /** Whether it declares no limit of its own, and so takes seconds. */
+  /** True if the file declares no time limit and is therefore expected to take seconds. */
   quick: boolean
-  /**
-   * Whether nothing else runs beside it, because it crosses packages and starts nodes in processes of their
-   * own.
-   */
+  /** True if the file must run alone, because it is an integration test that starts node processes. */
   exclusive: boolean
-  /** Why it can't run as it stands. */
+  /** The reason why the file is invalid. */
   problem?: string
 }
 
-/** All TypeScript files below the test directories, whether tests or what tests import; sorted. */
+/** All TypeScript files in the test directories, including support code, sorted. */
 export function filesBelowTests(root: string): string[] {
   const found: string[] = []
   for (const name of childrenOf(join(root, 'packages'))) {
@@ -41,7 +38,7 @@ export function filesBelowTests(root: string): string[] {
   return found.map((path) => relative(root, path).replaceAll('\\', '/')).sort()
 }
 
-/** The tests among them. */
+/** All test files. */
 export function findTests(root: string): TestFile[] {
   return filesBelowTests(root)
     .filter((path) => importsUvu(readFileSync(join(root, path), 'utf8')))
@@ -53,8 +50,8 @@ export function importsUvu(source: string): boolean {
 }
 
 /**
- * A test as the runner needs it. On a line of its own near the top, `// limit: 300 s` asks for more time, and
- * `// beside others` says of one below test/ that it minds no load.
+ * Reads a test's directives, each on its own line near the top. `// limit: 300 s` raises the time limit. `//
+ * beside others` lets a file in test/ run concurrently with other files.
  */
 export function describe(root: string, path: string): TestFile {
   const head = readFileSync(join(root, path), 'utf8').slice(0, HEAD_CHARS)
@@ -65,7 +62,7 @@ export function describe(root: string, path: string): TestFile {
   if (seconds <= LIMIT_MAX_S) return file
   return {
     ...file,
-    problem: `declares a limit of ${seconds} s; ${LIMIT_MAX_S} s is the most: split the file`
+    problem: `declares a limit of ${seconds} s, but the maximum is ${LIMIT_MAX_S} s: split the file`
   }
 }
 

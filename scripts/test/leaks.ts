@@ -1,7 +1,7 @@
 /**
- * What a test leaves behind: processes, and the TCP ports on which they listen. A process belongs to a
- * test if it is in its process group or session, or has the test's own TMPDIR in its environment, which
- * a daemon keeps when it leaves both. Read from /proc; elsewhere `ps` shows the group alone.
+ * Leak detection for processes and their listening TCP ports. A process belongs to a test if it is in the
+ * test's process group or session, or has the test's TMPDIR in its environment, which also catches daemons.
+ * Uses /proc on Linux; elsewhere `ps` reveals only the process group.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
@@ -16,7 +16,7 @@ export interface Owner {
 export interface Left {
   pid: number
   command: string
-  /** `127.0.0.1:4001`, as the kernel shows them. */
+  /** Listening addresses, such as `127.0.0.1:4001`. */
   ports: string[]
 }
 
@@ -25,7 +25,7 @@ const COMMAND_CHARS = 160
 /** TCP_LISTEN in the `st` column of /proc/net/tcp. */
 const LISTENING = '0A'
 
-/** The test's processes that still live, its own first among them if it does. */
+/** The test's live processes, including its main process. */
 export function processesOf(owner: Owner): Left[] {
   return process.platform === 'linux' ? fromProc(owner) : fromPs(owner)
 }
@@ -35,7 +35,7 @@ export function describeLeft({ pid, command, ports }: Left): string {
   return `process ${pid} (${command})${listening}`
 }
 
-/** Network namespaces that have a name, which outlive the process that made them. */
+/** Named network namespaces, which outlive the process that created them. */
 export function networkNamespaces(): string[] {
   try {
     return readdirSync('/run/netns')
@@ -44,7 +44,7 @@ export function networkNamespaces(): string[] {
   }
 }
 
-/** SIGKILL to each; one that has gone meanwhile is what was wanted. */
+/** Sends SIGKILL to each process, ignoring those that have already exited. */
 export function killAll(left: readonly Left[]): void {
   for (const { pid } of left) {
     try {
@@ -67,7 +67,7 @@ function belongs(pid: number, owner: Owner): boolean {
   if (state === undefined || state === '' || state === 'Z' || state === 'X') return false
   if (Number(group) === owner.pid || Number(session) === owner.pid) return true
   const tmp = /(?:^|\0)TMPDIR=([^\0]*)/.exec(readProc(`${pid}/environ`))?.[1]
-  return tmp === owner.tmp || tmp?.startsWith(`${owner.tmp}/`) === true // a test may make one below it
+  return tmp === owner.tmp || tmp?.startsWith(`${owner.tmp}/`) === true // or a subdirectory of it
 }
 
 function commandOf(pid: number): string {
@@ -94,7 +94,7 @@ function socketsOf(pid: number): string[] {
   }
 }
 
-/** `0100007F:0FA1` is 127.0.0.1:4001; an IPv6 address is shown by its port alone. */
+/** `0100007F:0FA1` is 127.0.0.1:4001. For IPv6 only the port is decoded. */
 function addressOf(local: string): string {
   const [address = '', port = ''] = local.split(':')
   const bytes = address.match(/../g)?.map((byte) => Number.parseInt(byte, 16)) ?? []
@@ -118,7 +118,7 @@ function readProc(name: string): string {
   }
 }
 
-/** A process ends while it is being looked at, or is another user's and so not a test's. */
+/** Ignores errors from a process that exited during inspection or belongs to another user. */
 function absent<T>(error: unknown, value: T): T {
   const code = (error as NodeJS.ErrnoException).code ?? ''
   if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'EINVAL'].includes(code)) return value

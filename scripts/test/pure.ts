@@ -1,6 +1,6 @@
 /**
- * Which tests touch nothing but memory, so that many of them can share a process: those that import only such
- * modules, directly or through files beside them. Starting Node for each would take longer than they do.
+ * Detection of pure tests, whose transitive imports do no I/O. They can share a process, which saves a Node
+ * start that would take longer than the tests.
  */
 import { dirname, join } from 'node:path'
 import { importsOf, read } from '../../test/structure/source.ts'
@@ -14,7 +14,7 @@ const known = new Map<string, boolean>()
 export function isInMemory(path: string): boolean {
   const before = known.get(path)
   if (before !== undefined) return before
-  known.set(path, true) // files that import each other are judged by their other imports
+  known.set(path, true) // in an import cycle, the other imports decide
   const all = importsOf(read(textOf(path))).every(({ from }) => {
     if (from?.startsWith('.')) return isInMemory(join(dirname(path), from).replaceAll('\\', '/'))
     return from !== undefined && (PACKAGES.test(from) || OF_NODE.test(from))

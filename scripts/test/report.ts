@@ -1,4 +1,4 @@
-/** What a run prints: a line for each file as it finishes, all that a failing one said, the sum last. */
+/** Test report: one line per finished file, the full output of each failing file, and the total last. */
 import type { Outcome } from './run.ts'
 
 export interface Sum {
@@ -13,7 +13,7 @@ export function lineOf({ name, passed, failed, skipped, seconds, problems }: Out
   return `${mark} ${name}  ${count}  ${seconds.toFixed(1)} s`
 }
 
-/** The lines for one file: one if it passed, all that is known if it did not. */
+/** One line for a file that passed. For a file that failed, also its problems and output. */
 export function report(outcome: Outcome): string {
   const skips = outcome.skipped.map((why) => `     skipped: ${why}`)
   if (outcome.problems.length === 0) return [lineOf(outcome), ...skips].join('\n')

@@ -1,8 +1,8 @@
 /**
- * Runs one test file in a process of its own and decides whether it passed. uvu 0.5.6 exits with 0 when
- * a hook throws, when `.run()` is forgotten, and hangs on an open handle, so its exit code alone proves
- * nothing: a file passed when it ended by itself with 0, printed one summary in which Passed = Total > 0
- * and nothing was skipped, and left no process, port or file behind.
+ * Runs one test file in its own process and decides whether it passed. The exit code is not enough: uvu 0.5.6
+ * exits with 0 when a hook throws or `.run()` is missing, and hangs on an open handle. A file passes only if
+ * it exits by itself with 0, prints one summary with Passed = Total > 0 and no skips, and leaks no process,
+ * port or file.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -14,11 +14,11 @@ import { describeLeft, killAll, type Left, networkNamespaces, type Owner, proces
 
 export interface RunOptions {
   root: string
-  /** The Node that runs the file. */
+  /** The Node binary that runs the file. */
   node: string
-  /** How long a file may live after uvu's summary. */
+  /** How long a file may keep running after uvu's summary. */
   lingerMs?: number
-  /** Called with the pid once the file runs, so that an interrupted run can end it. */
+  /** Called when the process starts, so that an interrupted run can kill it. */
   onStart?: (owner: Owner) => void
 }
 
@@ -26,28 +26,30 @@ export interface Outcome {
   name: string
   passed: number
   failed: number
-  /** Why each skipped test was. */
+  /** The reason for each skipped test. */
   skipped: string[]
   seconds: number
-  /** Why it failed; empty when it passed. */
+  /** Reasons for failure; empty if the file passed. */
   problems: string[]
   output: string
 }
 
-/** A process lives 1.0 s after `libp2p.stop()` (measured); ten times that on a loaded machine. */
+/** A process exits 1.0 s after `libp2p.stop()` (measured). Allow ten times that for a loaded machine. */
 const LINGER_MS = 10_000
-/** For a killed child to leave the process table, and for output to arrive. */
+/** Time for a killed child to leave the process table, and for its output to arrive. */
 const SETTLE_MS = 1_500
 const SETTLE_STEP_MS = 25
-/** Compiled code, as `scripts/stripped.mjs` keeps it: each process that a test starts is a sixth quicker. */
+/**
+ * The compile cache shared with `scripts/stripped.mjs`. It cuts the start time of each process by a sixth.
+ */
 const CODE = 'node_modules/.cache/cairn'
-/** Settings of tests themselves, by which a run is repeated or made longer. All others are the user's own. */
+/** Variables that replay or extend a test run. All other `CAIRN_` variables are user settings. */
 const FOR_TESTS = /^CAIRN_(?:SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS)$/
 /** Runs several files in one process. */
 const BATCH = 'scripts/test/batch.ts'
-/** Gives property tests their seed. It lies where their library can be imported. */
+/** Seeds the property tests. It is in core, where fast-check can be imported. */
 const SEEDED = 'packages/core/test/seeded.ts'
-/** The end of a file's output that is kept. */
+/** Number of trailing characters of a file's output that are kept. */
 const OUTPUT_CHARS_MAX = 1_000_000
 
 const SUMMARY = /\n {2}Total: +(\d+)\n {2}Passed: +(\d+)\n {2}Skipped: +(\d+)\n {2}Duration: /g
@@ -55,15 +57,15 @@ const SUMMARY = /\n {2}Total: +(\d+)\n {2}Passed: +(\d+)\n {2}Skipped: +(\d+)\n 
 interface End {
   code: number | null
   signal: NodeJS.Signals | null
-  /** Set when the runner ended it. */
+  /** Set if the runner killed the process. */
   stopped?: 'limit' | 'linger'
-  /** What was alive, the file's own process apart, when it ended. */
+  /** Processes other than the main one that were alive at the end. */
   left: Left[]
-  /** What its own process listened on when it was stopped. */
+  /** Addresses on which the main process was listening when it was killed. */
   ports: string[]
 }
 
-/** What is left of a test apart from processes. */
+/** Leaked resources other than processes. */
 interface Traces {
   files: string[]
   namespaces: string[]
@@ -78,7 +80,7 @@ export async function runFile(file: TestFile, options: RunOptions): Promise<Outc
   options.onStart?.(owner)
   const end = await ending(child, owner, output, file.limitMs, options.lingerMs ?? LINGER_MS)
   const files = emptied(tmp)
-  // with another test beside it, a new one could be either's: they are named after the process
+  // Tests run concurrently, so namespaces are attributed by the pid in their name.
   const made = networkNamespaces().filter((name) => name.match(/\d+/)?.[0] === `${owner.pid}`)
   const seconds = (performance.now() - startedMs) / 1_000
   return judge(file, end, { files, namespaces: made }, output.text, seconds)
@@ -87,14 +89,14 @@ export async function runFile(file: TestFile, options: RunOptions): Promise<Outc
 function start(file: TestFile, { node, root }: RunOptions, tmp: string): ChildProcess {
   const env: NodeJS.ProcessEnv = {}
   for (const [name, value] of Object.entries(process.env)) {
-    // the user's own settings must not reach a test, nor colours what is parsed below
+    // User settings must not affect a test, and colour codes would break parsing of the summary.
     if (FOR_TESTS.test(name) || !/^(?:CAIRN_|FORCE_COLOR$)/.test(name)) env[name] = value
   }
   env.PATH = [dirname(node), env.PATH].join(delimiter)
   env.NO_COLOR = '1'
-  env.NODE_COMPILE_CACHE = join(root, CODE) // npm's own, which it keeps in TMPDIR, would be left there
+  env.NODE_COMPILE_CACHE = join(root, CODE) // otherwise npm leaves its cache in TMPDIR
   env.TMPDIR = tmp
-  env.CAIRN_HOME = join(tmp, 'no-home-was-given') // never the user's own node
+  env.CAIRN_HOME = join(tmp, 'no-home-was-given') // never the user's data directory
   const run = file.paths === undefined ? [file.path] : [BATCH, ...file.paths]
   const draws = (file.paths ?? [file.path]).some((path) => {
     return /^import .* from 'fast-check'$/m.test(readFileSync(join(root, path), 'utf8'))
@@ -103,7 +105,7 @@ function start(file: TestFile, { node, root }: RunOptions, tmp: string): ChildPr
   return spawn(node, [...process.execArgv, ...seeded, ...run], {
     cwd: root,
     env,
-    detached: true, // a process group of its own, to be killed as one
+    detached: true, // its own process group, so that all of it can be killed
     stdio: ['ignore', 'pipe', 'pipe']
   })
 }
@@ -152,7 +154,7 @@ async function ending(
   return end
 }
 
-/** Gives processes that were told to end a moment to do so; returns, and kills, those that did not. */
+/** Waits briefly for the test's processes to exit, then kills and returns those that remain. */
 async function settled(owner: Owner): Promise<Left[]> {
   const untilMs = performance.now() + SETTLE_MS
   let left = processesOf(owner)
@@ -171,7 +173,7 @@ function emptied(tmp: string): string[] {
   try {
     rmSync(tmp, { recursive: true, force: true, maxRetries: 5 })
   } catch (error) {
-    left.push(`something that can't be removed: ${(error as Error).message}`)
+    left.push(`files that cannot be removed: ${(error as Error).message}`)
   }
   return left
 }

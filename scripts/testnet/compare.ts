@@ -1,6 +1,6 @@
 /**
- * Two directories: names, kinds, symlink targets, contents. Written without anything of Cairn's, so that a
- * mistake there can't hide itself here.
+ * Directory comparison by names, types, symlink targets and contents. Uses none of Cairn's code, so that a
+ * bug in Cairn cannot mask itself.
  */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -31,14 +31,14 @@ async function entriesOf(root: string, path = '', names?: readonly string[]): Pr
   return [{ path, kind: 'files', bytes: stats.size, content: hash.digest('hex') }]
 }
 
-/** @returns what was compared. @throws Error that names the first difference */
+/** @returns counts of the compared entries. @throws an Error that names the first difference */
 export async function compareTrees(one: string, other: string, names?: readonly string[]) {
   const [left, right] = await Promise.all([entriesOf(one, '', names), entriesOf(other)])
   const seen = { files: 0, directories: 0, symlinks: 0, bytes: 0 }
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
     const [entry, copy] = [left[i], right[i]]
     if (entry === undefined || JSON.stringify(entry) !== JSON.stringify(copy)) {
-      throw new Error(`${(entry ?? copy)?.path} is not the same on both sides`)
+      throw new Error(`${(entry ?? copy)?.path} differs from the original`)
     }
     seen[entry.kind]++
     seen.bytes += entry.bytes

@@ -1,6 +1,6 @@
 /**
- * The directory that goes in: the user's own, or some 40 MB of what pnpm installed: thousands of small
- * files, a few large ones, symlinks, hidden names. Real, and there on every machine that got this far.
+ * Sample data for the demonstration: the user's directory, or about 40 MB of installed packages. Those are
+ * always available and contain thousands of small files, a few large ones, symlinks and hidden files.
  */
 import { lstat, readdir, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -9,14 +9,14 @@ import { walkPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 
 const SAMPLE_BYTES = 40e6
-/** One package of this size would be the whole sample; those are the binaries of Node and the like. */
+/** Larger packages, such as the Node binary, would dominate the sample and are skipped. */
 const PACKAGE_BYTES_MAX = 20e6
 
 export interface Sample {
-  /** As it is told to a person. */
+  /** Display name. */
   name: string
   folder: string
-  /** Names directly in the folder that take part; all when undefined. */
+  /** The top-level entries to include, or undefined for all. */
   names: string[] | undefined
   files: number
   bytes: number
@@ -27,7 +27,7 @@ interface Extent {
   bytes: number
 }
 
-/** Files and bytes below a path. Symlinks count nothing. */
+/** Counts the files and bytes below a path, ignoring symlinks. */
 async function extentOf(path: string): Promise<Extent> {
   const stats = await lstat(path)
   if (stats.isFile()) return { files: 1, bytes: stats.size }
@@ -41,17 +41,17 @@ async function extentOf(path: string): Promise<Extent> {
   return extent
 }
 
-/** @throws CairnError NOT_FOUND, BAD_REQUEST when it is no directory */
+/** @throws CairnError NOT_FOUND, or BAD_REQUEST if the path is not a directory */
 export async function ownSample(folder: string): Promise<Sample> {
   const stats = await stat(folder).catch((cause) => {
-    throw new CairnError('NOT_FOUND', `there is no ${folder}`, {
+    throw new CairnError('NOT_FOUND', `${folder} does not exist`, {
       cause,
-      hint: 'name a directory: npm start -- DIR'
+      hint: 'pass a directory: npm start -- DIR'
     })
   })
   if (!stats.isDirectory()) {
     throw new CairnError('BAD_REQUEST', `${folder} is not a directory`, {
-      hint: 'name a directory: npm start -- DIR'
+      hint: 'pass a directory: npm start -- DIR'
     })
   }
   return { name: `${basename(folder)}/`, folder, names: undefined, ...(await extentOf(folder)) }
@@ -59,7 +59,7 @@ export async function ownSample(folder: string): Promise<Sample> {
 
 export async function pnpmSample(root: string): Promise<Sample> {
   const folder = join(root, 'node_modules', '.pnpm')
-  const sample = { name: 'node_modules/.pnpm (a part)', folder, names: [] as string[], files: 0, bytes: 0 }
+  const sample = { name: 'part of node_modules/.pnpm', folder, names: [] as string[], files: 0, bytes: 0 }
   for (const name of (await readdir(folder)).sort()) {
     const { files, bytes } = await extentOf(join(folder, name))
     if (bytes > PACKAGE_BYTES_MAX) continue
@@ -71,7 +71,7 @@ export async function pnpmSample(root: string): Promise<Sample> {
   return sample
 }
 
-/** The sample as a put takes it, hidden files included. */
+/** The sample as input for `putDir`, including hidden files. */
 export async function* treeOf({ folder, names }: Sample): AsyncGenerator<TreeEntry> {
   if (names === undefined) {
     yield* walkPath(folder, { hidden: true })

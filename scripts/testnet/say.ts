@@ -1,7 +1,7 @@
-/** What the script prints: numbered steps, what was measured, a failure as expected and as seen. */
+/** Console output of the demonstration: numbered steps, measurements and failures. */
 import { styleText } from 'node:util'
 
-/** A step did not hold. */
+/** A failed step, with its expected and actual results. */
 export class StepFailed extends Error {
   override readonly name = 'StepFailed'
   readonly expected: string
@@ -35,7 +35,7 @@ export function step(n: number, of: number, text: string): void {
   line(`${paint('cyan', `${n}/${of}`)}  ${paint('bold', text)}`)
 }
 
-/** A fact of the step under way. */
+/** Prints a detail of the current step. */
 export function fact(text: string): void {
   line(`     ${text}`)
 }
@@ -52,7 +52,7 @@ export function failed({ expected, seen }: StepFailed): void {
 
 let isDrawn = false
 
-/** A line that the next one replaces; only a terminal gets it. */
+/** Prints a progress line that the next line overwrites. Does nothing unless stdout is a terminal. */
 export function live(text: string): void {
   if (!process.stdout.isTTY) return
   process.stdout.write(`\r\u001b[2K     ${paint('dim', text.slice(0, process.stdout.columns - 6))}`)

@@ -1,16 +1,16 @@
 /**
- * What the nodes say of the network, asked gently: who is alive is each node's own knowledge and cheap;
- * how many copies there are is a survey of all members, so one node is asked and the others only confirm.
+ * Low-overhead polling of the demonstration network. Liveness is local knowledge and cheap to query. Counting
+ * replicas surveys all nodes, so one node is polled and the others are asked only to confirm.
  */
 import { type ClusterNode, clientOf, targetsOf, until } from '@cairn/cli'
 import type { NodeInfo, NodeStatus } from '@cairn/client'
 
-/** Between looks, ms: the resolution of every duration told. */
+/** Polling interval in ms, and so the resolution of the reported durations. */
 export const LOOK_EVERY_MS = 250
-/** A node's blocks that have not changed for so long are settled, ms. */
+/** A node's block count is considered stable once it has not changed for this many ms. */
 const STILL_MS = 1_500
 
-/** How many members each node takes for alive or in doubt, itself among them. */
+/** The number of nodes that each node considers alive or suspect, including itself. */
 export async function aliveAt(nodes: readonly ClusterNode[]): Promise<number[]> {
   return Promise.all(
     nodes.map(async (node) => {
@@ -33,7 +33,7 @@ async function survey(node: ClusterNode): Promise<Short> {
   return shortOf(await (await clientOf(targetsOf([node]))).status())
 }
 
-/** Blocks with fewer than N copies: none only when every node says so. */
+/** Blocks with fewer than N replicas. Zero only if every node reports zero. */
 export async function shortAt(nodes: readonly ClusterNode[]): Promise<Short> {
   for (const node of nodes) {
     const short = await survey(node)
@@ -42,12 +42,12 @@ export async function shortAt(nodes: readonly ClusterNode[]): Promise<Short> {
   return { blocks: 0, bytes: 0 }
 }
 
-/** What a node itself holds. */
+/** A node's local storage usage. */
 export async function usageOf(node: ClusterNode): Promise<NodeInfo['usage']> {
   return (await (await clientOf(targetsOf([node]))).node()).usage
 }
 
-/** Its usage once it has not changed for a while, or at the limit. */
+/** A node's usage once it is stable, or when the time limit expires. */
 export async function settledUsage(
   node: ClusterNode,
   limits: { limitMs: number; signal: AbortSignal }

@@ -48,7 +48,7 @@ const BROKEN: Record<string, RegExp> = {
   rejection: /exited with 1/,
   'throws-at-load': /exited with 1/,
   'early-exit': /it ended before its last test/,
-  'limit-too-long': /600 s is the most/
+  'limit-too-long': /the maximum is 600 s/
 }
 const GOOD = ['good', 'skips']
 const FORMAT = 'packages/cli/test/output/format.ts'
