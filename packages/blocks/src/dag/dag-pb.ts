@@ -215,7 +215,7 @@ export function eachField(
       if (end > bytes.length) badDag('not protobuf: truncated')
       take(key >>> 3, bytes.subarray(at.offset, end))
       at.offset = end
-    } else badDag(`unsupported protobuf wire type ${key & 7}`)
+    } else badDag(`not dag-pb or UnixFS: protobuf wire type ${key & 7}`)
   }
 }
 

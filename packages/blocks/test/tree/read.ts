@@ -286,7 +286,7 @@ read('shards without end, of two widths, or over a plain directory are refused',
 read('a link that is no CID, or one that may not name a block, is no entry', async () => {
   const blocks = new Blocks()
   const to = (cid: Uint8Array) => blocks.add(node(encodeDirectory([{ name: 'a', cid, size: 1 }])))
-  await rejects(() => listed(readDirectory(to(noise(40)), blocks.get)), 'UNSAFE_PATH', /not a CID/)
+  await rejects(() => listed(readDirectory(to(noise(40)), blocks.get)), 'UNSAFE_PATH', /not a valid CID/)
   const md5 = CID.createV1(0x55, Digest.create(0xd5, noise(40)))
   await rejects(
     () => listed(readDirectory(to(md5.bytes), blocks.get)),
