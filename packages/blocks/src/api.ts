@@ -71,7 +71,7 @@ export interface Safety {
   bytes: number
   /** Block counts by number of live replicas: [0, 1, 2, …, N or more]. */
   byCopies: number[]
-  /** Their bytes, as far as they are known. */
+  /** The corresponding byte counts, where known. */
   bytesByCopies: number[]
   /** Under-replicated blocks that are being repaired or are queued for repair. */
   repairing: { blocks: number; bytes: number }
@@ -203,16 +203,16 @@ export interface ScrubResult {
 
 /** Progress of a long-running request. */
 export interface WorkProgress {
-  /** The blocks that are looked at or done so far. */
+  /** Blocks processed so far. */
   blocks?: number
-  /** The names that are done so far, out of `of`. */
+  /** Names processed so far, out of `of`. */
   names?: number
-  /** The number of blocks or names in all, where it is known. */
+  /** The total number of blocks or names, if known. */
   of?: number
 }
 
 export interface ScrubProgress extends ScrubResult {
-  /** The bytes of blocks to read in all. */
+  /** The total block bytes to read. */
   total: number
 }
 
@@ -292,7 +292,7 @@ export interface AuditState {
   /** The peer reported that it no longer has the block. */
   absent: number
   wrong: number
-  /** Audits without an answer. They are no evidence of anything. */
+  /** Unanswered audits. They prove nothing. */
   silent: number
   secondsAgo?: number | undefined
   /** Set when the peer was proven dishonest. Its replicas no longer count. */
@@ -346,7 +346,7 @@ export interface Mirror {
     root: CID
     blocks: number
     bytes: number
-    /** The records of its files' digests, and of the roots before it, the latest first. */
+    /** The digest records of this root and of earlier ones, newest first. */
     digests: CID[]
   }
   /** The state of the ref itself, as far as the node knows. Without a root, the ref was removed. */
@@ -356,7 +356,7 @@ export interface Mirror {
     wantedMs: number
     /** Age of the oldest update that is not mirrored yet. 0 if there is none. */
     ms: number
-    /** The number of updates after the whole root. Absent while there is no whole root. */
+    /** The number of updates after the completely mirrored root. Absent while there is none. */
     updates?: number
     /** Time since a quorum of the ref's voters last confirmed its state. Absent if none has since startup. */
     heardMs?: number
@@ -388,7 +388,7 @@ export interface Promoted {
     heardMs?: number
     /** The later updates whose roots are known. */
     beyond: { sequence: number; root?: CID }[]
-    /** Updates that were begun, and are not known to be acknowledged. */
+    /** Updates that were started but are not known to be acknowledged. */
     begun: number
   }
 }

@@ -51,7 +51,7 @@ export function createClient(options: ClientOptions): Client {
     token,
     ...(typeof at === 'string' ? { url: at } : at)
   }))
-  // called through, not kept: a browser's fetch wants its window as `this`
+  // wrapped, because a browser's fetch needs its window as `this`
   const fetch: Fetch = options.fetch ?? ((input, init) => globalThis.fetch(input, init))
   const ownPost = options.fetch === undefined ? postInto(options.sharedMemory === true) : undefined
   const { files, secrets = [], encrypt } = options
@@ -110,7 +110,7 @@ export function clientOver(
   const readable = createRefs(nodes, key)
   const refs = withHiddenNames(readable, encryption.secrets)
   const shown = shownWith(encryption.secrets)
-  /** The CID, or `CID/path`, of a text that may begin with a name. */
+  /** Resolves a text that may start with a name to a CID or `CID/path`. */
   const placeOf = async (where: CID | string, signal?: AbortSignal): Promise<CID | string> => {
     if (typeof where !== 'string' || isCidPath(where)) {
       named = undefined
@@ -218,7 +218,7 @@ async function statusAt(nodes: Nodes, cid: CID, signal: AbortSignal | undefined)
   return toDagStatus(await nodes.anyJson({ path: `/v1/status/${of}`, signal }))
 }
 
-/** How content is read, decrypted where it must be. */
+/** Dependencies of the calls that read content, with decryption where needed. */
 interface Contents {
   nodes: Nodes
   fetchBlock: FetchBlock

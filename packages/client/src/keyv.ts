@@ -1,7 +1,7 @@
 /** A store for keyv: `new Keyv({ store: keyvStore(client, 'sessions') })`. */
 import type { Client } from './api.ts'
 
-/** What keyv needs of a store. Keyv itself adds namespaces, and the time when a value lapses. */
+/** Keyv's store interface. Keyv itself handles namespaces and expiry. */
 export interface KeyvStore {
   get(key: string): Promise<string | undefined>
   set(key: string, value: string): Promise<boolean>

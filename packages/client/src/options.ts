@@ -9,9 +9,9 @@ import type { Signalled } from './nodes/types.ts'
 import type { Bucket } from './upload/bucket.ts'
 import type { PutOptions } from './upload/importer.ts'
 
-/** Every option of a type, so that none can be forgotten here. */
+/** Requires every option of a type, so that none can be forgotten here. */
 type Known<T> = Readonly<Record<keyof T, true>>
-/** Where among the arguments of a call its options are, and which there are. */
+/** The position of a call's options argument, and its known keys. */
 type Takes = readonly [position: number, known: Readonly<Record<string, true>>]
 type Calls<T> = { readonly [K in keyof T]?: T[K] extends (...args: never[]) => unknown ? Takes : Calls<T[K]> }
 
@@ -45,7 +45,7 @@ const PUT: Known<PutOptions> = {
   onFile: true,
   encrypt: true
 }
-/** A CAR is put as it is. */
+/** A CAR is imported unchanged, so it has no `encrypt` option. */
 const { encrypt: _, ...CAR } = PUT
 const GET: Known<GetOptions> = { ...SIGNAL, range: true, verify: true, reuse: true }
 const REF: Known<RefOptions> = { ...SIGNAL, owner: true }
@@ -149,7 +149,7 @@ export function checkClientOptions(options: ClientOptions): void {
   if (error !== undefined) throw error
 }
 
-/** The same client, whose calls fail with a TypeError for an option that they do not know. */
+/** Wraps a client so that its calls fail with a TypeError on unknown options. */
 export function withCheckedOptions(client: Client): Client {
   return checked(client, CALLS, 'client') as Client
 }
@@ -186,7 +186,7 @@ function wrongOption(call: string, given: unknown, known: Takes[1]): TypeError |
   return new TypeError(`${call} has no option ${wrong[0]}: ${hint}`)
 }
 
-/** A failure for whatever the call gives: it can be awaited, iterated, and watched. */
+/** A failed result that fits any call: it can be awaited, iterated, or asked for progress. */
 function failed(
   error: TypeError
 ): Promise<never> & AsyncIterable<never> & { progress(): AsyncIterable<never> } {

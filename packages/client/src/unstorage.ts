@@ -1,13 +1,13 @@
 /** A driver for unstorage, so for Nitro and Nuxt: `createStorage({ driver: cairnDriver(client, 'a') })`. */
 import type { Client } from './api.ts'
 
-/** Unstorage writes `a:b` where people write `a/b`. */
+/** Unstorage uses `:` as its path separator. */
 const keyOf = (key: string): string => key.replaceAll(':', '/')
 const told = (key: string): string => key.replaceAll('/', ':')
 
 type Meta = { size: number; etag?: string; mtime?: Date }
 
-/** As unstorage's `Driver`, of which this needs nothing. */
+/** Structurally compatible with unstorage's `Driver`, to avoid a dependency. */
 export interface CairnDriver {
   readonly name: string
   hasItem(key: string): Promise<boolean>

@@ -20,7 +20,7 @@ export function addAttributes(message: Fields, { mode, mtime }: Attributes = {})
   return message.bytes(MTIME, time.end())
 }
 
-/** The attribute that one field of the message holds. A field that can't be read gives none. */
+/** Decodes the attribute in one field. An invalid field yields none. */
 export function attributeIn(field: number, value: number | Uint8Array): Attributes {
   if (field === MODE && typeof value === 'number') return { mode: value & PERMISSIONS }
   const mtime = field === MTIME && typeof value !== 'number' ? timeIn(value) : undefined

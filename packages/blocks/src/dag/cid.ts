@@ -67,10 +67,8 @@ export function cidOfDigest(sha256: Uint8Array, codec: number): CID {
 }
 
 /**
- * The CID that `text` spells: version 0 or 1, in base58btc, base32, base36 or
- * base16, the last three in capitals too.
- *
- * @throws CairnError BAD_CID when it is none, or one whose hash may not name a block.
+ * Parses a CID of version 0 or 1, in base58btc, base32, base36 or base16, the last three also in upper case.
+ * @throws CairnError BAD_CID if it is invalid or its hash is not allowed for blocks
  */
 export function parseCid(text: string | CID): CID {
   const cid = typeof text === 'string' ? fromText(text) : CID.asCID(text)
@@ -81,7 +79,9 @@ export function parseCid(text: string | CID): CID {
 
 const CID_HINT = 'a CID looks like bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa'
 
-/** Spellings by their first character, besides base58btc, base32 and base36. Some systems write capitals. */
+/**
+ * Further multibase decoders by prefix, besides base58btc, base32 and base36. Some systems use upper case.
+ */
 const SPELLINGS = new Map(
   [base16, base16upper, base32upper, base36upper].map((base) => [base.prefix as string, base.decoder])
 )
@@ -93,7 +93,7 @@ function fromText(given: string): CID {
     throw new CairnError('BAD_CID', `too long for a CID: ${shown}`, { hint: CID_HINT })
   try {
     const cid: CID = CID.parse(text, SPELLINGS.get(text[0] ?? ''))
-    // Decoders also take longer spellings of the same numbers, but a block must have one name.
+    // Decoders accept non-minimal varints, so encode again: a block must have one canonical CID.
     return cid.version === 0
       ? cid
       : CID.createV1(cid.code, Digest.create(cid.multihash.code, cid.multihash.digest))
@@ -115,7 +115,7 @@ export function keyOf(cid: CID): BlockKey {
     })
   }
   if (cid.multihash.bytes.length !== digest.length + 2) {
-    // `digest` may come from a longer spelling of the code or the length
+    // the multihash has a non-minimal varint for its code or length
     return blockKey(Digest.create(code, digest).bytes)
   }
   return blockKey(cid.multihash.bytes)
@@ -127,7 +127,7 @@ export function canName(cid: CID): boolean {
 }
 
 const IDENTITY = 0x00
-/** The most bytes that a CID may carry itself, as in IPFS. */
+/** Size limit of data inlined in a CID, as in IPFS. */
 const INLINED_BYTES_MAX = 128
 
 /** Whether the CID inlines its bytes (identity hash) instead of naming a block. */
@@ -135,7 +135,7 @@ export function isInlined({ multihash: { code, digest } }: CID): boolean {
   return code === IDENTITY && digest.length <= INLINED_BYTES_MAX
 }
 
-/** The bytes that a link leads to: those in the CID itself, or a block's. */
+/** The bytes of a link's target: inlined in the CID, or fetched as a block. */
 export async function bytesAt(cid: CID, getBlock: GetBlock): Promise<Uint8Array> {
   return isInlined(cid) ? cid.multihash.digest : getBlock(cid)
 }

@@ -17,7 +17,7 @@ export interface PbNode {
   readonly data: Uint8Array
 }
 
-/** The length of the shortest link in a block: a CID that carries an empty leaf, with its tag and length. */
+/** Minimum encoded length of a link: an identity CID of an empty leaf, with its tag and length. */
 const LINK_BYTES_MIN = 6
 
 export const utf8 = new TextEncoder()
@@ -44,7 +44,7 @@ export class Fields {
     return this
   }
 
-  /** Writes a whole number that may be negative. A negative one takes ten bytes. */
+  /** Writes a signed integer. A negative one takes ten bytes. */
   int64(field: number, value: number): this {
     if (value >= 0) return this.varint(field, value)
     const bytes: number[] = []
@@ -88,7 +88,7 @@ function varintLength(value: number): number {
   return length
 }
 
-/** @param links in the order of their names' bytes, which the caller keeps. */
+/** @param links sorted by the bytes of their names */
 export function encodeNode(links: readonly Link[], data: Uint8Array): Uint8Array {
   const lengths = links.map(({ name }) => textLength(name))
   let length = framed(data.length)
@@ -135,7 +135,7 @@ function putBytes(out: Uint8Array, at: number, tag: number, bytes: Uint8Array): 
   return to + bytes.length
 }
 
-/** The length of a field of so many bytes, with its tag and its own length. */
+/** The encoded length of a field, including its tag and length prefix. */
 function framed(length: number): number {
   return 1 + varintLength(length) + length
 }

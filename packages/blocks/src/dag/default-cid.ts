@@ -9,7 +9,7 @@ import { CODECS, HASHES } from './cid.ts'
 const DIGEST_BYTES = 32
 export const DEFAULT_CID_BYTES = 4 + DIGEST_BYTES
 
-/** As `CID.decodeFirst`, whose digest is a view of `bytes`, too. Undefined if they begin with another CID. */
+/** Like `CID.decodeFirst`; the digest is a view of `bytes`. Undefined for any other kind of CID. */
 export function defaultCid(bytes: Uint8Array): CID | undefined {
   const [version, codec, hash, length] = bytes
   if (version !== 1 || hash !== HASHES['sha2-256'] || length !== DIGEST_BYTES) return undefined

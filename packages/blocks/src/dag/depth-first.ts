@@ -8,7 +8,7 @@ import { badDag } from './dag-pb.ts'
 export const READ_AHEAD_BLOCKS = 16
 /** Items scanned for read-ahead candidates. Most directory entries are files that need no fetch. */
 const LOOKED_AT_MAX = 1_024
-/** The most links that may wait to be followed. A directory as large as a block has some 40,000. */
+/** Limit on pending links. A directory of maximum block size has about 40,000. */
 const PENDING_MAX = 262_144
 
 export interface Walk<T, V> {
@@ -21,7 +21,7 @@ export interface Walk<T, V> {
   isBare?(item: T): boolean
   /** The items below this one, in order. */
   expand(item: T, value: V): readonly T[]
-  /** True for an item to leave out. Asked when the item's turn comes. */
+  /** True for an item to skip. Evaluated when the item is reached. */
   skip?(item: T): boolean
   readAhead?: number | undefined
 }
@@ -92,7 +92,7 @@ function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number)
       const isLeftOut = walk.isBare?.(slot.item) === true || walk.skip?.(slot.item) === true
       slot.value = isLeftOut ? undefined : walk.fetch(slot.item)
       if (slot.value === undefined) continue
-      // the walk gets the error when it awaits this slot; if it was left early, nobody does
+      // the walk gets the error when it awaits this slot, unless it has ended early
       slot.value.catch(() => {})
       stack.asked++
     }

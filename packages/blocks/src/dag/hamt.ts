@@ -53,7 +53,7 @@ function mix1(aHigh: number, aLow: number): void {
 
 function mix2(aHigh: number, aLow: number): void {
   multiply(aHigh, aLow, C2_HIGH, C2_LOW)
-  rotate(low, high, 1) // by 33: the halves change places
+  rotate(low, high, 1) // by 33: swap the halves, then rotate by 1
   multiply(high, low, C1_HIGH, C1_LOW)
 }
 
@@ -134,7 +134,7 @@ export function labelOf(place: number, bits: number): string {
   return place.toString(16).toUpperCase().padStart(width, '0')
 }
 
-/** The profile's width: 256 places a shard, so that each level uses one byte of the hash. */
+/** The profile's fanout is 256, so each level uses one byte of the hash. */
 const BITS = 8
 const LABELS = Array.from({ length: 2 ** BITS }, (_, place) => labelOf(place, BITS))
 

@@ -22,7 +22,7 @@ export function loadBlake3(require: (name: string) => unknown = createRequire(im
 
 let blake3: Blake3 | undefined
 
-/** Nothing has to be loaded here. */
+/** No-op on Node. */
 export async function loadHash(_hash: HashName): Promise<void> {}
 
 export function digest(hash: HashName, bytes: Uint8Array): Uint8Array {
@@ -33,7 +33,7 @@ export function digest(hash: HashName, bytes: Uint8Array): Uint8Array {
     case 'sha2-512':
       return native('sha512', bytes, 'buffer')
     case 'blake3':
-      blake3 ??= loadBlake3() // few blocks have it
+      blake3 ??= loadBlake3() // loaded lazily, since few blocks use it
       return blake3(bytes)
   }
 }

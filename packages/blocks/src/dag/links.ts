@@ -9,7 +9,7 @@ import { DEFAULT_CID_BYTES, defaultCid } from './default-cid.ts'
 
 export interface Linked {
   readonly cid: CID
-  /** The bytes of all blocks below the link, where the link says so. */
+  /** The cumulative size of the target, if the link declares it. */
   readonly size: number | undefined
 }
 
@@ -55,7 +55,7 @@ const TAG = 6
 /** The tag of a CID, which is a byte string that begins with 0. */
 const CID_TAG = 42
 
-/** Finds the links in CBOR. A list's items follow its head without an end mark, so only lengths matter. */
+/** Scans CBOR for links. Items follow their container's head in sequence, so only string lengths matter. */
 function linksInCbor(bytes: Uint8Array): Linked[] {
   const links: Linked[] = []
   let isCid = false

@@ -14,19 +14,19 @@ import { checkReadable, cidOfLink, readNode, type ShardNode, TYPE_NAMES, type Un
 export interface Entry {
   readonly name: string
   readonly cid: CID
-  /** The bytes of all blocks of the entry, as the directory claims. For a file this is close to its size. */
+  /** The declared cumulative size of the entry's blocks. For a file this is close to its size. */
   readonly dagSize: number
   /** Known without reading the entry's block only for a file of one block. */
   readonly type: 'file' | undefined
 }
 
-/** A place in a directory that is being read: the directory itself, or one of its shards. */
+/** A block of a directory that is being read: the directory itself, or one of its shards. */
 export interface ShardPart {
   readonly cid: CID
   readonly depth: number
-  /** The width of the shards above. A directory has the same width throughout. */
+  /** The bit width of the parent shards, which must be the same throughout a directory. */
   readonly bits: number | undefined
-  /** The places that lead here, one for each level. */
+  /** The slot indexes that lead here, one per level. */
   readonly places: readonly number[]
 }
 
@@ -38,9 +38,8 @@ interface Listing {
 const NO_ENTRIES: Listing = { entries: [], shards: [] }
 
 /**
- * The entries of a directory. Those of a sharded one come in the order of the names' hashes. Of a bucket
- * there are none here: its kind is what the generator returns.
- *
+ * Yields the entries of a directory, in hash order if it is sharded. For a bucket it yields nothing and
+ * returns 'bucket'.
  * @throws CairnError BAD_DAG
  */
 export async function* directoryEntries(
@@ -115,7 +114,7 @@ function shardOf({ depth, places }: ShardPart, { bits }: ShardNode, link: Link, 
   return { cid: cidOfLink(link), depth: depth + 1, bits, places: [...places, place] }
 }
 
-/** Checks that the name's hash leads to its place. Otherwise it could be listed, but never looked up. */
+/** Checks that the name's hash leads to its slot. Otherwise it could be listed but never looked up. */
 function checkPlace({ places }: ShardPart, { bits }: ShardNode, name: string, place: number): void {
   const hash = hashName(name)
   for (const [depth, want] of [...places, place].entries()) {
@@ -135,8 +134,8 @@ function entryOf(link: Link): Entry | string {
 }
 
 /**
- * The link to the entry of that name. Undefined when there is none, or `cid` is no directory. A bucket is not
- * looked into.
+ * The link of the named entry. Undefined if there is none, or if `cid` is not a directory. Buckets are not
+ * searched.
  */
 export async function lookUp(
   cid: CID,

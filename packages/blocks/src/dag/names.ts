@@ -7,7 +7,7 @@ export const NESTING_MAX = 256
 /** Called for each skipped directory entry (by path) or object (by key), with the reason. */
 export type LeaveOut = (name: string, why: string) => void
 
-/** @throws CairnError with `code` when no directory may hold `name` */
+/** @throws CairnError with `code` if `name` is not a valid entry name */
 export function checkName(name: string, code: 'BAD_NAME' | 'UNSAFE_PATH'): void {
   const why = badName(name)
   if (why === undefined) return
@@ -16,7 +16,7 @@ export function checkName(name: string, code: 'BAD_NAME' | 'UNSAFE_PATH'): void 
   })
 }
 
-/** Why no directory may hold `name`; undefined if one may. */
+/** The reason why `name` is not a valid entry name, or undefined if it is valid. */
 export function badName(name: string): string | undefined {
   if (name === '') return 'it is empty'
   if (name === '.' || name === '..') return 'it refers to another directory'

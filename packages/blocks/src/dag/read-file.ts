@@ -8,7 +8,7 @@ import { badDag, type Link } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
 import { checkReadable, cidOfLink, type FileNode, readNode, TYPE_NAMES } from './unixfs.ts'
 
-/** The most nodes above one another in a file. The profile needs 4 for a petabyte. */
+/** Depth limit of a file's DAG. The profile needs 4 levels for a petabyte. */
 export const FILE_DEPTH_MAX = 64
 
 export interface ReadOptions {
@@ -16,7 +16,7 @@ export interface ReadOptions {
   offset?: number
   /** The most bytes to read. By default, all. */
   length?: number
-  /** The number of blocks that are asked for ahead of the consumer. */
+  /** Read-ahead in blocks. */
   readAhead?: number
   /**
    * Called with each leaf's chunk once the next is requested, so that its buffer can be reused. Not called
@@ -39,9 +39,8 @@ export interface FilePart {
 export type GetPart = (part: FilePart) => Promise<Uint8Array>
 
 /**
- * A byte range of a file, in order. Holds `readAhead` blocks, and for a moment twice as many.
- *
- * @throws CairnError BAD_DAG, also when `cid` is a directory; what `getBlock` throws
+ * Yields a byte range of a file in order. Buffers `readAhead` blocks, and briefly twice as many.
+ * @throws CairnError BAD_DAG, also if `cid` is a directory; errors of `getBlock`
  */
 export async function* readFile(
   cid: CID,
@@ -98,7 +97,7 @@ function partsWithin(part: FilePart, node: FileNode, offset: number, end: number
   let start = part.start + node.data.length
   for (let i = 0; i < node.links.length && start < end; i++) {
     const size = node.sizes[i] as number
-    // A part without bytes is never asked for, or a few blocks could keep a reader busy for ever.
+    // Never fetch an empty part, or a few crafted blocks could keep a reader busy forever.
     if (Math.min(start + size, end) > Math.max(start, offset)) {
       if (part.depth === FILE_DEPTH_MAX) badDag(`a file is more than ${FILE_DEPTH_MAX} levels deep`)
       parts.push({ cid: cidOfLink(node.links[i] as Link), start, size, depth: part.depth + 1 })

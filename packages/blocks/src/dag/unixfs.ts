@@ -25,7 +25,7 @@ const TYPES = { raw: 0, directory: 1, file: 2, symlink: 4, shard: 5 } as const
 const BUCKET_FIELD = 15
 /** murmur3-x64-64, the only hash that a sharded directory may use. */
 const HAMT_HASH = 0x22
-/** IPIP-0499 fixes 256, but readers meet other widths. Ten bits, as Kubo refuses more too. */
+/** IPIP-0499 fixes 256, but other fanouts exist. The limit is ten bits, as in Kubo. */
 const FANOUT_MAX = 1024
 
 interface WithAttributes {
@@ -51,7 +51,7 @@ export interface DirectoryNode extends WithAttributes {
 export interface ShardNode extends WithAttributes {
   readonly type: 'shard'
   readonly links: readonly Link[]
-  /** The number of bits of a name's hash that choose a place in this shard. */
+  /** The number of hash bits that select a slot in this shard. */
   readonly bits: number
 }
 
@@ -117,7 +117,7 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
   }
 }
 
-/** The CID of a link, checked before anyone is asked for its block. @throws CairnError BAD_DAG, BAD_CID */
+/** A link's CID, validated before its block is requested. @throws CairnError BAD_DAG, BAD_CID */
 export function cidOfLink(link: Link): CID {
   const usual = link.cid.length === DEFAULT_CID_BYTES ? defaultCid(link.cid) : undefined
   if (usual !== undefined) return usual
@@ -130,7 +130,7 @@ export function cidOfLink(link: Link): CID {
   return checkReadable(cid)
 }
 
-/** The CID, if it may be asked for and can be read. @throws CairnError BAD_CID, BAD_DAG */
+/** Returns the CID if its hash and codec are supported. @throws CairnError BAD_CID, BAD_DAG */
 export function checkReadable(cid: CID): CID {
   if (!isInlined(cid)) keyOf(cid)
   checkCodec(cid)
@@ -180,7 +180,7 @@ function decodeMessage({ data, links }: PbNode): Message {
   return message
 }
 
-/** Adds sizes, which come one by one or, from other writers, packed. There are never more than links. */
+/** Adds block sizes, which other writers may pack. There must be no more sizes than links. */
 function addSizes(sizes: number[], value: number | Uint8Array, max: number): void {
   if (typeof value === 'number') sizes.push(value)
   else
@@ -244,13 +244,13 @@ export function encodeDirectory(links: readonly Link[], attributes?: Attributes)
   return encodeNode(links, addAttributes(new Fields().varint(1, TYPES.directory), attributes).end())
 }
 
-/** @param about what Cairn's own readers need beside the links */
+/** @param about Cairn's extension data */
 export function encodeBucketPart(links: readonly Link[], about: Uint8Array): Uint8Array {
   const message = new Fields().varint(1, TYPES.directory).bytes(BUCKET_FIELD, about)
   return encodeNode(links, message.end())
 }
 
-/** @param places where the links belong, in the same order */
+/** @param places the slot index of each link */
 export function encodeShard(
   links: readonly Link[],
   places: readonly number[],

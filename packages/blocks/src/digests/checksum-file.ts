@@ -18,13 +18,12 @@ const SAYS_NOTHING = [
   /^[-\s]+$/,
   /^"?algorithm"?(?:\s+|[,;\t])"?hash"?(?:\s+|[,;\t])"?path"?$/i
 ]
-/** The next line of a value that PowerShell breaks in its lists. */
+/** A continuation line of a value that PowerShell has wrapped. */
 const INDENTED = /^ {12}(.*)$/
 
 /**
- * The checksums in a text. A digest without a name has an empty path.
- *
- * @throws CairnError BAD_REQUEST naming a line that is no checksum, or when there are none
+ * Parses the checksums in a text. A digest without a name has an empty path.
+ * @throws CairnError BAD_REQUEST for an invalid line, or if there are no checksums
  */
 export function parseSums(text: string): Sum[] {
   const sums: Sum[] = []
@@ -66,7 +65,7 @@ interface Fields {
   path?: string
 }
 
-/** The lines that are not empty, with their numbers. Of a signed text, only what was signed. */
+/** The non-empty lines with their indexes. For a PGP-signed text, only the signed part. */
 function* linesOf(text: string): Generator<[number, string]> {
   let armour = false
   for (const [i, line] of text
@@ -99,7 +98,7 @@ function rowOf(line: string): Sum | undefined {
   return sumOf({ algorithm, hash, path: quoted ?? path.trim() })
 }
 
-/** @throws CairnError for a name that a table has cut off */
+/** @throws CairnError for a name that PowerShell's table output has truncated */
 function whole(path: string): string {
   if (!/(?:\.\.\.|…)$/.test(path)) return path
   throw new CairnError('BAD_REQUEST', `PowerShell truncated a name: ${path}`, {

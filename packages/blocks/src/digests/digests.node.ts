@@ -17,17 +17,17 @@ export const DEFAULT_DIGESTS: readonly DigestName[] = ['md5', 'sha1', 'sha256', 
 const PIECE_BYTES = 1024 * 1024
 /** The number of pieces: enough for each thread to work on some while the next are copied. */
 const PIECES = 8
-/** How many contents may end in one piece, and how long the first waits for others, ms. */
+/** Maximum files that end in one piece, and the delay before a partial piece is flushed, ms. */
 const ENDS_MAX = 64
 const FLUSH_MS = 10
-/** Up to so many bytes in all, short contents are hashed without threads: starting one takes some 30 ms. */
+/** Size limits for inline hashing, per file and in total. Starting a thread takes about 30 ms. */
 const INLINE_BYTES_MAX = 64 * 1024
 const INLINE_TOTAL_BYTES_MAX = 2 * 1024 * 1024
-/** More threads do not help, because the slowest hash is some third of the work. */
+/** More threads do not help, because the slowest hash is about a third of the work. */
 const THREADS_MAX = 3
 /**
- * How many bytes are hashed to measure each hash on this machine. With instructions for SHA, a processor
- * takes a fifth of the time for SHA-256, and the same for MD5. Measured once, in a millisecond or two.
+ * Sample size for benchmarking each hash, once, in a millisecond or two. SHA instructions make SHA-256 five
+ * times as fast but do not affect MD5.
  */
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
@@ -49,7 +49,7 @@ function measured(): ReadonlyMap<DigestName, number> {
   return costs
 }
 
-/** Spreads the hashes over threads: the slowest first, each to the thread with the least to do. */
+/** Assigns hashes to threads greedily: the slowest first, each to the least loaded thread. */
 export function groupsOf(
   names: readonly DigestName[],
   threads: number,
@@ -107,7 +107,7 @@ function inlineDigester(names: readonly DigestName[]): Digester {
 
 class ThreadDigester implements Digester {
   readonly #names: readonly DigestName[]
-  /** Shared with the threads. Most puts are short and need neither: till then all is in `#few`. */
+  /** The shared ring, allocated lazily. Until then, short input stays in `#few`. */
   #ring: SharedArrayBuffer | undefined
   #few = new Uint8Array(INLINE_BYTES_MAX)
   /** Which pieces of the ring are being hashed. */
@@ -117,7 +117,7 @@ class ThreadDigester implements Digester {
   /** Resolves once a piece is free. */
   #freed = Promise.withResolvers<void>()
   #current: Filling | undefined
-  /** Where the present content begins in the current piece. Undefined if it began in an earlier one. */
+  /** The offset of the current file in the current piece. Undefined if it began in an earlier one. */
   #begin: number | undefined = 0
   /** The bytes that were hashed without threads. */
   #inlined = 0
@@ -153,7 +153,7 @@ class ThreadDigester implements Digester {
 
   end(): Promise<Digests> {
     const promised = this.#end()
-    promised.catch(() => {}) // the caller hears of a failure when it awaits the promise
+    promised.catch(() => {}) // the caller gets the failure when it awaits the promise
     return promised
   }
 
@@ -179,7 +179,7 @@ class ThreadDigester implements Digester {
     return result.promise
   }
 
-  /** Hashes a short content at once. Undefined if the threads have to. */
+  /** Hashes a short file inline. Undefined if the threads must do it. */
   #inline(): Digests | undefined {
     const begin = this.#begin
     const length = (this.#current?.length ?? 0) - (begin ?? 0)
@@ -230,7 +230,7 @@ class ThreadDigester implements Digester {
     }
   }
 
-  /** Has every thread hash the bytes, and settles the contents that end in them. Never rejects. */
+  /** Hashes the bytes in every thread, and settles the files that end in them. Never rejects. */
   async #hash(bytes: Uint8Array, ends: Filling['ends']): Promise<void> {
     try {
       if (this.#failure !== undefined) throw this.#failure

@@ -14,8 +14,8 @@ export const DIGEST_NAMES = Object.keys(DIGESTS) as readonly DigestName[]
 export type Digests = { readonly [Name in DigestName]?: string }
 
 /**
- * Computes the digests of contents, one after the other: give all pieces of one, call `end`, and begin the
- * next. The next may begin before the promise of `end` resolves.
+ * Computes the digests of files in sequence: pass all chunks of one, call `end`, and start the next, without
+ * having to await `end`.
  */
 export interface Digester {
   /** Resolves once the buffer may be reused. Applies backpressure. */
@@ -27,7 +27,7 @@ export interface Digester {
   close(): Promise<void>
 }
 
-/** On Node other threads do the hashing. Elsewhere it runs here, at some 20 MB/s for all four. */
+/** On Node, worker threads hash. Elsewhere the calling thread does, at about 20 MB/s for all four digests. */
 export function createDigester(names: readonly DigestName[]): Digester {
   if (names.length === 0) throw new RangeError('a digester needs at least one algorithm')
   return openDigester(inOrder(names))
@@ -72,7 +72,7 @@ export function parseDigest(text: string): NamedDigest {
   )
 }
 
-/** The digest that has so many hexadecimal digits. */
+/** The algorithm whose digests have this many hexadecimal digits. */
 export function digestOfLength(digits: number): DigestName | undefined {
   return DIGEST_NAMES.find((name) => 2 * DIGESTS[name] === digits)
 }
@@ -98,7 +98,7 @@ export function parseDigestNames(text: string): DigestName[] {
   )
 }
 
-/** The names of the digests in which the two differ, out of those that both have. */
+/** The algorithms present in both whose digests differ. */
 export function differing(a: Digests, b: Digests): DigestName[] {
   return DIGEST_NAMES.filter((name) => a[name] !== undefined && b[name] !== undefined && a[name] !== b[name])
 }

@@ -5,7 +5,7 @@ import type { Digester, DigestName } from './digests.ts'
 /** The digests that a put computes by default. */
 export const DEFAULT_DIGESTS: readonly DigestName[] = []
 
-/** Loads the hashes when they are first asked for. */
+/** Loads the hash functions on first use. */
 const load = async (names: readonly DigestName[]) => {
   const { hashes } = await import('./hashes.web.ts')
   return names.map((name) => ({ name, hash: hashes[name].create() }))

@@ -7,7 +7,7 @@ import { md5, sha1 } from '@noble/hashes/legacy.js'
 import { sha256, sha512 } from '@noble/hashes/sha2.js'
 import type { DigestName } from './digests.ts'
 
-/** Takes pieces, and gives the digest of all of them in hexadecimal. */
+/** An incremental hash with a hexadecimal digest. */
 export interface Hashing {
   update(bytes: Uint8Array): unknown
   digest(): string

@@ -1,13 +1,13 @@
 /**
- * The digest record of a put: every file's digests, size and CID, kept as a file of its own beside the data,
- * whose CIDs stay what they are. It is a file of checksums with tags, so that `cksum -c` reads it too:
+ * The digest record of a put: each file's digests, size and CID. It is stored as a separate file, so the
+ * data's CIDs do not change. It is a tagged checksum file that `cksum -c` can read:
  *
  *     # cairn-digests 1
  *     # CID SIZE
  *     MD5 (NAME) = HEX
  *     SHA256 (NAME) = HEX
  *
- * Files come in the order of the walk. The encoding is fixed: what version 1 says stays readable.
+ * Files are in walk order. Version 1 of the format stays readable.
  */
 import { CID } from 'multiformats/cid'
 import { parseCid } from '../dag/cid.ts'
@@ -25,16 +25,16 @@ export interface Digested {
 }
 
 export const RECORD_HEADER = '# cairn-digests 1\n'
-/** The most characters in one line. A path of 4,096 bytes, each of them escaped, fits many times. */
+/** Line length limit, far above a fully escaped path of 4,096 bytes. */
 const LINE_CHARS_MAX = 1024 * 1024
 
-/** The records that a ref's metadata names (`digests`, a space between), that of the latest put first. */
+/** Parses a ref's `digests` metadata: space-separated record CIDs, newest first. */
 export function recordCids(value: string | undefined): CID[] {
   return (value ?? '').split(' ').flatMap((text) => {
     try {
       return [CID.parse(text)]
     } catch {
-      return [] // whoever signs a ref may write anything here
+      return [] // a ref's owner may write anything here
     }
   })
 }
@@ -47,7 +47,7 @@ export function encodeDigested({ path, cid, size, digests }: Digested): string {
   return `# ${cid} ${size}\n${sums.join('')}`
 }
 
-/** Reads the files of a record as it comes. @throws CairnError BAD_DAG when it is no record */
+/** Streams the files of a record. @throws CairnError BAD_DAG if it is malformed */
 export async function* readRecord(
   source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 ): AsyncGenerator<Digested, void> {
@@ -72,7 +72,7 @@ export async function* readRecord(
 
 function headOf(line: string): { cid: CID; size: number } {
   const [, cid = '', size = ''] = /^# (\w+) (\d{1,16})$/.exec(line) ?? []
-  if (cid === '') badDag('a digest record has a file without a name')
+  if (cid === '') badDag('a digest record has an invalid file header')
   return { cid: parseCid(cid), size: Number(size) }
 }
 

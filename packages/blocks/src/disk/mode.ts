@@ -6,7 +6,7 @@ import { systemCode } from './error.ts'
 /** The errors that a file system without modes gives. */
 const WITHOUT_MODES = ['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP']
 
-/** False where the file system keeps no modes. @throws the system's error for somebody else's file */
+/** Returns false if the file system has no modes. @throws the system error for another user's file */
 export async function setMode(place: string | Buffer, mode: number, change = chmod): Promise<boolean> {
   try {
     await change(place, mode)

@@ -24,9 +24,9 @@ export type Memory = (length: number) => Buffer
 
 /** With O_NONBLOCK, since a pipe in the file's place must not hang the walk. */
 const READ = constants.O_RDONLY | constants.O_NONBLOCK
-/** The largest file that is read synchronously where that is wanted. On most disks it takes 0.1 ms. */
+/** Size limit for synchronous reads. On most disks such a read takes 0.1 ms. */
 const SMALL_BYTES = 64 * 1024
-/** How often a small file is read again when it changes meanwhile. */
+/** Attempts to read a small file that keeps changing. */
 const SMALL_TRIES_MAX = 3
 /**
  * A file modified within this time, plus the time a slow disk needs to read it, may change again. Only then
@@ -114,7 +114,7 @@ async function* piecesAtOnce(path: string, how: Reading): AsyncGenerator<Uint8Ar
   else if (bytes.length > 0) yield bytes
 }
 
-/** All of a small file. Undefined for a larger one, and for one that changes each time. */
+/** Reads a small file whole. Undefined if it is too large or changes on every attempt. */
 function readSmall(path: string, how: Reading): Buffer | undefined {
   try {
     return readAtOnce(path, how)
@@ -148,7 +148,7 @@ function readAtOnce(path: string, { place, flags, memory, onRead }: Reading): Bu
   }
 }
 
-/** Two buffers that are used in turn. Each is made when it is first needed. */
+/** Two alternating buffers, allocated lazily. */
 export function inTurn(): Memory {
   let [last, first]: (Buffer | undefined)[] = []
   return (length) => {

@@ -12,7 +12,7 @@ import { diskError, onDisk, systemCode } from './error.ts'
 import { diskPath } from './path.ts'
 import { readAt, setAttributes } from './write-file.ts'
 
-/** The number of blocks that are asked for ahead in one file. */
+/** Read-ahead per file, in blocks. */
 export const READ_AHEAD_PER_FILE = 16
 
 export async function statOf(path: string): Promise<Stats | undefined> {
@@ -27,7 +27,7 @@ export async function statOf(path: string): Promise<Stats | undefined> {
 export async function openPart(part: string, mode: number): Promise<FileHandle> {
   const there = await statOf(part)
   const place = diskPath(part)
-  // A hard link, a symlink or a pipe was not made here, and is left alone.
+  // A hard link, symlink or pipe is not a partial download: unlink it instead of writing through it.
   if (there !== undefined && (!there.isFile() || there.nlink !== 1)) await unlink(place)
   return await open(place, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
 }
@@ -71,9 +71,7 @@ function isBlock(cid: CID, bytes: Uint8Array): boolean {
   }
 }
 
-/**
- * Whether the file at `path` has exactly the bytes of `cid`. Asks only for nodes of the DAG, not for leaves.
- */
+/** Whether the file at `path` has exactly the content of `cid`. Fetches only interior nodes, not leaves. */
 export async function sameContent(
   job: { getBlock: GetBlock },
   path: string,

@@ -104,7 +104,7 @@ interface Listed {
   readonly attributes?: Attributes
 }
 
-/** What a directory holds, sorted by the bytes of the names. */
+/** A directory's entries, sorted by the bytes of their names. */
 async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed> {
   const place = diskPath(directory)
   const entries = await readdir(place, { encoding: 'buffer', withFileTypes: true })
@@ -145,7 +145,7 @@ async function* walkDirectory(
 
 const DOT = 0x2e
 
-/** The result of `action` for a path. Undefined when it fails and the walk goes on without that path. */
+/** Runs `action` for a path. Returns undefined if it fails and the walk continues without that path. */
 async function tried<T>(path: string, options: Walk, action: () => Promise<T>): Promise<T | undefined> {
   try {
     return await onDisk(path, action)

@@ -7,7 +7,7 @@ import { isError } from '@cairn/core'
 import { diskError } from './error.ts'
 import { diskPath } from './path.ts'
 
-/** As large as a file may be that is read at once. */
+/** The same limit as for synchronous reads. */
 export const SMALL_BYTES = 64 * 1024
 const NEW = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW
 
@@ -21,8 +21,8 @@ export function isFree(path: string): boolean {
 }
 
 /**
- * @param part its name until it is whole
- * @returns false if there is a part of it already, which is left as it is
+ * @param part the temporary name
+ * @returns false if the temporary file already exists; it is left unchanged
  */
 export function writeSmall(path: string, part: string, bytes: Uint8Array): boolean {
   const place = diskPath(part)

@@ -23,17 +23,17 @@ import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, stat
 import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
 
-/** The most files that are written at once: enough to hide the network's delay and to share requests. */
+/** Concurrent file writes: enough to hide network latency and to batch requests. */
 const FILES_AT_ONCE = 64
 /**
- * The most bytes of these files. A file counts with at most what is read ahead of it, so two large files fit.
- * Both numbers are guesses.
+ * Limit on the total size of these files. Each counts for at most its read-ahead, so two large files fit.
+ * Both numbers are estimates.
  */
 const BYTES_AT_ONCE = 32 * 1024 * 1024
 const FILE_BYTES_COUNTED = 16 * 1024 * 1024
 /** The limit for small files written synchronously, which hold no descriptor while they wait. */
 const SMALL_FILES_AT_ONCE = 512
-/** The most memory for symlinks and directories' attributes that wait for the end: some 500,000 of them. */
+/** Memory limit for deferred symlinks and directory attributes: about 500,000 of them. */
 const LAST_BYTES_MAX = 64 * 1024 * 1024
 
 export interface WriteProgress {
@@ -52,8 +52,8 @@ export interface WriteTreeOptions extends WalkOptions {
   /** Replace files and symlinks that differ. Directories are never replaced. */
   overwrite?: boolean
   /**
-   * Write small files synchronously, which stops everything else meanwhile. For processes that do little
-   * else: with ten thousand small files this takes a quarter of the time.
+   * Write small files synchronously, blocking the event loop. For otherwise idle processes: ten thousand
+   * small files take a quarter of the time.
    */
   atOnce?: boolean
   onProgress?: (progress: WriteProgress) => void
@@ -105,7 +105,7 @@ export async function writeTree(
   return job.written
 }
 
-/** @throws CairnError BAD_NAME where nothing can be called so, UNSAFE_PATH, FILE_EXISTS */
+/** @throws CairnError BAD_NAME if the name cannot be created, UNSAFE_PATH, FILE_EXISTS */
 async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
   const path = await placeOf(job, entry)
   if (entry.type === 'directory') {
@@ -120,7 +120,7 @@ function leaveOut({ left }: Job, { path }: WalkEntry, why: Error): void {
   left.add(path.join('/'), why.message)
 }
 
-/** What is done after all files are written: a symlink, or the attributes of a directory. */
+/** Work deferred until all files are written: a symlink, or a directory's attributes. */
 interface Last {
   readonly path: string
   readonly target?: Uint8Array
@@ -193,7 +193,7 @@ export function unsafeName(name: string, platform: string): string | undefined {
   return /[ .]$/.test(name) ? 'Windows would change the name' : undefined
 }
 
-/** Refuses two names that differ only in case or composition if the filesystem takes them for one. */
+/** Refuses two names that differ only in case or normalization, if the file system treats them as one. */
 async function checkClash(job: Job, place: string, other: string): Promise<void> {
   await Promise.all(job.running)
   if ((await statOf(place)) === undefined) return
@@ -224,7 +224,7 @@ function inTheWay(code: 'UNSAFE_PATH' | 'FILE_EXISTS', path: string, what: strin
   })
 }
 
-/** Waits for a free place, then writes in the background. */
+/** Waits for a free write slot, then writes in the background. */
 async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'file' }): Promise<void> {
   const bytes = Math.min(entry.size, FILE_BYTES_COUNTED)
   const { running } = job
@@ -249,7 +249,7 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   running.add(task)
 }
 
-/** Whether it is one leaf, and to be written at once. */
+/** Whether the file is a single small leaf to be written synchronously. */
 function isSmall({ options }: Job, { cid, size }: WalkEntry & { type: 'file' }): boolean {
   return options.atOnce === true && cid.code === CODECS.raw && size <= SMALL_BYTES
 }
@@ -309,7 +309,7 @@ function report(job: Job, path: string, bytes: number, kept: number, done: boole
   job.options.onProgress?.({ path, type: 'file', bytes, kept, done })
 }
 
-/** Writes what `file` lacks. @returns the file's whole length */
+/** Writes the blocks that `file` lacks. @returns the file's full length */
 async function fill(job: Job, path: string, file: FileHandle, cid: CID): Promise<number> {
   const { size: length } = await onDisk(path, () => file.stat())
   const kept = new Set<FilePart>()

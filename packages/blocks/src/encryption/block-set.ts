@@ -20,7 +20,7 @@ export const NAME_DIGITS = 20
 
 export interface BlockSet {
   add(hash: Uint8Array, bytes: number): void
-  /** In order, each once. */
+  /** Sorted and deduplicated. */
   entries(): readonly Uint8Array[]
 }
 
@@ -67,7 +67,7 @@ export function bytesIn(entry: Uint8Array): number {
   return new DataView(entry.buffer, entry.byteOffset).getUint32(HASH_BYTES)
 }
 
-/** The blocks of the directory, itself last. @param depth digits that all of the names have in common */
+/** Yields the directory's blocks, its root last. @param depth the length of the names' common prefix */
 export function* setBlocks(entries: readonly Uint8Array[], depth = 0): Generator<Block, Root> {
   const links: Link[] = []
   let size = 0

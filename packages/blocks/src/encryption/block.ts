@@ -11,10 +11,10 @@ import { keyed } from './keys.ts'
 /** Size of an access, the capability to read an encrypted block: its SHA-256 and its key. */
 export const ACCESS_BYTES = 64
 export const HASH_BYTES = 32
-/** After the text and its padding: how long the block is, and how many accesses follow it. */
+/** The trailer after the padding: the block's length and the number of accesses. */
 export const TAIL_BYTES = 8
 const TAG_BYTES = 16
-/** What an encrypted block has beyond its text and padding. */
+/** The overhead of an encrypted block beyond its text and padding. */
 const OVERHEAD_BYTES = TAIL_BYTES + TAG_BYTES
 const SEALED_BYTES_MAX = BLOCK_BYTES_MAX - OVERHEAD_BYTES
 /** Minimum padded length, so that short texts are indistinguishable. */
@@ -24,7 +24,7 @@ const SEEN_BITS = 6
 /** A fixed nonce is safe, because each key encrypts only one text. */
 const NONCE = new Uint8Array(12)
 
-/** The next number that has zeros after its first six bits. */
+/** Rounds up to a number with at most six significant bits. */
 export function roundedUp(number: number): number {
   const step = 2 ** Math.max(0, Math.floor(Math.log2(Math.max(1, number))) + 1 - SEEN_BITS)
   return Math.ceil(number / step) * step
@@ -34,7 +34,7 @@ export function roundedUp(number: number): number {
 const PAGED_BYTES_MIN = 64 * 1024
 const PAGE_BYTES = 4_096
 
-/** Bytes of an encrypted block whose text is so long with its padding. */
+/** The ciphertext size for a padded text of this length. */
 export function sealedLength(length: number): number {
   const bytes = length + OVERHEAD_BYTES
   return bytes < PAGED_BYTES_MIN ? bytes : Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES
@@ -48,7 +48,7 @@ export interface Text {
   bytes: Uint8Array
   /** The accesses of its links, in order. */
   below: Uint8Array
-  /** With its padding. */
+  /** The padded length. */
   length: number
 }
 
@@ -62,7 +62,7 @@ export function newScratch(): Scratch {
   return { text: new Uint8Array(BLOCK_BYTES_MAX), sealed: new Uint8Array(BLOCK_BYTES_MAX) }
 }
 
-/** The block's bytes are in the scratch: they change with the next one. @throws CairnError BLOCK_TOO_LARGE */
+/** Encrypts a block into `scratch`, which the next call overwrites. @throws CairnError BLOCK_TOO_LARGE */
 export async function sealBlock(
   key: Uint8Array,
   { about, bytes, below, length: wanted }: Text,
@@ -118,8 +118,8 @@ export interface Opened {
 }
 
 /**
- * @param sealed verified: its hash is the one in the access
- * @param into memory for the text, as long as `sealed` or that itself
+ * @param sealed the ciphertext, already verified against the hash in the access
+ * @param into a buffer as long as `sealed`, or `sealed` itself
  * @throws CairnError BAD_DAG
  */
 export async function openBlock(access: Uint8Array, sealed: Uint8Array, into: Uint8Array): Promise<Opened> {

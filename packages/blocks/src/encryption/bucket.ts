@@ -11,12 +11,12 @@ export interface SealedChange {
   readonly root: CID
   /** The ciphertext blocks to store. */
   readonly blocks: readonly Block[]
-  /** The same as `applyChanges` reads it: plain bytes by the CIDs of the encrypted blocks. */
+  /** The plaintext of the same blocks under their ciphertext CIDs, as `applyChanges` reads them. */
   readonly plain: readonly Block[]
 }
 
 /**
- * @param changed what `applyChanges` made of a bucket that was read by an opener
+ * @param changed the result of `applyChanges` on a bucket read through an opener
  * @throws CairnError BAD_REQUEST for an object whose file is not encrypted
  */
 export async function sealBucket(
@@ -39,7 +39,7 @@ export async function sealBucket(
   return { root: moved.get(`${root}`) ?? root, blocks: made, plain }
 }
 
-/** The entry of a node that may have been encrypted just now. */
+/** Redirects an entry to its child's ciphertext CID, if the child was just encrypted. */
 function at(entry: NodeEntry, moved: ReadonlyMap<string, CID>): NodeEntry {
   const cid = moved.get(`${CID.decode(entry.link.cid)}`)
   return cid === undefined ? entry : { ...entry, link: { ...entry.link, cid: cid.bytes } }

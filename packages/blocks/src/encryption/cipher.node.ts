@@ -7,7 +7,7 @@ const TAG_BYTES = 16
  * Bytes per OpenSSL call. glibc returns larger buffers to the system, and the page faults double the time.
  */
 const SLICE_BYTES = 32 * 1024
-/** After the nonce: what GCM counts the first 16 bytes of a text by. */
+/** GCM's counter value for the first 16 bytes of a text, appended to the nonce. */
 const FIRST_COUNT = [0, 0, 0, 2]
 
 export interface Box {
@@ -18,7 +18,7 @@ export interface Box {
   about?: Uint8Array
 }
 
-/** Writes the bytes encrypted and the tag after them, 16 bytes more, to the beginning of `into`. */
+/** Writes the ciphertext and its 16-byte tag to the start of `into`. */
 export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Promise<Uint8Array> {
   const cipher = createCipheriv(CIPHER, box.key, box.nonce)
   if (box.about !== undefined) cipher.setAAD(box.about)
@@ -28,9 +28,7 @@ export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Pr
   return into.subarray(0, bytes.length + TAG_BYTES)
 }
 
-/**
- * Writes the bytes to the beginning of `into`; undefined where they are not what was encrypted with the key.
- */
+/** Writes the plaintext to the start of `into`. Returns undefined if authentication fails. */
 export async function decrypt(
   box: Box,
   sealed: Uint8Array,
@@ -45,7 +43,7 @@ export async function decrypt(
   try {
     decipher.final()
   } catch {
-    return undefined // OpenSSL says no more than that the tag is another
+    return undefined // OpenSSL reports only that the tag does not match
   }
   return into.subarray(0, length)
 }

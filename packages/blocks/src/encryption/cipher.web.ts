@@ -20,13 +20,14 @@ export async function decrypt(
   into: Uint8Array
 ): Promise<Uint8Array | undefined> {
   if (sealed.length < TAG_BYTES) return undefined
-  const bytes = await opened(box, sealed).catch(() => undefined) // neither says more than that it is not so
+  // both report only that authentication failed
+  const bytes = await opened(box, sealed).catch(() => undefined)
   if (bytes === undefined) return undefined
   into.set(bytes)
   return into.subarray(0, bytes.length)
 }
 
-/** Browsers check the tag in any case, and answer in memory of its own: nothing is copied from there. */
+/** WebCrypto always checks the tag and returns a new buffer, which is used without copying. */
 export function decryptKnown(
   box: Box,
   sealed: Uint8Array,
@@ -41,7 +42,7 @@ async function opened(box: Box, sealed: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await subtle.decrypt(how(box), await keyOf(box, 'decrypt'), sealed as BufferSource))
 }
 
-/** Loaded only where it is needed. */
+/** The JavaScript fallback, loaded lazily. */
 async function plain({ key, nonce, about }: Box) {
   const { gcm } = await import('@noble/ciphers/aes.js')
   return gcm(key, nonce, about)

@@ -15,7 +15,7 @@ import { type EncryptedRoot, encryptedRoot, type Head, openHead, type Place } fr
 /** Size of the root cache. One command fetches the same root several times. */
 const ROOTS_MAX = 16
 
-/** Accesses to what a block links to: for each link, by where its CID ends in the block's memory. */
+/** The accesses of a block's links, keyed by the end offset of each CID in the block's buffer. */
 type Below = ReadonlyMap<number, Uint8Array>
 
 /**
@@ -30,7 +30,7 @@ export function accessTo({ multihash: { digest } }: CID): Uint8Array | undefined
   return access === NODE ? undefined : access
 }
 
-/** In the place of an access: the CID is that of an encrypted node, and a secret opens it. */
+/** Marker in place of an access: the CID names an encrypted node, which the secret decrypts. */
 const NODE = new Uint8Array(0)
 
 function placeOf(bytes: Uint8Array): Uint8Array | undefined {
@@ -42,7 +42,7 @@ export function isEncrypted({ multihash: { digest } }: CID): boolean {
   return placeOf(digest) !== undefined
 }
 
-/** The access that goes with the bytes of a CID; `NO_ACCESS` for a node. Undefined for what is plain. */
+/** The access for a binary CID: `NO_ACCESS` for a node, undefined for unencrypted content. */
 export function accessAt(cid: Uint8Array): Uint8Array | undefined {
   const access = placeOf(cid)
   return access === NODE ? NO_ACCESS : access
@@ -75,14 +75,14 @@ type Fetch<Options> = (cid: CID, options?: Options) => Promise<Uint8Array>
 
 export interface Memory {
   take(length: number): Uint8Array
-  /** Nobody looks at these bytes any more. */
+  /** Returns a buffer that is no longer used. */
   give(bytes: Uint8Array): void
   /** Whether the caller owns this pooled buffer, so that it can be decrypted in place. */
   has(bytes: Uint8Array): boolean
 }
 
 export interface Opener<Options> {
-  /** A plain block, whether it is kept so or encrypted. @throws CairnError WRONG_SECRET, BAD_DAG */
+  /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET, BAD_DAG */
   fetch: Fetch<Options>
   /** The head of an encrypted tree; undefined for others. @throws CairnError WRONG_SECRET */
   head(cid: CID, options?: Options): Promise<Head | undefined>
@@ -149,7 +149,7 @@ export function createOpener<Options>(
   }
 }
 
-/** A part of an encrypted bucket, as it was; undefined for all else. @throws CairnError WRONG_SECRET */
+/** Decrypts a bucket node. Undefined for any other block. @throws CairnError WRONG_SECRET */
 export async function openPart(
   secrets: readonly Uint8Array[],
   cid: CID,
@@ -180,7 +180,7 @@ function rememberPlace({ cid: { multihash }, access }: Place): void {
   known.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
 }
 
-/** Memory of its own, and no part of a pool: links are looked up by it. */
+/** An unpooled buffer, because accesses are looked up by buffer identity. */
 const newMemory = (length: number): Uint8Array => new Uint8Array(length)
 
 export function remember(bytes: Uint8Array, below: Uint8Array): void {

@@ -15,7 +15,7 @@ import { headBlock, rootBlock } from './root.ts'
 /** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
 const SHORT_FILE_BYTES = 64 * 1024 * 1024
 const NOTHING: Uint8Array = new Uint8Array(0)
-/** Where others have the CID of what they hold. */
+/** The key derivation input of a padding block, in place of a plaintext CID. */
 const EMPTY = Uint8Array.of(0)
 
 export interface Sealer {
@@ -23,7 +23,7 @@ export interface Sealer {
   seal(block: Block): AsyncGenerator<Block, void>
   /** For a leaf that is already stored encrypted: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
-  /** Links of a node to blocks that were not given: it can't be sealed before they are. */
+  /** The links of a node whose blocks have not been supplied. They must be before it is encrypted. */
   missing(node: Uint8Array): readonly Link[]
   /** Call after the last block. Yields the remaining blocks, the root last. */
   end(root: Pick<Root, 'cid' | 'size'>, digests?: CID): AsyncGenerator<Block, Root>
@@ -32,7 +32,7 @@ export interface Sealer {
 export interface KeptLeaf {
   cid: CID
   access: Uint8Array
-  /** Where in its file it begins, and how long it is. */
+  /** Its offset in the file, and its length. */
   start: number
   bytes: number
 }
@@ -109,7 +109,7 @@ export function createSealer(
         digests: digests === undefined ? undefined : { cid: digests, access: take(digests.bytes) }
       }
       const whole = set.entries().filter((entry) => bytesIn(entry) >= CHUNK_BYTES)
-      // named after a block that most updates leave as it is, so that these stay, too
+      // derive the padding from a block that most updates leave unchanged, so that it deduplicates too
       const name = whole[0] === undefined ? NOTHING : hashIn(whole[0])
       for (let i = whole.length; i < roundedUp(whole.length); i++) {
         yield sealEmpty(CHUNK_BYTES, name, uint32(i - whole.length))
@@ -127,8 +127,8 @@ export function createSealer(
 const idOf = (cid: Uint8Array): string => String.fromCharCode(...cid)
 
 /**
- * A file's blocks are as long as those of a file whose length is rounded up: the last one, and sometimes one
- * more that holds nothing.
+ * Pads a file to a rounded-up length: the last leaf's padded length, and that of an extra empty block, if
+ * needed.
  */
 export function leafLength(start: number, bytes: number): { length: number; more: number } {
   if (start === 0) return { length: paddedLength(bytes), more: 0 }

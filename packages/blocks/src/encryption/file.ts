@@ -14,20 +14,20 @@ import { NO_ACCESS, sealNode } from './node.ts'
 
 const NOTHING = new Uint8Array(0)
 
-/** A plain block that was encrypted, and that nothing has linked to yet. */
+/** An encrypted block that is waiting for its parent. */
 interface Open {
-  /** Of a leaf the plain CID, of a node the encrypted one. */
+  /** The plaintext CID for a leaf, the ciphertext CID for a node. */
   readonly cid: Uint8Array
   readonly access: Uint8Array
-  /** How often it came: each time it is linked to. */
+  /** The number of links still expected. */
   times: number
 }
 
 interface FileSealer {
   seal(block: Block): Promise<Block>
-  /** Something that is kept encrypted already. */
+  /** Registers a file that is already stored encrypted. */
   keep(cid: CID): void
-  /** The file by a CID that this process can read it by. */
+  /** The root with a CID that carries its access, so that this process can read it. */
   root(root: Root): Root
 }
 
@@ -81,7 +81,7 @@ function fileSealer(secret: Uint8Array): FileSealer {
 
 const idOf = (cid: Uint8Array): string => String.fromCharCode(...cid)
 
-/** What `fileBlocks` gives, encrypted: each block in memory of its own. */
+/** Encrypts the output of `fileBlocks`. Each block has its own buffer. */
 export async function* sealFile(
   secret: Uint8Array,
   blocks: AsyncGenerator<Block, Root>
@@ -96,7 +96,7 @@ export async function* sealFile(
   }
 }
 
-/** `joinFiles` of files that are encrypted already. */
+/** `joinFiles` for files that are already encrypted. */
 export async function joinSealed(
   secret: Uint8Array,
   files: readonly Pick<Root, 'cid' | 'size'>[]

@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
 import { openSmall, sealSmall } from './keys.ts'
 
-/** What a hidden name or label begins with. */
+/** The prefix of an encrypted name or label. */
 export const HIDDEN_PREFIX = 'encrypted:'
 /** Padding granularity in bytes. */
 const STEP_BYTES = 32
@@ -17,14 +17,14 @@ export async function sealLabel(secret: Uint8Array, root: CID, label: string): P
   return HIDDEN_PREFIX + base64url.baseEncode(sealed)
 }
 
-/** The label as it was; as it is where it is no encrypted one, or of another secret. */
+/** Decrypts a label. Returns it unchanged if it is not encrypted, or uses another secret. */
 export async function openLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
   const sealed = bytesOf(label)
   const text = sealed && (await openSmall(secret, sealed, { use: 'label', about: root.bytes }))
   return text === undefined ? label : new TextDecoder().decode(text).replace(/\0+$/, '')
 }
 
-/** The longest name that can be hidden, bytes: encrypted, it is as long as a name may be. */
+/** Size limit of a name that can be encrypted, bytes. Its ciphertext reaches the limit for names. */
 const NAME_BYTES_MAX = 155
 const OF_NAME = { use: 'ref', about: new Uint8Array(0) }
 
@@ -38,7 +38,7 @@ export async function hideName(secret: Uint8Array, name: string): Promise<string
   return HIDDEN_PREFIX + base64url.baseEncode(await sealSmall(secret, padded, OF_NAME))
 }
 
-/** The name as it was; undefined where it is not hidden, or with another secret. */
+/** Decrypts a name. Undefined if it is not encrypted, or uses another secret. */
 export async function openName(secret: Uint8Array, hidden: string): Promise<string | undefined> {
   const sealed = bytesOf(hidden)
   const text = sealed && (await openSmall(secret, sealed, OF_NAME))
@@ -50,6 +50,6 @@ function bytesOf(text: string): Uint8Array | undefined {
   try {
     return base64url.baseDecode(text.slice(HIDDEN_PREFIX.length))
   } catch {
-    return undefined // somebody called it so
+    return undefined // a plain name that happens to have the prefix
   }
 }

@@ -21,12 +21,12 @@ import { NAME_DIGITS } from './block-set.ts'
 import { openSmall, sealSmall } from './keys.ts'
 
 const ABOUT = { use: 'node', about: new Uint8Array(0) }
-/** In the place of the access to a node: the secret is enough to read one. */
+/** Placeholder for the access to a node, which the secret alone decrypts. */
 export const NO_ACCESS: Uint8Array = new Uint8Array(ACCESS_BYTES)
 
 /**
- * @param bytes a dag-pb block, whose links to nodes are to encrypted ones
- * @param below an access for each leaf that it links to, `NO_ACCESS` for each node
+ * @param bytes a dag-pb block whose links to nodes use ciphertext CIDs
+ * @param below an access for each linked leaf, `NO_ACCESS` for each linked node
  */
 export async function sealNode(
   secret: Uint8Array,
@@ -55,11 +55,11 @@ function shownLinks(links: readonly Link[], below: readonly Uint8Array[]): Link[
 }
 
 export interface OpenedNode extends Opened {
-  /** What it was encrypted with. */
+  /** The secret that decrypted it. */
   readonly secret: Uint8Array
 }
 
-/** The node as it was, in memory of its own; undefined for other blocks. @throws CairnError WRONG_SECRET */
+/** Decrypts a node into its own buffer. Undefined for other blocks. @throws CairnError WRONG_SECRET */
 export async function openNode(
   secrets: readonly Uint8Array[],
   cid: CID,
@@ -74,7 +74,7 @@ export async function openNode(
   throw noKey()
 }
 
-/** What the data of a bucket's part begins with: its type, and the tag of the field that others lack. */
+/** The start of a bucket node's data: the UnixFS type, and the tag of Cairn's extension field. */
 const BUCKET_DATA = [0x08, 0x01, 0x7a]
 
 /** The encrypted text of a bucket's part. Undefined for all other blocks. */

@@ -14,9 +14,9 @@ import { openSmall, sealSmall } from './keys.ts'
 /** The last digit is the version of the format. */
 const HEAD_NAME = 'cairn-encrypted-1'
 const SET_NAME = 'blocks'
-/** Of a head before it is encrypted: two numbers, two CIDs with their accesses, and zeros. */
+/** Plaintext size of a head: two numbers, two CIDs with their accesses, and zero padding. */
 const HEAD_BYTES = 512
-/** Two links and a few bytes. A directory that is longer is another. */
+/** A root has only two links, so a larger directory is not one. */
 const ROOT_BYTES_MAX = 256
 const NUMBERS_BYTES = 16
 const NOTHING = new Uint8Array(0)
@@ -31,7 +31,7 @@ export interface Head {
   readonly root: Place
   /** Bytes of the files. */
   readonly size: number
-  /** When a link ends, milliseconds since 1970; 0 for what has no end. */
+  /** Expiry of a share link, ms since 1970; 0 for none. */
   readonly endsMs: number
   /** The record of the files' digests. */
   readonly digests: Place | undefined
@@ -52,7 +52,7 @@ function placeBytes(place: Place | undefined): Uint8Array {
   return concat([Uint8Array.of(place.cid.bytes.length), place.cid.bytes, place.access])
 }
 
-/** Undefined where the secret is another. @throws CairnError BAD_DAG */
+/** Returns undefined for a wrong secret. @throws CairnError BAD_DAG */
 export async function openHead(secret: Uint8Array, sealed: Uint8Array): Promise<Head | undefined> {
   const bytes = await openSmall(secret, sealed, { use: 'head', about: NOTHING })
   if (bytes === undefined) return undefined
@@ -76,7 +76,7 @@ function placeIn(bytes: Uint8Array, at: { offset: number }): Place | undefined {
   return place
 }
 
-/** @param set of the encrypted blocks */
+/** @param set the root of the block set */
 export function rootBlock(set: Root, head: Block): { block: Block; root: Root } {
   const links = [
     { name: SET_NAME, cid: set.cid.bytes, size: set.dagSize },
@@ -93,7 +93,7 @@ export interface EncryptedRoot {
   set: CID
 }
 
-/** Undefined for what is no root of an encrypted tree. @throws CairnError NEWER_VERSION */
+/** Returns undefined if the block is not the root of an encrypted tree. @throws CairnError NEWER_VERSION */
 export function encryptedRoot(cid: CID, bytes: Uint8Array): EncryptedRoot | undefined {
   if (cid.code !== CODECS['dag-pb'] || bytes.length > ROOT_BYTES_MAX) return undefined
   const node = readNode(cid, bytes)

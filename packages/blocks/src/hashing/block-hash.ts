@@ -29,7 +29,7 @@ const NICER = 10
 const BATCHES_A_THREAD = 2
 /** Foreground reads use a full-priority thread while fewer than this many are queued for it. */
 const READS_WAITING_MAX = 8
-/** Jobs that may wait for a thread. Their callers hold the bytes already. Further ones are refused. */
+/** Queue limit; further jobs are refused. The callers already hold the bytes. */
 const WAITING_MAX = 65_536
 
 interface Job {
@@ -53,9 +53,9 @@ interface Pools {
   others: Pool
 }
 
-/** Undefined until the first block comes. */
+/** Created on first use. */
 let pools: Pools | undefined
-/** A thread could not be started, or has ended. From then on the event loop does the hashing. */
+/** Set when a thread fails to start or exits. The event loop then does all hashing. */
 let broken = false
 
 /**
@@ -79,14 +79,14 @@ export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Pr
 }
 
 /**
- * The SHA-256 of a block that comes in, in hex. Short bytes are hashed at once; long ones must not change
- * until then. @throws CairnError BUSY
+ * The SHA-256 of a block, in hex. Short blocks are hashed inline; long ones must not change until the promise
+ * settles. @throws CairnError BUSY
  */
 export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<string> {
   return bytes.length < ASIDE_BYTES_MIN ? hash('sha256', bytes) : await hashAside('sha256', bytes, isRead)
 }
 
-/** How many blocks a thread hashes at once, as far as is known by now. */
+/** The batch size of a thread, or 1 before the pools exist. */
 export function batchBlocks(): number {
   return pools?.chosen?.lanes.width ?? 1
 }
@@ -127,7 +127,7 @@ async function runBatch(pool: Pool, thread: HashWorker, jobs: readonly Job[]): P
   dispatch(pool)
 }
 
-/** Copies bytes to memory that threads can see. */
+/** Copies bytes to shared memory. */
 function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = blockBuffers.take(Math.max(bytes.length, SHARED_BYTES_MIN))
   copyInto(copy, bytes)

@@ -5,26 +5,26 @@
 import { noteGarbage } from '#young'
 import { createBuffers } from '../memory/buffer-pool.ts'
 
-/** Smaller blocks get memory of their own, which threads can't see. */
+/** Smaller blocks get ordinary, unshared memory. */
 export const SHARED_BYTES_MIN = 64 * 1024
 const PAGE_BYTES = 4_096
 
 export const blockBuffers = createBuffers({
-  // a chunk as other tools make them, a chunk of ours, also encrypted, and the largest block
+  // the chunk size of other tools, Cairn's chunk size with encryption overhead, and the largest block
   sizes: [256 * 1024, 1024 * 1024 + PAGE_BYTES, 2 * 1024 * 1024],
   bytesMin: SHARED_BYTES_MIN,
   keptBytesMax: 32 * 1024 * 1024,
-  // not from Buffer's pool, where a block that is kept for long would keep its neighbours, too
+  // not from Buffer's pool, where a long-lived block would retain its neighbours
   make: (length) => (length < SHARED_BYTES_MIN ? Buffer.allocUnsafeSlow(length) : paged(length))
 })
 
 /** Allocates page-aligned shared memory. Only growable buffers are guaranteed to be aligned. */
 export function paged(length: number): Buffer {
-  noteGarbage(length) // V8 does not count shared memory, and would let it pile up
+  noteGarbage(length) // V8 does not count shared memory as GC pressure, so it would pile up
   return Buffer.from(new SharedArrayBuffer(length, { maxByteLength: length }), 0, length)
 }
 
-/** Whether it can be written past the page cache: whole pages that begin at a page. */
+/** Whether the bytes are whole, aligned pages, as O_DIRECT requires. */
 export function isPaged({ buffer, byteOffset, length }: Uint8Array): boolean {
   return isShared(buffer) && byteOffset % PAGE_BYTES === 0 && length % PAGE_BYTES === 0
 }
@@ -42,7 +42,7 @@ export function freeNow({ buffer, length }: Uint8Array): void {
   if (buffer.byteLength === length && 'transfer' in buffer) (buffer as Movable).transfer(0)
 }
 
-/** As Node has it. A shared buffer has no such method. */
+/** Node's `ArrayBuffer.transfer`, which shared buffers lack. */
 interface Movable extends ArrayBuffer {
   transfer(length: number): ArrayBuffer
 }

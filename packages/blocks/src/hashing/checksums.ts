@@ -15,7 +15,7 @@ export type { Sum, SumName }
 export interface RunningSum {
   /** Bytes in shared memory are read where they are: they must not change until the promise resolves. */
   add(bytes: Uint8Array): Promise<void>
-  /** Hex. */
+  /** The checksum, in hex. */
   end(): Promise<string>
 }
 

@@ -4,18 +4,18 @@
  */
 import { type Code, constant, list, program, unsigned } from './wasm.ts'
 
-/** Polynomials with their lowest power in the highest bit. */
+/** Polynomials in reflected bit order. */
 export const CRC32 = { bits: 32, polynomial: 0xedb88320n }
 export const CRC32C = { bits: 32, polynomial: 0x82f63b78n }
 export const CRC64NVME = { bits: 64, polynomial: 0x9a6c9329ac4bc9b5n }
 export type CrcKind = Readonly<{ bits: number; polynomial: bigint }>
 
-/** Bytes of a table, of which there are eight, each with a number for every byte. */
+/** Size of each of the eight lookup tables: 256 entries of 64 bits. */
 const TABLE_BYTES = 256 * 8
-/** Where the memory has the bytes to add up, and how many: with the tables they fit the nearest cache. */
+/** Offset and size of the input area. Together with the tables it fits the L1 cache. */
 const PIECES = { at: 8 * TABLE_BYTES, bytes: 16_384 } as const
 
-/** What a thread is given to compute a checksum. */
+/** The data that a worker needs to compute a CRC. */
 export interface CrcProgram {
   bits: number
   module: WebAssembly.Module
@@ -51,7 +51,7 @@ export function crcBy({ module, tables, pieces }: CrcProgram): (crc: bigint, byt
 }
 
 const [I32, I64] = [0x7f, 0x7e]
-/** The locals: the checksum, where the bytes end, where we are, and the next eight bytes as two halves. */
+/** Locals: the CRC, the end offset, the current offset, and the next eight bytes as halves and as a word. */
 const [CRC, END, AT, LOW, HIGH, WORD] = [0, 1, 2, 3, 4, 5]
 const get = (local: number): Code => [0x20, local]
 const set = (local: number): Code => [0x21, local]
@@ -69,15 +69,15 @@ const until = (condition: Code, steps: Code): Code => {
 }
 const goOn = (bytes: number): Code => [...get(AT), ...constant(bytes), ADD, ...set(AT)]
 
-/** What the table says of one of the eight bytes: the first has the most zeros behind it. */
+/** The table lookup for one of the eight bytes. The first byte uses the last table. */
 function lookUp(byte: number): Code {
-  const bit = 8 * (byte % 4) - 3 // each number in a table has eight bytes
+  const bit = 8 * (byte % 4) - 3 // table entries have eight bytes
   const shifted = bit < 0 ? [...constant(-bit), LEFT] : [...constant(bit), RIGHT]
   const index = [...get(byte < 4 ? LOW : HIGH), ...shifted, ...constant(255 * 8), AND]
   return [...index, ...load((7 - byte) * TABLE_BYTES)]
 }
 
-/** `run(crc, end)`: takes the pieces up to `end` into the checksum. */
+/** `run(crc, end)`: updates the CRC with the input up to `end`. */
 function assemble(): Uint8Array<ArrayBuffer> {
   const eight = [
     ...[...get(AT), ...load(0), ...get(CRC), LONG_XOR, ...keep(WORD), LOW_HALF, ...set(LOW)],
@@ -104,7 +104,7 @@ function assemble(): Uint8Array<ArrayBuffer> {
 
 const tables = new Map<CrcKind, BigUint64Array>()
 
-/** Entry 256 k + i: what the byte i leaves behind after k more bytes of zeros. */
+/** Entry 256 k + i is the CRC of byte i followed by k zero bytes. */
 function tablesOf(kind: CrcKind): BigUint64Array {
   const known = tables.get(kind)
   if (known !== undefined) return known
@@ -126,7 +126,7 @@ function timesX(value: bigint, { polynomial }: CrcKind): bigint {
   return (value & 1n) === 1n ? (value >> 1n) ^ polynomial : value >> 1n
 }
 
-/** The checksum of parts in a row, from each one's own and its length in bytes. */
+/** Combines the CRCs and lengths of consecutive parts into the CRC of the whole. */
 export function joinCrcs(kind: CrcKind, parts: readonly { crc: bigint; size: number }[]): bigint {
   const shifts = new Map<number, bigint>() // nearly all parts have one size
   let joined = 0n

@@ -32,7 +32,7 @@ export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
     return this.length >= this.#width
   }
 
-  /** Whether there is a batch that waits for nothing more. */
+  /** Whether a batch is ready to run. */
   get isDue(): boolean {
     return this.isWhole || (this.length > 0 && this.#timer === undefined)
   }

@@ -13,20 +13,20 @@ export type Width = 4 | 8
 export interface Places {
   constants: number
   state: number
-  /** The piece of the first block. Those of the others follow, `apart` bytes each. */
+  /** The input area of the first lane. The others follow at intervals of `apart` bytes. */
   pieces: number
   apart: number
-  /** Bytes of each block that are copied in at once: small enough for the processor's nearest caches. */
+  /** Bytes per lane copied in at once: small enough for the CPU's L1 and L2 caches. */
   bytes: number
 }
 
 /** Lane buffers are offset by an extra cache line, to avoid cache set conflicts. */
 export const PLACES: Places = { constants: 0, state: 4_096, pieces: 8_192, apart: 16_448, bytes: 16_384 }
 const SCHEDULE_AT = 2_048
-/** a … h between two turns. */
+/** The working variables a … h between loop iterations. */
 const WORKING_AT = 4_352
 const MEMORY_PAGES = 3
-/** Rounds in one turn. After so many a … h have their own letters again. More are no faster. */
+/** Rounds per loop iteration, after which a … h are back in their own locals. More are no faster. */
 const ROUNDS_A_TURN = 8
 
 const times = (n: number, make: (i: number) => Code): Code =>
@@ -45,8 +45,8 @@ const REPEAT_IF: Code = [0x0d, 0]
 const END = 0x0b
 const [I32, V128] = [0x7f, 0x7b]
 
-// The locals. Numbers: how far to go, where we are in the pieces, in W, and which bytes are read. Then
-// vectors: a … h of the first four blocks and of the others, and spare ones.
+// Locals. Integers: the end offset, the offset in the input, the offset in W, and the read address. Vectors:
+// a … h of the first four lanes and of the other four, then temporaries.
 const [UNTIL, PLACE, WORD, READ] = [0, 1, 2, 3]
 const STATE = 4
 const SPARE = STATE + 16
@@ -78,19 +78,19 @@ const sigma = (of: number, [x, y, z]: readonly [number, number, number], last = 
   ...[...last(of, z), ...XOR]
 ]
 
-/** Two vectors mixed: 0 … 3 are the words of the first, 4 … 7 those of the second. */
+/** Shuffles two vectors: 0 … 3 are the words of the first, 4 … 7 those of the second. */
 const mixed = (one: number, other: number, words: Code): Code => {
   const bytes = words.flatMap((word) => times(4, (byte) => [4 * word + byte]))
   return [...get(one), ...get(other), ...vector(0x0d, bytes)]
 }
 
-/** Where the first or second vector of word `i` is, from the beginning of K, W or the state. */
+/** The offset of the first or second vector of word `i` within K, W or the state. */
 const wordAt = (width: Width, i: number, half = 0): number => 4 * width * i + 16 * half
 const eachHalf = (width: Width, make: (half: number) => Code): Code => times(width / 4, make)
 const eachOfState = (width: Width, make: (local: number, at: number) => Code): Code =>
   times(8, (i) => eachHalf(width, (half) => make(STATE + 8 * half + i, wordAt(width, i, half))))
 
-/** Reads 64 bytes of each block, and makes of them the first 16 words of W: the table turned on its side. */
+/** Reads 64 bytes of each lane and transposes them into the first 16 words of W. */
 function readWords(width: Width): Code {
   const [a, b, c, d] = [SPARE + 4, SPARE + 5, SPARE + 6, SPARE + 7]
   // as a swizzle, since V8 makes five instructions of this shuffle
@@ -113,12 +113,12 @@ function readWords(width: Width): Code {
       return store(get(WORD), SCHEDULE_AT + wordAt(width, 4 * i + n), word)
     })
   ]
-  // A turn for each four blocks. WORD goes on by a vector of 16 bytes, READ by four pieces.
+  // One iteration per four lanes. WORD advances by one 16-byte vector, READ by four input areas.
   const first = [...get(WORD), ...constant(PLACES.apart / 4), MULTIPLY_NUMBERS, ...get(PLACE), ADD_NUMBERS]
   return loop(WORD, 16, constant(4 * width), [...first, ...set(READ), ...times(4, quarter)])
 }
 
-/** The word of W that is 16 after that of this turn. */
+/** Computes the word of W that is 16 after the current one. */
 function nextWord(width: Width): Code {
   const at = (n: number, half: number): number => SCHEDULE_AT + wordAt(width, n, half)
   const made = (half: number): Code => {
@@ -131,7 +131,7 @@ function nextWord(width: Width): Code {
   return [...eachHalf(width, made), ...eachHalf(width, stored)]
 }
 
-/** One of the 64 rounds. Instead of moving a … h on, each round calls the locals by other letters. */
+/** One of the 64 rounds. It renames the locals instead of shifting a … h. */
 function round(width: Width, i: number, half: number): Code {
   const [a, b, c, d, e, f, g, h] = times(8, (n) => [STATE + 8 * half + ((n - i) & 7)]) as [
     ...[number, number, number, number],
@@ -147,7 +147,7 @@ function round(width: Width, i: number, half: number): Code {
   ]
 }
 
-/** Takes the next 64 bytes of each piece into the state. */
+/** Compresses the next 64 bytes of each lane into the state. */
 function compress(width: Width): Code {
   const words = (step: number, count: number, body: Code): Code =>
     loop(WORD, wordAt(width, step), constant(wordAt(width, count)), body)
@@ -171,7 +171,7 @@ function compress(width: Width): Code {
   ]
 }
 
-/** Exports `memory`, and `run(bytes)`, which takes so many bytes of each piece into the state. */
+/** Exports `memory`, and `run(bytes)`, which compresses that many bytes of each lane. */
 export function lanesProgram(width: Width): Uint8Array<ArrayBuffer> {
   const locals = list([
     [STATE - 1, I32],

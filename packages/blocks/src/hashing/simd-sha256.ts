@@ -43,7 +43,7 @@ export function hasShaInstructions(digest: typeof hash = hash): boolean {
 export interface Lanes {
   module: WebAssembly.Module
   width: Width
-  /** K, and the state before the first byte: parts of the roots of the first primes, once for each block. */
+  /** K and the initial state (fractional parts of the roots of the first primes), repeated per lane. */
   constants: Uint32Array
   start: Uint32Array
   places: Places
@@ -81,10 +81,7 @@ export interface Chosen {
   least: number
 }
 
-/**
- * Undefined where Node alone does as well, and where V8 has no vectors, as before SSE4.1. Takes some tens of
- * milliseconds.
- */
+/** Undefined if OpenSSL is as fast, or if V8 has no SIMD (before SSE4.1). Takes tens of milliseconds. */
 export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
   if (hasShaInstructions(digest) || !WebAssembly.validate(lanesProgram(4))) return undefined
   const blocks = Array.from({ length: 8 }, () => randomBytes(TRIED_BYTES / 4))
@@ -97,7 +94,7 @@ export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
     const ms = leastMs(() => beside(some))
     if (ms / width < (best?.msPerBlock ?? aloneMs))
       best = { lanes, least: Math.max(2, Math.floor(ms / aloneMs) + 1), msPerBlock: ms / width }
-    // Four can't be twice as quick as Node.
+    // Four lanes cannot be twice as fast as OpenSSL.
     if (best !== undefined && 2 * best.msPerBlock < aloneMs) break
   }
   return best && { lanes: best.lanes, least: best.least }

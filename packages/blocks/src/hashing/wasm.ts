@@ -2,7 +2,7 @@
 
 export type Code = readonly number[]
 
-/** A number as WebAssembly writes it, without a sign (LEB128). */
+/** Unsigned LEB128 encoding. */
 export function unsigned(n: number): number[] {
   return n < 128 ? [n] : [(n & 127) | 128, ...unsigned(n >>> 7)]
 }
@@ -11,7 +11,7 @@ function signed(n: number): number[] {
   return n >= -64 && n < 64 ? [n & 127] : [(n & 127) | 128, ...signed(n >> 7)]
 }
 
-/** Puts a number of 32 bits on the stack. */
+/** `i32.const`. */
 export const constant = (n: number): Code => [0x41, ...signed(n)]
 export const list = (items: readonly Code[]): Code => [...unsigned(items.length), ...items.flat()]
 
@@ -23,12 +23,12 @@ const named = (name: string): Code => list([...name].map((char) => [char.charCod
 const FUNCTION = 0x60
 
 interface Program {
-  /** Of its memory, 64 KiB each. */
+  /** Memory size in pages of 64 KiB. */
   pages: number
-  /** The types of what `run` takes and gives. */
+  /** The parameter and result types of `run`. */
   takes: Code
   gives: Code
-  /** Its locals and what it does. */
+  /** Its locals and instructions. */
   body: Code
 }
 

@@ -3,11 +3,11 @@
  * machines. Returning a buffer is optional: otherwise it is garbage-collected.
  */
 
-/** A kept buffer that was not needed for so long is dropped. A guess. */
+/** A pooled buffer that stays unused for this long is dropped. An estimate. */
 const UNUSED_MS = 5_000
 
 export interface Buffers {
-  /** A buffer of exactly this length, with any content. If it is never given back, the collector takes it. */
+  /** An uninitialized buffer of exactly this length. If it is never returned, it is garbage-collected. */
   take(length: number): Uint8Array
   /** Releases one reference to the buffer that contains these bytes. Ignores foreign memory. */
   give(bytes: Uint8Array): void
@@ -18,13 +18,13 @@ export interface Buffers {
 }
 
 export interface BuffersOptions {
-  /** The lengths of the buffers, ascending. Longer requests get memory of their own. */
+  /** The size classes, ascending. Larger requests are allocated outside the pool. */
   sizes: readonly number[]
-  /** Shorter requests get memory of their own too. */
+  /** Smaller requests are also allocated outside the pool. */
   bytesMin: number
-  /** The most bytes that are kept for later use, over all sizes. The rest is left to the collector. */
+  /** Limit on idle pooled bytes across all sizes. The excess is garbage-collected. */
   keptBytesMax: number
-  /** Makes fresh memory, whose content does not matter. */
+  /** Allocates memory, which need not be zeroed. */
   make: (length: number) => Uint8Array
 }
 
@@ -36,7 +36,7 @@ interface Shelf {
 
 export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOptions): Buffers {
   const shelves = new Map<number, Shelf>(sizes.map((size) => [size, { free: [], least: 0 }]))
-  /** The number of users of each buffer. Without it, giving one back twice would lend it to two blocks. */
+  /** Reference counts. They keep a double release from lending one buffer to two blocks. */
   const lent = new WeakMap<ArrayBufferLike, number>()
   let kept = 0
   let watched = false

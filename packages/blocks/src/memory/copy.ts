@@ -6,10 +6,10 @@
 /** For fewer bytes the call costs more than it saves. */
 const LONG_BYTES = 1_024
 
-/** Browsers have none. By way of `globalThis`, so that no bundler adds one. */
+/** Absent in browsers. Read through `globalThis`, so that no bundler adds a polyfill. */
 const { Buffer: NodeBuffer } = globalThis as { Buffer?: typeof Buffer }
 
-/** As `target.set(source, at)`, of two that do not overlap. */
+/** Like `target.set(source, at)`, for arrays that do not overlap. */
 export function copyInto(target: Uint8Array, source: Uint8Array, at = 0): void {
   const { length } = source
   const isWorth = length >= LONG_BYTES && at + length <= target.length

@@ -30,7 +30,7 @@ export function noteGarbage(length: number): void {
   collect({ type: 'minor' })
 }
 
-/** The number of objects that survive a collection. V8 then makes the young generation larger. */
+/** Objects kept alive across a collection, which makes V8 grow the young generation. */
 const SURVIVORS = 16_384
 const ROUNDS_MAX = 64
 /** This many minor collections within this time, ms, mean that the process is busy. */
@@ -38,7 +38,7 @@ const BUSY_COLLECTIONS = 16
 const BUSY_MS = 8_000
 /** Old generation growth before a full collection, bytes. V8's default would be threefold. */
 const GROWTH_BYTES = 24 * 1024 * 1024
-/** Where much lives each full collection takes long, and has to be worth it. */
+/** With a large live heap a full collection is slow, so the growth has a lower bound. */
 const GROWTH_PERCENT_MIN = 25
 const GROWTH_PERCENT_MAX = 100
 
@@ -64,7 +64,7 @@ export function growthPercent(survivedBytes: number): number {
   return Math.min(GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, percent))
 }
 
-/** V8 takes this up at the end of the next full collection. */
+/** V8 applies this at the end of the next full collection. */
 function boundOld(): void {
   setFlagsFromString(`--heap-growing-percent=${growthPercent(getHeapStatistics().used_heap_size)}`)
 }
@@ -104,7 +104,7 @@ export function keepYoung(): void {
   if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
 
-/** The size of the young generation's two halves together, as V8 counts it. */
+/** The size of one semi-space: half of the young generation. */
 function semiSpace(): number {
   const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
   return (space?.space_size ?? Number.POSITIVE_INFINITY) / 2

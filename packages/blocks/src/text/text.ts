@@ -5,17 +5,17 @@
 import { CairnError } from '@cairn/core'
 import { textOfName } from './raw-names.ts'
 
-/** Looked at to recognise UTF-16 without a mark, in which every other byte of Latin text is zero. */
+/** Sample size for detecting UTF-16 without a BOM, where every other byte of Latin text is zero. */
 const SAMPLE_BYTES = 1024
 
 export interface TextOptions {
-  /** What the text is called in errors. */
+  /** The name of the text in error messages. */
   what: string
-  /** Names in the text may be any bytes. Without this, bytes that are no text are refused. */
+  /** Preserve invalid bytes, as file names may contain. Otherwise they are an error. */
   names?: boolean
 }
 
-/** @throws CairnError BAD_REQUEST for what is neither UTF-8 nor UTF-16 */
+/** @throws CairnError BAD_REQUEST if the bytes are neither UTF-8 nor UTF-16 */
 export function decodeText(bytes: Uint8Array, { what, names = false }: TextOptions): string {
   const encoding = encodingOf(bytes)
   try {
@@ -29,7 +29,7 @@ export function decodeText(bytes: Uint8Array, { what, names = false }: TextOptio
   }
 }
 
-/** Makes a lone CR a line break, as old Macs and some programs that export for them write it. */
+/** Treats a lone CR as a line break, as in exports for classic Mac OS. */
 function withLines(text: string): string {
   return text.includes('\n') ? text : text.replaceAll('\r', '\n')
 }

@@ -20,15 +20,15 @@ const CID_BYTES_MAX = 128
 const SECTION_BYTES_MAX = BLOCK_BYTES_MAX + CID_BYTES_MAX
 /** Smaller blocks are coalesced into writes of this size. Larger ones are not copied. */
 const GATHER_BYTES = 64 * 1024
-/** The length before a section that is shorter than that takes three bytes. */
+/** The length prefix of a section below `GATHER_BYTES` takes at most three bytes. */
 const LENGTH_BYTES_HERE = 3
 
-/** The first section of a version 2 file: a header that says 2 and nothing else. */
+/** The first section of a version 2 file: a header with only the version. */
 const V2_PRAGMA = Uint8Array.of(0xa1, 0x67, 0x76, 0x65, 0x72, 0x73, 0x69, 0x6f, 0x6e, 0x02)
 const V2_HEADER_BYTES = 40
 const V2_PRAGMA_BYTES = 1 + V2_PRAGMA.length
 
-/** A CAR of version 1: its header, then every block as it comes. */
+/** Encodes a version 1 CAR as a stream. */
 export async function* carOf(
   roots: readonly CID[],
   blocks: AsyncIterable<Block> | Iterable<Block>
@@ -64,9 +64,9 @@ export function carLength(roots: readonly CID[], blocks: readonly { cid: CID; si
 }
 
 export interface ReadCarOptions {
-  /** Gives memory for a large section, with any content. By default it is fresh. */
+  /** Allocates uninitialized memory for a large section. By default, a new array. */
   memory?: (length: number) => Uint8Array
-  /** The source may overwrite a piece once the next is asked for, so blocks are copied. */
+  /** The source may overwrite a piece once the next is requested, so blocks are copied. */
   reused?: boolean
   /** Replaces `verifyBlock`. Callers that verify elsewhere get blocks before they are known to be good. */
   verify?: (cid: CID, bytes: Uint8Array) => void
@@ -80,9 +80,8 @@ export interface Car {
 }
 
 /**
- * Reads the header, and then the blocks as they are asked for. A block's bytes are a view of the source's
- * pieces where they can be, or in `memory`: copy what outlives the loop.
- *
+ * Reads the header, and then the blocks on demand. A block's bytes may be a view of the source's pieces or of
+ * `memory`: copy them to keep them.
  * @throws CairnError BAD_CAR; while blocks are read also BLOCK_CORRUPT, BAD_CID
  */
 export async function readCar(source: ByteSource, options: ReadCarOptions = {}): Promise<Car> {
@@ -132,8 +131,7 @@ async function nextBlock(input: Input): Promise<Block> {
 }
 
 function blockIn(section: Uint8Array): Block {
-  // A CID keeps the memory alive that it was parsed from, so this makes a copy. `slice` of a Buffer makes
-  // none.
+  // Copy, because a CID retains the buffer that it was parsed from. `Buffer.slice` would not copy.
   const usual = defaultCid(new Uint8Array(section.subarray(0, DEFAULT_CID_BYTES)))
   if (usual !== undefined) return { cid: usual, bytes: section.subarray(DEFAULT_CID_BYTES) }
   const start = new Uint8Array(section.subarray(0, CID_BYTES_MAX))
@@ -145,8 +143,7 @@ function blockIn(section: Uint8Array): Block {
     return badCar('a section does not start with a CID', cause)
   }
   const length = start.length - rest.length
-  // The CID is written anew when it is parsed, so a length that differs means that it was not in its shortest
-  // form.
+  // Parsing encodes the CID again, so a different length means that it was not minimally encoded.
   if (cid.bytes.length !== length) badCar('a CID is not minimally encoded')
   return { cid, bytes: section.subarray(length) }
 }
@@ -183,7 +180,7 @@ class Input {
     return done === true ? undefined : pieceBytes(value)
   }
 
-  /** Joins the next piece to the current one where it follows in memory. False where it does not. */
+  /** Joins the next piece to the current one if they are contiguous in memory. Returns whether they were. */
   async #join(): Promise<boolean> {
     const { buffer, byteOffset, length } = this.#piece
     if (length === 0 || this.#next !== undefined) return false
@@ -195,7 +192,7 @@ class Input {
     return follows
   }
 
-  /** Goes on to the next piece that is not empty. False when there is none. */
+  /** Advances to the next non-empty piece. Returns false at the end. */
   async #more(): Promise<boolean> {
     while (this.#piece.length === 0) {
       const next = this.#next ?? (await this.#read())

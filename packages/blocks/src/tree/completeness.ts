@@ -4,7 +4,7 @@ import type { Block } from '../dag/cid.ts'
 import { linksOf } from '../dag/links.ts'
 
 export interface Completeness {
-  /** @throws CairnError BAD_DAG for bytes that are not what their CID says */
+  /** @throws CairnError BAD_DAG if the bytes do not match the CID's codec */
   add(block: Block): void
   /** The blocks that are linked to below the root and were not added, at most `most` of them. */
   missing(most?: number): CID[]
@@ -12,7 +12,7 @@ export interface Completeness {
 
 export function completeness(root: CID): Completeness {
   const added = new Set<string>()
-  /** The links of each block that has any. CIDs are bytes in a string, which takes a fifth of the memory. */
+  /** The links of each block that has any. Binary strings take a fifth of the memory of CID objects. */
   const below = new Map<string, readonly string[]>()
 
   return {

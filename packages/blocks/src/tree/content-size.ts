@@ -7,16 +7,16 @@ import { CODECS, isInlined } from '../dag/cid.ts'
 import { cidOfLink, readNode, type UnixfsNode } from '../dag/unixfs.ts'
 
 interface Part {
-  /** Bytes of the files that need no other block to tell them. */
+  /** File bytes that are known without reading another block. */
   bytes: number
-  /** What else is in a directory. */
+  /** The directory's other children. */
   readonly below: readonly string[]
 }
 
 export interface ContentSize {
-  /** Takes a block that is no leaf, in any order. */
+  /** Adds an interior block, in any order. */
   add(cid: CID, bytes: Uint8Array): void
-  /** Undefined if some of it was not added, or is no plain tree, as a bucket is none. */
+  /** Undefined if a block is missing, or if the root is not a plain tree (a bucket, for example). */
   of(root: CID): number | undefined
 }
 
@@ -27,7 +27,7 @@ export function contentSize(): ContentSize {
       const part = partOf(readNode(cid, bytes), add)
       if (part !== undefined) parts.set(`${cid}`, part)
     } catch (error) {
-      if (!CairnError.is(error)) throw error // what can't be read is missed by `of`
+      if (!CairnError.is(error)) throw error // an unreadable block makes `of` return undefined
     }
   }
   const sumOf = (id: string): number => {
@@ -36,7 +36,7 @@ export function contentSize(): ContentSize {
     const { below, bytes } = part
     if (below.length === 0) return bytes
     const sum = below.reduce((sum, one) => sum + sumOf(one), bytes)
-    parts.set(id, { bytes: sum, below: [] }) // what is in many places is summed up once
+    parts.set(id, { bytes: sum, below: [] }) // memoized for shared subtrees
     return sum
   }
   return {

@@ -25,7 +25,7 @@ export interface DirectoryEntry {
   readonly name: string
   readonly cid: CID
   readonly dagSize: number
-  /** The bytes of the file, or of all files in the directory, to be added up. */
+  /** The size of the file, or of all files in the directory. */
   readonly size?: number
 }
 
@@ -35,8 +35,7 @@ export interface DirectoryOptions {
 
 /**
  * The blocks of one directory, without those of its entries; the root last.
- *
- * @throws CairnError BAD_NAME for a name that no directory may hold, or that is there twice
+ * @throws CairnError BAD_NAME for an invalid or duplicate name
  */
 export function* directoryBlocks(
   entries: Iterable<DirectoryEntry>,
@@ -50,7 +49,7 @@ export function* directoryBlocks(
   return yield* close(open, options.hash ?? 'sha2-256')
 }
 
-/** @param target the text of the symlink, kept as it is; nobody follows it here */
+/** @param target the symlink's target, stored verbatim and never followed */
 export function symlinkBlock(
   target: string | Uint8Array,
   options: DirectoryOptions = {},
@@ -74,9 +73,9 @@ export type TreeEntry =
   | (InTree & {
       readonly type: 'file'
       readonly content: ByteSource
-      /** The size in bytes for showing progress. The content decides. */
+      /** The expected size, for progress only. */
       readonly size?: number
-      /** The root of the content where it is known: its blocks are kept already, and it is not read. */
+      /** The content's root, if it is already stored. The content is then not read. */
       readonly known?: Root
       /** Called when reading the content fails. Return true to continue without this file. */
       readonly skip?: (cause: unknown) => boolean
@@ -91,11 +90,10 @@ export interface TreeOptions extends WriteOptions {
 }
 
 /**
- * The blocks of a whole tree, each before those that link to it, the root last. `tree` is a depth-first
- * walk: an empty path is the root itself, a directory comes before what it holds (or is understood from
- * it), and nothing is added to one that the walk has left.
- *
- * @throws CairnError BAD_NAME as `directoryBlocks` does; what the content throws
+ * Yields the blocks of a tree, children before parents and the root last. `tree` must be depth first: an
+ * empty path is the root, a directory precedes its contents (or is implied by them), and the walk never
+ * returns to a directory.
+ * @throws CairnError BAD_NAME as `directoryBlocks` does; errors of the content
  */
 export async function* treeBlocks(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
@@ -190,7 +188,7 @@ async function* leafBlocks(entry: Leaf, options: TreeOptions): AsyncGenerator<Bl
   return { cid: block.cid, size: 0, dagSize: block.bytes.length }
 }
 
-/** Puts a node with the attributes above the content, whose blocks stay those of a file without any. */
+/** Adds a node with the attributes above the content, so that the content's blocks stay unchanged. */
 async function* withAttributes(
   blocks: AsyncGenerator<Block, Root>,
   { attributes }: Leaf,
@@ -216,7 +214,7 @@ function attributed(
 interface OpenDirectory {
   readonly name: string
   readonly links: Link[]
-  /** The names used so far, with that of the directory that is open inside this one. */
+  /** The names used so far, including that of the open subdirectory. */
   readonly names: Set<string>
   blockBytes: number
   size: number
@@ -245,7 +243,7 @@ function openNext(open: OpenDirectory[], path: readonly string[], depth: number)
   open.push(openDirectory(name))
 }
 
-/** How many of the open directories are on the way to `path`, with `path` itself. */
+/** The number of open directories that are `path` or its ancestors. */
 function commonDepth(open: readonly OpenDirectory[], path: readonly string[]): number {
   let depth = 0
   while (depth < open.length && (depth === 0 || open[depth]?.name === path[depth - 1])) depth++
@@ -285,7 +283,7 @@ function* close(directory: OpenDirectory, hash: HashName): Generator<Block, Root
   return { cid: block.cid, size, dagSize: links.reduce((sum, link) => sum + link.size, block.bytes.length) }
 }
 
-/** Sorted by the names' bytes, as dag-pb wants. JavaScript's own order differs outside the basic plane. */
+/** Sorts by the names' UTF-8 bytes, as dag-pb requires. JavaScript's order differs outside the BMP. */
 function sortedByName(links: readonly Link[]): Link[] {
   const keyed = links.map((link) => ({ link, key: utf8.encode(link.name) }))
   return keyed.sort((a, b) => compareBytes(a.key, b.key)).map(({ link }) => link)

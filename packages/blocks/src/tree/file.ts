@@ -26,30 +26,27 @@ export interface WriteOptions {
   leaves?: ((source: ByteSource) => AsyncIterable<Block> | undefined) | undefined
 }
 
-/** The root of what was written. */
+/** The root of an imported file or tree. */
 export interface Root {
   readonly cid: CID
   /** The bytes of the file, or of all files below the directory. */
   readonly size: number
-  /** The bytes of all blocks, a block counted as often as it is linked to: UnixFS's cumulative size. */
+  /** UnixFS's cumulative size: the bytes of all blocks, each counted once per link. */
   readonly dagSize: number
 }
 
 export type ByteSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array> | SmallSource
 
-/** Content that can be read without a promise as long as it is small. */
+/** Content that can be read synchronously if it is small. */
 export interface SmallSource extends AsyncIterable<Uint8Array> {
-  /**
-   * All of it, at most a chunk; undefined where it has to be iterated. Valid until more is read, as a piece
-   * is.
-   */
+  /** The whole content if it fits a chunk, or undefined if it must be iterated. Valid until the next read. */
   readSmall(): Uint8Array | undefined
 }
 
 /**
- * The blocks of a file, leaves before the nodes that link to them, the root last. A piece of `source` must
- * stay as it is until the next one is asked for: a whole chunk is not copied, so that the bytes of a block
- * may change once the next one is asked for.
+ * Yields the blocks of a file, children before parents and the root last. A piece of `source` must not change
+ * until the next is requested. Whole chunks are not copied, so a block's bytes are valid only until the next
+ * block is requested.
  */
 export function fileBlocks(source: ByteSource, options: WriteOptions = {}): AsyncGenerator<Block, Root> {
   const { hash = 'sha2-256', chunkBytes = CHUNK_BYTES } = options
@@ -57,7 +54,7 @@ export function fileBlocks(source: ByteSource, options: WriteOptions = {}): Asyn
   return fileOver(options.leaves?.(source) ?? leaves(hash)(chunks(chunkBytes)(source)), options)
 }
 
-/** The same for a file whose leaves the caller has made, of `chunks`. */
+/** Like `fileBlocks`, for leaves that the caller has built from `chunks`. */
 export function fileOver(
   leaves: AsyncIterable<Block>,
   { hash = 'sha2-256', linksPerNode = LINKS_PER_NODE }: Pick<WriteOptions, 'hash' | 'linksPerNode'> = {}
@@ -66,12 +63,12 @@ export function fileOver(
   return balanced(linksPerNode, hash)(leaves)
 }
 
-/** Gives memory of exactly this length, with any content. */
+/** Allocates uninitialized memory of exactly this length. */
 type Memory = (length: number) => Uint8Array
 
 /**
- * Cuts into pieces of exactly `bytes`, the last one shorter. An empty source gives one empty piece. With
- * `memory`, whole chunks are copied there; else one that comes in one piece stays where it is.
+ * Splits a source into chunks of exactly `bytes`, except the last. An empty source gives one empty chunk.
+ * With `memory`, full chunks are copied there; otherwise a contiguous chunk is not copied.
  */
 export function chunks(bytes: number, memory?: Memory): (source: ByteSource) => AsyncGenerator<Uint8Array> {
   return async function* (source) {
@@ -126,15 +123,15 @@ export function makeBlock(bytes: Uint8Array, codec: CodecName, hash: HashName): 
   return { cid: cidOf(bytes, { hash, codec }), bytes }
 }
 
-/** A finished part of the file: a leaf, or a node above some. */
+/** A finished subtree of the file: a leaf or an interior node. */
 interface Part {
   readonly link: Link
   readonly size: number
 }
 
 /**
- * Passes the leaves on, puts a node above every `width` of them, and another above every `width` of those. At
- * the end, what is left on each level gets a node of its own, even above a single link, up to a single root.
+ * Builds a balanced tree of fanout `width` while passing the leaves through. At the end, the remainder of
+ * each level gets its own node, even for a single link, until one root is left.
  */
 function balanced(
   width: number,

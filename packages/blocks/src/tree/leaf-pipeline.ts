@@ -7,21 +7,21 @@ import { batchBlocks } from '../hashing/block-hash.ts'
 import { blockBuffers } from '../hashing/buffers.ts'
 import { type ByteSource, CHUNK_BYTES, chunks } from './file.ts'
 
-/** Chunks that are hashed at once, so that the threads have the next ones when the event loop is late. */
+/** Chunks hashed concurrently, so that the workers stay busy when the event loop is late. */
 const AHEAD = 4
 
 export interface LeavesOptions {
   /** The SHA-256 of a chunk, in hex. */
   sha256(bytes: Uint8Array): Promise<string>
-  /** How many chunks may be hashed at once now, where that is fewer than threads have use for. */
+  /** A dynamic limit on the chunks hashed concurrently. */
   ahead?: () => number
-  /** Something else that is done with each chunk before it is given. */
+  /** Further work on each chunk, awaited before the leaf is yielded. */
   beside?: (bytes: Uint8Array, start: number) => Promise<unknown>
   /** Reuse a leaf's buffer once the next is requested. Otherwise the consumer returns it to the pool. */
   reuse?: boolean
 }
 
-/** As `leaves`, by SHA-256. */
+/** A pipelined `leaves` for SHA-256. */
 export async function* leavesAhead(
   source: ByteSource,
   { sha256, ahead = () => Number.POSITIVE_INFINITY, beside, reuse = false }: LeavesOptions
@@ -39,7 +39,7 @@ export async function* leavesAhead(
   let start = 0
   for await (const bytes of chunks(CHUNK_BYTES, blockBuffers.take)(source)) {
     const leaf = leafOf(bytes, start)
-    leaf.catch(() => {}) // it is awaited below, unless the source fails before
+    leaf.catch(() => {}) // awaited below, unless the source fails first
     hashed.push(leaf)
     start += bytes.length
     while (hashed.length >= Math.min(Math.max(AHEAD, 2 * batchBlocks()), ahead())) yield* first()

@@ -12,25 +12,25 @@ export const ASKED_MAX = 64
 /** Prefetching pauses while this many nodes or bytes await the walk. */
 export const HELD_MAX = 1_024
 const HELD_BYTES_MAX = 8 * 1024 * 1024
-/** Nodes that are known and not asked for yet. Of more, the furthest are left to the walk. */
+/** Limit on discovered but unfetched nodes. The furthest are left for the walk to fetch. */
 const KNOWN_MAX = 4_096
 
 interface Ahead {
   readonly key: string
   readonly cid: CID
-  /** Which link leads to it in each directory above. The walk goes in the order of these. */
+  /** The link indexes from the root to this node, which give the walk's order. */
   readonly way: readonly number[]
   bytes: Promise<Uint8Array> | undefined
 }
 
 export interface NodePrefetch {
   getBlock: GetBlock
-  /** The walk is over: no more is asked for. */
+  /** Stops prefetching. */
   end(): void
 }
 
 export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
-  /** What the walk has not asked for yet. */
+  /** The discovered nodes that the walk has not requested yet. */
   const ahead = new Map<string, Ahead>()
   /** The nodes not yet fetched, nearest first. */
   const known: Ahead[] = []
@@ -72,13 +72,13 @@ export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
       if (ahead.get(one.key) !== one) continue
       left--
       one.bytes = askEarly(one)
-      one.bytes.catch(() => {}) // the walk gets the error when it comes there
+      one.bytes.catch(() => {}) // the walk gets the error when it reaches this node
     }
   }
   return {
     async getBlock(cid) {
       const found = ahead.get(keyOf(cid))
-      // The same bytes may stand in a tree as a node and as a file.
+      // The same bytes may occur in a tree both as a node and as a file.
       const one = found?.cid.code === cid.code ? found : undefined
       if (one !== undefined) ahead.delete(one.key)
       if (one?.bytes !== undefined) held.count--
@@ -98,7 +98,7 @@ function isBefore(one: readonly number[], other: readonly number[]): boolean {
   return at < 0 || (one[at] as number) < (other[at] ?? -1)
 }
 
-/** What a walk reads of a directory's entries: all but leaves. None if it is broken: the walk says why. */
+/** A directory's non-leaf children. Empty for a malformed block, which the walk reports. */
 function nodesBelow(cid: CID, bytes: Uint8Array): CID[] {
   try {
     const node = readNode(cid, bytes)

@@ -8,11 +8,11 @@ import { depthFirst } from '../dag/depth-first.ts'
 import { linksOf } from '../dag/links.ts'
 import { checkDepth } from './walk.ts'
 
-/** A block that may lead to others, and the leaves that it links to, in order. */
+/** An interior block, and the leaves that it links to, in order. */
 export interface DagNode {
   readonly cid: CID
   readonly leaves: readonly CID[]
-  /** Whether it links to leaves alone. */
+  /** Whether all its children are leaves. */
   readonly isTwig: boolean
 }
 
@@ -24,16 +24,15 @@ interface Step extends DagNode {
 
 export interface NodesOptions {
   readAhead?: number
-  /** Nodes to leave out, with all that is below them. */
+  /** Selects nodes to skip, with their subtrees. */
   skip?: (cid: CID) => boolean
 }
 
 /**
- * Every node of the DAG below `cid`, itself first, depth first in the order of the links. A node comes once,
- * a leaf as often as something links to it. If `cid` is a leaf, it comes as a node without leaves, and is not
- * read. A link to what no block here can be named by is left out.
- *
- * @throws CairnError BAD_DAG for a block that is not what its CID says
+ * Yields every node of the DAG below `cid`, root first, depth first in link order. Nodes are deduplicated; a
+ * leaf appears once per link. A leaf `cid` is yielded as a node without leaves and is not read. Links with
+ * unsupported hashes are omitted.
+ * @throws CairnError BAD_DAG for a block that does not match its codec
  */
 export async function* dagNodes(
   cid: CID,
@@ -59,12 +58,12 @@ export async function* dagNodes(
   for await (const { item } of steps) yield item
 }
 
-/** The codec is part of it: the same bytes may lead to others under one, and not under another. */
+/** The key includes the codec: the same bytes may have links under one codec and none under another. */
 function nameOf(cid: CID): string {
   return `${cid.code} ${keyOf(cid)}`
 }
 
-/** Takes the leaves out of a node's links. Returns the nodes. */
+/** Moves a node's leaf links to `leaves`, and returns its child nodes. */
 function nodesBelow({ cid, depth, leaves }: Step, bytes: Uint8Array): Step[] {
   const below: Step[] = []
   for (const { cid: child } of linksOf(cid, bytes)) {

@@ -13,7 +13,7 @@ export interface Stat {
   readonly type: 'file' | 'directory' | 'symlink'
   /** The bytes of a file or a symlink's target, or the entries of a directory. Unknown for a sharded one. */
   readonly size: number | undefined
-  /** The bytes of all blocks, as the links claim. 0 for a folder of a bucket, which nobody has added up. */
+  /** The declared cumulative size. 0 for a bucket folder, for which it is not computed. */
   readonly dagSize: number
 }
 
@@ -64,10 +64,8 @@ async function* entriesInFolder(folder: Folder, getBlock: GetBlock): AsyncGenera
 }
 
 /**
- * The CID at the end of `path`, names joined by slashes; of an empty path, `cid` itself. Symlinks are not
- * followed.
- *
- * @throws CairnError NOT_FOUND, naming how far the path led
+ * Resolves a slash-separated path below `cid`; an empty path gives `cid`. Symlinks are not followed.
+ * @throws CairnError NOT_FOUND, naming the first missing part of the path
  */
 export async function resolvePath(
   cid: CID,
@@ -82,7 +80,7 @@ export async function resolvePath(
     if (link === undefined) throw notFound(cid, names.slice(0, depth + 1))
     if (link === 'bucket' || 'bucket' in link) {
       const folder = link === 'bucket' ? { bucket: at, prefix: '' } : link
-      // A key of a bucket may contain what no path does, as in `a//b`, so it is looked for as written first.
+      // A bucket key need not be a normalized path (`a//b`), so the literal text is tried first.
       const written = typeof path === 'string' && depth === 0 ? [path] : []
       for (const key of new Set([...written, names.slice(depth).join('/')])) {
         const found = await findIn(folder, key, getBlock)

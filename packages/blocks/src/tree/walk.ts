@@ -19,11 +19,11 @@ import { FILE_DEPTH_MAX } from '../dag/read-file.ts'
 import { checkReadable, readNode, type UnixfsNode } from '../dag/unixfs.ts'
 import { prefetchNodes } from './node-prefetch.ts'
 
-/** The most files, directories and symlinks in a tree, by default. A guess, above any tree that was seen. */
+/** Default limit on the entries of a tree. An estimate, above any tree seen so far. */
 export const TREE_ENTRIES_MAX = 10_000_000
-/** The greatest depth: directories inside one another, each with a shard or two, and a file at the end. */
+/** Depth limit: nested directories with their shards, and a file at the end. */
 const DAG_DEPTH_MAX = 4 * NESTING_MAX + FILE_DEPTH_MAX
-/** How many leaves are remembered as given, at some 90 bytes each. Further ones may be given again. */
+/** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be yielded twice. */
 const LEAVES_REMEMBERED_MAX = 500_000
 
 export interface WalkOptions {
@@ -44,7 +44,7 @@ interface Walked {
 }
 
 export type WalkEntry =
-  /** The size in bytes as the file's root claims, or its directory if the root is the only block. */
+  /** `size` is declared by the file's root, or by its directory for a single-block file. */
   | (Walked & { readonly type: 'file'; readonly size: number })
   | (Walked & { readonly type: 'directory' })
   | (Walked & { readonly type: 'symlink'; readonly target: Uint8Array })
@@ -52,15 +52,14 @@ export type WalkEntry =
 interface Step {
   readonly path: readonly string[]
   readonly part: ShardPart
-  /** The size that the directory claims. */
+  /** The size declared by the directory. */
   readonly dagSize: number | undefined
 }
 
 /**
- * Every file, directory and symlink below `cid`, itself first with an empty path; a directory before what
- * it holds. Of a file only the root is read, and not even that if it is a leaf.
- *
- * @throws CairnError BAD_DAG, UNSAFE_PATH for what was left out
+ * Yields every file, directory and symlink below `cid` in pre-order, starting with `cid` at an empty path.
+ * Only the root of a file is read, and not even that if it is a leaf.
+ * @throws CairnError BAD_DAG; UNSAFE_PATH for skipped entries
  */
 export async function* walk(
   cid: CID,
@@ -103,7 +102,7 @@ export async function* walk(
     for await (const { item: step } of steps) {
       const node = nodes.get(step)
       nodes.delete(step)
-      if (step.part.depth > 0) continue // a shard: its directory was given before
+      if (step.part.depth > 0) continue // a shard, whose directory was already yielded
       if (++count > entriesMax) throw tooMany(cid, entriesMax)
       const { path, part } = step
       if (node === 'no file') onLeftOut(path.join('/'), 'it is not a file')
@@ -116,7 +115,7 @@ export async function* walk(
   left.check()
 }
 
-/** An entry that is no file is left out alone. At the root, or in a part of a directory, it is an error. */
+/** A malformed entry is skipped. A malformed root or shard is an error. */
 function nodeAt({ path, part }: Step, bytes: Uint8Array): UnixfsNode | 'no file' {
   try {
     return readNode(part.cid, bytes)
@@ -253,7 +252,7 @@ function seenAs({ code, multihash }: CID): string {
   return `${code === CODECS.raw ? 'r' : code} ${String.fromCharCode(...multihash.bytes)}`
 }
 
-/** @throws CairnError BAD_DAG if a block so far below the root links to others */
+/** @throws CairnError BAD_DAG if a block at the depth limit has links */
 export function checkDepth(depth: number): void {
   if (depth === DAG_DEPTH_MAX) badDag(`the DAG is more than ${DAG_DEPTH_MAX} levels deep`)
 }

@@ -5,7 +5,7 @@ import type { Fetch } from '../nodes/nodes.ts'
 import { reasonOf } from '../nodes/responses.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
-/** How long the head of an answer may take, ms. A member that does not have the block looks for it. */
+/** Timeout of a request, ms. It is long because the node may have to search for the block. */
 const ANSWER_MS = 30_000
 
 /** @param next the fallback for blocks that the server does not return, if any */

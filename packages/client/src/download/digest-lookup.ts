@@ -18,7 +18,7 @@ import type { Pin } from '../nodes/types.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 import { READ_AHEAD_BLOCKS } from './get.ts'
 
-/** Files whose digests are looked for in one pass over the records, at some 300 bytes each. */
+/** Files looked up in one pass over the records, at about 300 bytes each. */
 const LOOKED_FOR_MAX = 20_000
 
 export interface Records {
@@ -55,9 +55,8 @@ function contradicted({ cid, digests }: Digested): boolean {
 }
 
 /**
- * The files that have this digest, in whatever was pinned; the same one once for each path and pin.
- *
- * @throws CairnError NO_PROVIDER for a record that can't be read, once all others were
+ * Finds the pinned files that have this digest, once per path and pin.
+ * @throws CairnError NO_PROVIDER for an unreadable record, after all others have been searched
  */
 export async function* findByDigest(
   records: Records,
@@ -88,7 +87,7 @@ function isNamedBy({ code, multihash }: CID, { name, hex }: NamedDigest): boolea
   return code === CODECS.raw && multihash.code === hash && toHex(multihash.digest) === hex
 }
 
-/** The digests of these contents, by CID, as far as they are known: first by the pin of `root`. */
+/** The known digests of these files, by CID. The pin of `root` is searched first. */
 export async function digestsByCid(
   records: Records,
   cids: readonly CID[],
@@ -119,7 +118,7 @@ export async function digestsByCid(
   return found
 }
 
-/** The files of a tree, in the order of the walk, each with what is known of it. */
+/** The files of a tree in walk order, each with its known digests. */
 export async function* withDigests(
   records: Records,
   root: CID,

@@ -43,10 +43,10 @@ export const REST_MS = 1_000
 /** A holder with a confirmed identity, and its statistics. */
 export interface Source {
   readonly node: NodeAt
-  /** How many requests are under way, and how many blocks of them are not here yet. */
+  /** Requests in flight, and their undelivered blocks. */
   requests: number
   blocks: number
-  /** How long a block took lately, ms. Undefined until one came. */
+  /** Moving average of the time per block, ms. Undefined until the first block. */
   msPerBlock: number | undefined
   /** End of the current backoff, and the length of the next one, ms. */
   restUntilMs: number
@@ -54,13 +54,13 @@ export interface Source {
 }
 
 export interface Direct {
-  /** Rises whenever `holdersOf` may give others. */
+  /** Incremented whenever the result of `holdersOf` may change. */
   readonly version: number
   /** The slot's directly reachable holders, best first, including those in backoff. */
   holdersOf(slot: number): readonly Source[]
   /** Called for each requested block. Periodically refreshes the member list. */
   wanted(): void
-  /** How many sources there are. */
+  /** The number of sources. */
   readonly size: number
   /** Whether the first discovery is in progress. */
   readonly soon: boolean
@@ -68,7 +68,7 @@ export interface Direct {
   readonly lateMs: number
   /** Records the longest gap in a successful response. */
   noteGap(ms: number): void
-  /** When another holder is asked, too, because one is late. */
+  /** Latency statistics and budget for hedged requests. */
   readonly hedge: Hedge
 }
 
@@ -108,7 +108,7 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
     view = (await viewOf(nodes.ranked()[0] as NodeAt, nodes)) ?? view
     for (const [id, { node }] of sources) {
       const url = view?.self === id ? view.by.url : view?.urls.get(id)
-      if (url !== node.url) sources.delete(id) // gone, or elsewhere
+      if (url !== node.url) sources.delete(id) // it has left or moved
     }
     if (view !== undefined && !sources.has(view.self)) sources.set(view.self, newSource(view.by))
     looking = false
@@ -130,7 +130,7 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
     const said = await nodes
       .json(node, { path: '/v1/node', signal, unwatched: true })
       .then(toNodeInfo)
-      .catch(() => undefined) // then others are asked for its blocks
+      .catch(() => undefined) // its blocks are then read from other nodes
     checks--
     if (said?.id === id && said.api === api) {
       doubted.delete(id)

@@ -5,7 +5,7 @@ import { reasonOf, waitAfter } from '../nodes/responses.ts'
 import type { Source } from './direct.ts'
 import type { PendingBlock, Queue } from './pending-blocks.ts'
 
-/** Times that a busy node is asked again for one block. */
+/** Retries of one block on a busy node. */
 const BUSY_RETRIES_MAX = 20
 
 /** The kind of failure: an error response, unreachable, stalled, truncated, or wrong content. */
@@ -82,7 +82,7 @@ export function blame(
   queue.waiting.unshift(...left)
 }
 
-/** How many of those left this node is not asked for again. */
+/** How many of the undelivered blocks must not be requested from this node again. */
 function blamedOf(type: Failure['type'], ofOne: boolean, got: number): number {
   // Truncated after some progress: retry, so that the node can report the error for the next block.
   if (type === 'torn' && got > 0) return 0

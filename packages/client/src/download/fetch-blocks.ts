@@ -19,7 +19,7 @@ import { takeVerified } from './verified.ts'
 
 const BLOCKS_PATH = '/v1/blocks'
 
-/** Without progress for so long, the next node is asked, ms. */
+/** Stall timeout after which the next node is tried, ms. */
 export const STALL_MS = 5_000
 /** Timeout multiplier for the last remaining node, which may be searching for the block itself. */
 const LAST_NODE_PATIENCE = 6
@@ -63,7 +63,7 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
 /** Defers by an event loop turn where possible, since tree walks request blocks across many microtasks. */
 const afterTurn = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
-/** Sends after the current turn, so that what it asks for goes together. */
+/** Defers sending until the end of the current turn, so that its blocks share requests. */
 function schedule(queue: Queue): void {
   if (queue.scheduled) return
   queue.scheduled = true
@@ -79,7 +79,8 @@ function pump(queue: Queue): void {
 }
 
 function wakeAfterRest(queue: Queue, now: number): void {
-  if (queue.waiting.length === 0 || queue.requests + queue.straight > 0) return // the end of one looks again
+  // pumped again when a request ends
+  if (queue.waiting.length === 0 || queue.requests + queue.straight > 0) return
   const next = Math.min(...[...queue.restUntilMs.values()].filter((until) => until > now))
   if (Number.isFinite(next)) setTimeout(() => schedule(queue), next - now)
 }
@@ -95,7 +96,7 @@ function start(queue: Queue, batch: Batch): void {
   })
 }
 
-/** One more under way, or one less. */
+/** Updates the count of requests in flight. */
 function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): void {
   if (source === undefined) {
     queue.requests += by
@@ -105,7 +106,7 @@ function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): voi
   source.requests += by
 }
 
-/** One request to one node: gives what arrives to those who want it, and puts back what doesn't. */
+/** Runs one request to one node: delivers the blocks that arrive and requeues the rest. */
 async function request(queue: Queue, batch: Batch): Promise<void> {
   const { node, source, wanted, last, second } = batch
   const patienceMs = last ? LAST_NODE_PATIENCE * queue.stallMs : queue.stallMs
@@ -114,7 +115,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   let startedMs = performance.now()
   let got = 0
   let begun = false
-  // once all that are left were aborted, the rest of the answer is of no use
+  // cancel the response once all remaining blocks are settled
   const onSettled = (): void => {
     let at = got
     while (wanted[at]?.settled === true) at++
@@ -135,7 +136,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
       signal: guard.signal
     })
     begun = true
-    startedMs = performance.now() // what a question costs by itself says nothing of its blocks
+    startedMs = performance.now() // exclude the fixed request latency from the time per block
     await takeVerified({ pieces: guard.over(pieces), lasts }, (block) => {
       check(node, block, wanted[got])
       const one = wanted[got++] as PendingBlock
@@ -171,7 +172,7 @@ async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: Pend
     const signal = AbortSignal.timeout(stallMs)
     const { pieces } = await nodes.pieces(node, { path: BLOCKS_PATH, body, signal })
     for await (const _ of pieces) {
-      // read to the end, so that its connection is free again
+      // drain the response, so that the connection can be reused
     }
   } catch {
     // Expected if the copy was corrupt. Otherwise the scrub will find it.

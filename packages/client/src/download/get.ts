@@ -16,10 +16,10 @@ import type { FetchBlock } from './fetch-blocks.ts'
 
 /** Read-ahead in blocks. Half of it keeps three requests in flight to each of five holders. */
 export const READ_AHEAD_BLOCKS = 32
-/** Entries of a tree that are looked at ahead, and bytes of the small files among them. */
+/** Tree read-ahead: entries, and bytes of the small files among them. */
 const AHEAD_ENTRIES = 1_024
 const AHEAD_BYTES = 8 * 1024 * 1024
-/** Entries whose small files are asked for together. */
+/** Entries whose small files are requested together. */
 const TOGETHER_ENTRIES = 256
 
 export interface GetOptions {
@@ -77,16 +77,17 @@ export async function getFile(
   checkRange(options.range)
   const { signal } = options
   const cid = await locate(fetchBlock, where, signal)
-  const root = await bytesAt(cid, () => fetchBlock(cid, { signal })) // of a small file it is all
+  // for a small file, this is the whole content
+  const root = await bytesAt(cid, () => fetchBlock(cid, { signal }))
   const about = await stat(cid, async () => root)
   let isTaken = false
   const known: FetchBlock = async (of, how) => {
-    // The memory of a leaf is used again once the first part was read: the next one needs the block anew.
+    // With `reuse`, a leaf's buffer is recycled after the first read, so later reads fetch it again.
     const isGone = isTaken && options.reuse === true && cid.code === CODECS.raw
     isTaken = true
     return of === cid && !isGone ? root : await fetchBlock(of, how)
   }
-  if (about.type !== 'file') await readRange(known, cid, options).next() // throws what is wrong
+  if (about.type !== 'file') await readRange(known, cid, options).next() // throws the appropriate error
   return partOf(known, { cid, size: about.size ?? 0 }, options)
 }
 
@@ -107,7 +108,7 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
     return readRange(fetchBlock, cid, options)
   }
   const bytes = async (): Promise<Uint8Array<ArrayBuffer>> => {
-    // as one allocation: the size has been checked against the parts by the time they are here
+    // one allocation; the reader validates the declared size against the blocks
     const all = new Uint8Array(length)
     let at = 0
     for await (const piece of once()) {
@@ -145,7 +146,7 @@ async function* readRange(
   cid: CID,
   { range, signal, reuse = false }: GetOptions
 ): AsyncGenerator<Uint8Array, void> {
-  const left = new AbortController() // a reader that goes away takes what was asked for ahead with it
+  const left = new AbortController() // cancels the read-ahead when the reader stops
   const own = signal === undefined ? left.signal : AbortSignal.any([signal, left.signal])
   const offset = range?.start ?? 0
   const length = range?.end === undefined ? undefined : Math.max(0, range.end - offset + 1)
@@ -161,7 +162,7 @@ async function* readRange(
   }
 }
 
-/** Everything below a CID, itself first. */
+/** Walks the tree below a CID, starting with the CID itself. */
 export async function* walkFrom(
   fetchBlock: FetchBlock,
   where: CID | string,
@@ -173,8 +174,8 @@ export async function* walkFrom(
 }
 
 /**
- * As `putDir` takes it: what one network holds can be put into another. Small files are fetched ahead of the
- * reader, many in a request: one by one, each would cost a round trip.
+ * Yields a tree in the form that `putDir` accepts, so that it can be copied to another network. Small files
+ * are prefetched in batches, to avoid a round trip for each.
  */
 export async function* treeFrom(
   fetchBlock: FetchBlock,
@@ -200,12 +201,12 @@ export async function* treeFrom(
         }
       }
     } catch (error) {
-      Object.assign(end, { reached: true, error }) // told once the entries before it were given
+      Object.assign(end, { reached: true, error }) // thrown after the preceding entries
     }
     for (const entry of found) {
       const small = smallBytes(entry)
       const block = small > 0 ? fetchBlock(entry.cid, { signal: own }) : undefined
-      block?.catch(() => {}) // whoever reads the file is told
+      block?.catch(() => {}) // the file's reader gets the error
       ahead.push({ entry, block, bytes: small })
     }
     looking = undefined
@@ -228,7 +229,7 @@ export async function* treeFrom(
   }
 }
 
-/** Bytes of a file that is one leaf; none of what else there is. */
+/** The size of a single-leaf file, or 0 for any other entry. */
 function smallBytes(entry: WalkEntry): number {
   return entry.type === 'file' && entry.cid.code === CODECS.raw && canName(entry.cid) ? entry.size : 0
 }
@@ -247,7 +248,7 @@ function treeEntry(
   return { type: 'file', path, size, content, ...own }
 }
 
-/** The content of a file that is one leaf: what thousands of small ones need of `readRange`. */
+/** The content of a single-leaf file: a cheap `readRange` for trees of many small files. */
 async function* onlyBlock(
   block: Promise<Uint8Array>,
   { reuse }: Pick<GetOptions, 'reuse'>

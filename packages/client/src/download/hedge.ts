@@ -10,9 +10,9 @@ const LOOK_MS = 100
 const BLOCKS_MAX = 8
 
 export interface Late<T> {
-  /** What has not come yet, the next one first. */
+  /** The undelivered items, in response order. */
   left(): readonly T[]
-  /** Since anything came, ms. */
+  /** Time since the last progress, ms. */
   quietMs(): number
   /** Requests these from a second holder, if there is one. Returns the number requested. */
   ask(some: readonly T[]): number

@@ -11,11 +11,11 @@ export interface PendingBlock {
   readonly ref: string | undefined
   readonly resolve: (bytes: Uint8Array) => void
   readonly reject: (error: unknown) => void
-  /** Ends the wait for it. */
+  /** Aborts the request for this block. */
   readonly signal: AbortSignal | undefined
-  /** What was wrong at each node that can't give it. */
+  /** The error of each node that failed to deliver it. */
   failures: ReadonlyMap<NodeAt, CairnError>
-  /** Its holders that can be asked straight, as of that version; and those that didn't give it in time. */
+  /** Its directly reachable holders, cached by `Direct.version`, and those that failed or were late. */
   holders: { version: number; all: readonly Source[] }
   passed: readonly Source[]
   busy: number
@@ -29,11 +29,11 @@ export interface Queue {
   readonly direct: Direct | undefined
   readonly stallMs: number
   readonly waiting: PendingBlock[]
-  /** Those that a signal ends, by the signal: thousands share one, which is listened to once. */
+  /** Pending blocks by abort signal, so that a signal shared by thousands needs only one listener. */
   readonly ending: Map<AbortSignal, Ending>
-  /** Until when a busy node is left alone. */
+  /** The end of each busy node's backoff. */
   readonly restUntilMs: Map<NodeAt, number>
-  /** Under way: through nodes that were given, and to holders straight. */
+  /** Requests in flight: through configured nodes, and directly to holders. */
   requests: number
   straight: number
   /** Batch size through a configured node while discovery is in progress. */
@@ -51,7 +51,7 @@ export const NOBODY = { version: -1, all: [] }
 const NO_FAILURES: ReadonlyMap<NodeAt, CairnError> = new Map()
 const NONE: readonly never[] = []
 
-/** Somebody waits for a block from now on. */
+/** Queues a request for a block. */
 export function addPending(
   queue: Queue,
   wanted: Pick<PendingBlock, 'cid' | 'slot' | 'ref' | 'signal' | 'resolve' | 'reject'>

@@ -6,11 +6,11 @@ import { allFailed, type NodeAt } from '../nodes/nodes.ts'
 import type { Source } from './direct.ts'
 import { fail, NOBODY, type PendingBlock, type Queue } from './pending-blocks.ts'
 
-/** Blocks of one request: of small ones many must share it, as a request costs a millisecond of both ends. */
+/** Blocks per request. Small blocks must be batched, since a request costs a millisecond at both ends. */
 const BATCH_BLOCKS = 64
 /** The limit for a holder known to be fast, which implies small blocks. `BATCH_MS` bounds the others. */
 const QUICK_BLOCKS = 256
-/** Requests at once, of one client: through nodes that were given, and to holders straight. */
+/** Concurrent requests per client: through configured nodes, and directly to holders. */
 const REQUESTS_MAX = 4
 const DIRECT_MAX = 16
 /** Minimum concurrent requests per holder, for pipelining. */
@@ -22,7 +22,7 @@ const BATCH_MS = 50
  * so that a slow source cannot stall a sequential reader.
  */
 export const FIRST_BLOCKS = 1
-/** Below it what waits is not shared out over more requests, ms: each costs both ends a few. */
+/** Work shorter than this is not split across requests, ms, because each costs both ends a few ms. */
 const SPLIT_MS = 25
 
 /** A source: a configured node, or a holder read directly. */
@@ -50,7 +50,7 @@ export function sourcesFor({ direct }: Queue, wanted: PendingBlock, now: number)
   return all.every(may) ? all : all.filter(may)
 }
 
-/** The first that wait and may be asked of one node, shared out over the requests that may go now. */
+/** Takes the next batch for one source, dividing the queue among the available request slots. */
 export function takeBatch(queue: Queue): Batch | undefined {
   drop(queue)
   const { waiting } = queue
@@ -63,7 +63,7 @@ export function takeBatch(queue: Queue): Batch | undefined {
   const choose = (wanted: PendingBlock): Choice | undefined => {
     const sources = sourcesFor(queue, wanted, now)
     if (sources.length > 0) return free > 0 ? soonest(sources, each) : undefined
-    // until it is known who else can be asked, a little goes through one node, and the rest waits
+    // during discovery, only one request goes through a configured node; the rest waits
     const most = wanted.slot !== undefined && queue.direct?.soon ? 1 : REQUESTS_MAX
     const node = queue.requests < most ? nodeFor(wanted) : undefined
     return node === undefined ? undefined : { node, source: undefined }
@@ -96,7 +96,7 @@ export function takeBatch(queue: Queue): Batch | undefined {
   return { node, source, wanted, last }
 }
 
-/** Blocks of one request to a node that was given. */
+/** Batch size limits for a configured node. */
 function ofNode(queue: Queue, { slot }: PendingBlock): { least: number; most: number } {
   if (slot === undefined || !queue.direct?.soon) return { least: 1, most: BATCH_BLOCKS }
   const most = queue.soonBlocks
@@ -104,14 +104,14 @@ function ofNode(queue: Queue, { slot }: PendingBlock): { least: number; most: nu
   return { least: 1, most }
 }
 
-/** Blocks of one request to a holder. */
+/** Batch size limits for a holder. */
 function ofHolder({ msPerBlock }: Source): { least: number; most: number } {
   if (msPerBlock === undefined) return { least: 1, most: FIRST_BLOCKS }
   const within = (ms: number): number => Math.min(QUICK_BLOCKS, Math.max(1, Math.floor(ms / msPerBlock)))
   return { least: within(SPLIT_MS), most: within(BATCH_MS) }
 }
 
-/** Requests to each holder, and how many more there may be now. */
+/** The request limit per holder, and the number of free request slots. */
 function roomOf({ direct, straight }: Queue): { each: number; free: number } {
   if (direct === undefined || direct.size === 0) return { each: 0, free: 0 }
   const each = Math.max(OF_A_HOLDER, Math.ceil(REQUESTS_MAX / direct.size))

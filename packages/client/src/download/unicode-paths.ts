@@ -21,7 +21,7 @@ export async function asWritten(
   return path.every((name, i) => name === written[i]) ? undefined : written
 }
 
-/** As it was typed first: a tree may have both. */
+/** The typed form comes first, because a tree may contain both. */
 const formsOf = (name: string): string[] => [...new Set([name, name.normalize('NFC'), name.normalize('NFD')])]
 
 async function firstThere(

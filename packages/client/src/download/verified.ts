@@ -4,18 +4,18 @@ import type { CID } from 'multiformats/cid'
 import { verifySoon } from '#aside'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 
-/** Blocks of one answer that may wait for their digests: as many as a thread hashes side by side. */
+/** Blocks of one response that may await verification: as many as a worker hashes in parallel. */
 const UNVERIFIED_MAX = 8
 
 interface Answer {
   pieces: AsyncIterable<Uint8Array>
-  /** Whether a piece stays as it is when the next is asked for. */
+  /** Whether a piece stays valid after the next one is requested. */
   lasts: boolean
 }
 
 /**
- * Gives `take` the good blocks in their order, up to the first fault.
- * @throws that fault: what `readCar` or `take` throws
+ * Passes verified blocks to `take` in order, up to the first error.
+ * @throws the first error of `readCar` or `take`
  */
 export async function takeVerified({ pieces, lasts }: Answer, take: (block: Block) => void): Promise<void> {
   let verdict: Promise<void> | undefined
@@ -23,7 +23,7 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
     verdict = verifySoon(cid, bytes)
   }
   const inTurn = async (block: Block, before: Promise<void> | undefined, own: Promise<void> | undefined) => {
-    receiveBuffers.share(block.bytes) // the answer may be over first
+    receiveBuffers.share(block.bytes) // the response may end first
     const ends = await Promise.allSettled([before, own])
     try {
       for (const end of ends) if (end.status === 'rejected') throw end.reason
@@ -38,12 +38,12 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
       if (verdict === undefined && turns.length === 0) take(block)
       else {
         const turn = inTurn(block, turns.at(-1), verdict)
-        turn.catch(() => {}) // the last turn fails with it
+        turn.catch(() => {}) // the error propagates to the last block in the chain
         if (turns.push(turn) >= UNVERIFIED_MAX) await turns.shift()
       }
     }
   } finally {
-    // What came before the answer broke off is taken, and a wrong block there is the first fault.
+    // Deliver the blocks received before a truncation; a corrupt one among them is the first error.
     await turns.at(-1)
   }
 }

@@ -17,18 +17,15 @@ import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { Pin } from '../nodes/types.ts'
 
 export interface Reading {
-  /** A plain block, whether it is kept so or encrypted. @throws CairnError WRONG_SECRET */
+  /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
   fetchBlock: FetchBlock
-  /**
-   * The CID of what is in an encrypted tree or bucket, all of it or below a path; undefined for what is
-   * plain.
-   */
+  /** The plaintext CID at a path in an encrypted tree or bucket. Undefined for unencrypted content. */
   inside(where: CID | string, signal?: AbortSignal): Promise<CID | undefined>
-  /** The files of an encrypted tree by their plain CIDs, as they can be read; undefined for what is plain. */
+  /** The readable CIDs of an encrypted tree's files, by plaintext CID. Undefined for unencrypted content. */
   files(root: CID, signal?: AbortSignal): Promise<ReadonlyMap<string, CID> | undefined>
   /**
-   * Where digests are looked for: in the record of an encrypted root, which it holds itself; else in those of
-   * all that is kept, encrypted or not.
+   * The pins whose digest records are searched: only the embedded record for an encrypted root, otherwise
+   * those of all retained content.
    */
   records(kept: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
   /**
@@ -38,7 +35,7 @@ export interface Reading {
   stored(where: CID | string, signal?: AbortSignal): Promise<CID>
 }
 
-/** Browsers have no memory that is not cleared first: using it again saves nothing there. */
+/** Browsers always zero new memory, so a buffer pool saves nothing there. */
 const FRESH = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
 
 export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Array[]): Reading {
@@ -77,7 +74,7 @@ export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Arr
   }
 }
 
-/** A pin of an encrypted tree that can be opened has its record inside. */
+/** Adds the embedded digest record to the pin of an encrypted tree, if it can be decrypted. */
 async function withDigests(opener: Opener<FetchOptions>, pin: Pin, options?: FetchOptions): Promise<Pin> {
   if (pin.digests !== undefined) return pin
   try {

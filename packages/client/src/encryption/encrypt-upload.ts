@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { below, type Sealing } from './subtree.ts'
 
-/** Files that were not read, because they are kept encrypted already. */
+/** Files that were skipped because they are already stored encrypted. */
 export interface Unread extends Pick<Sealing, 'reading' | 'signal'> {
   files: ReadonlyMap<string, CID>
 }
@@ -27,7 +27,7 @@ export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unrea
   }
 }
 
-/** The blocks that a node links to and that were not put with it. */
+/** Handles the children of a node that are not part of this upload. */
 export async function* unreadBelow(
   node: Uint8Array,
   sealer: Sealer,
@@ -41,7 +41,7 @@ export async function* unreadBelow(
   }
 }
 
-/** Progress is counted in bytes of the files, which go with the first of the blocks. */
+/** Attributes the file bytes to the first block, for progress reporting. */
 async function* counted<T>(blocks: AsyncGenerator<Block, T>, bytes: number): AsyncGenerator<UploadBlock, T> {
   let next = await blocks.next()
   for (let fileBytes = bytes; next.done !== true; next = await blocks.next(), fileBytes = 0)

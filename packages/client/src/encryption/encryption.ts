@@ -1,9 +1,9 @@
 /** Encryption policy: decides whether a put encrypts, and with which key. */
 import { CairnError } from '@cairn/core'
 
-/** How a client encrypts, and what it can read. */
+/** A client's encryption keys and defaults. */
 export interface Encryption {
-  /** Secrets of owners, 32 bytes each. The first encrypts, any opens. */
+  /** Owner secrets of 32 bytes each. The first encrypts; any may decrypt. */
   readonly secrets: readonly Uint8Array[]
   /** Whether puts encrypt by default. Undefined: only in a public network. */
   readonly byDefault: boolean | undefined
@@ -11,10 +11,10 @@ export interface Encryption {
   isAmongStrangers(): Promise<boolean>
 }
 
-/** Gives the secret that encrypts; undefined for a put that is plain. */
+/** Resolves with the secret to encrypt with, or undefined for an unencrypted put. */
 export type SecretOf = () => Promise<Uint8Array | undefined>
 
-/** @throws CairnError BAD_REQUEST where encryption is asked for, and there is no secret */
+/** @throws CairnError BAD_REQUEST if encryption is required but there is no secret */
 export function secretFor(encryption: Encryption, asked = encryption.byDefault): SecretOf {
   const [secret] = encryption.secrets
   if (asked === false) return async () => undefined

@@ -10,11 +10,11 @@ import { base64url } from 'multiformats/bases/base64'
 export const SHARED_MS = 7 * 86_400_000
 
 export interface Link {
-  /** A node's files by URL, as `http://127.0.0.1:7490`. */
+  /** The URL of a node's file gateway, such as `http://127.0.0.1:7490`. */
   server: string
   cid: string
   secret: Uint8Array
-  /** What was shared, and names below it. */
+  /** The name of the shared item, and a path below it. */
   path: string[]
 }
 
@@ -43,7 +43,7 @@ function secretIn(key: string): Uint8Array | undefined {
     const secret = base64url.baseDecode(key)
     return secret.length === SECRET_BYTES ? secret : undefined
   } catch {
-    return undefined // cut off, or something else: its caller says so
+    return undefined // truncated or invalid; the caller reports it
   }
 }
 
@@ -51,6 +51,6 @@ function decoded(name: string): string {
   try {
     return decodeURIComponent(name)
   } catch {
-    return name // a percent sign that somebody typed
+    return name // a literal percent sign
   }
 }

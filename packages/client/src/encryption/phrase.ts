@@ -8,7 +8,7 @@ import { entropyToMnemonic, mnemonicToEntropy } from '@scure/bip39'
 import { wordlist } from '@scure/bip39/wordlists/english.js'
 
 const WORDS = 24
-/** How many letters tell the words of the list apart. */
+/** The prefix length that identifies a word of the list. */
 const TELLING_LETTERS = 4
 
 /** Derives the seed of a named signing key (`refKey`), identically on every machine with the secret. */

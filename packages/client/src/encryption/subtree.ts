@@ -17,7 +17,8 @@ export interface Part {
 }
 
 /**
- * What is new below a part; returns the bytes of its files. Nodes are encrypted again, to the same blocks.
+ * Yields the new blocks for a subtree, and returns the size of its files. Interior nodes are encrypted again,
+ * which yields the same blocks.
  */
 export async function* below(
   sealing: Sealing,

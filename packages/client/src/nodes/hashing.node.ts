@@ -14,7 +14,7 @@ const AT_ONCE_BYTES = 16 * 1024 * 1024
 let atOnceBytes = 0
 let isQuick: boolean | undefined
 
-/** Whether a block of so many bytes is to be hashed at once. */
+/** Whether a block of this length is hashed inline. */
 function isForNow(length: number): boolean {
   if (length < ASIDE_BYTES_MIN) return true
   if (atOnceBytes >= AT_ONCE_BYTES) return hashesQuickly()
@@ -27,13 +27,16 @@ function isForThreads({ buffer, length }: Uint8Array): boolean {
   return length >= ASIDE_BYTES_MIN && isShared(buffer)
 }
 
-/** Found out when it is first needed. */
+/** Detected on first use. */
 function hashesQuickly(): boolean {
   isQuick ??= hasShaInstructions()
   return isQuick
 }
 
-/** Undefined if it was verified already. `bytes` must not change until then. @throws as `verifyBlock` */
+/**
+ * Verifies a block. Returns undefined if that was done inline; otherwise `bytes` must not change until the
+ * promise settles. @throws as `verifyBlock`
+ */
 export function verifySoon(cid: CID, bytes: Uint8Array): Promise<void> | undefined {
   const isAside = isForThreads(bytes) || !isForNow(bytes.length)
   if (cid.multihash.code === HASHES['sha2-256'] && isAside) return verifyAside(cid, bytes)
@@ -43,10 +46,10 @@ export function verifySoon(cid: CID, bytes: Uint8Array): Promise<void> | undefin
 
 async function verifyAside(cid: CID, bytes: Uint8Array): Promise<void> {
   const digest = await sha256Soon(bytes, true)
-  if (digest !== toHex(cid.multihash.digest)) verifyBlock(cid, bytes) // it says what is wrong
+  if (digest !== toHex(cid.multihash.digest)) verifyBlock(cid, bytes) // throws the appropriate error
 }
 
-/** As `WriteOptions.leaves`: for files that are put. */
+/** Implements `WriteOptions.leaves` for uploads. */
 export function leavesOf(source: ByteSource): AsyncIterable<Block> | undefined {
   if (hashesQuickly()) return undefined
   const sha256 = async (bytes: Uint8Array): Promise<string> =>

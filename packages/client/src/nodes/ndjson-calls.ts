@@ -102,7 +102,7 @@ export async function proveDag(
   throw failure
 }
 
-/** Lines of progress, then the result. */
+/** Runs a call that streams progress lines and then a result. */
 async function work<P>(
   nodes: Nodes,
   node: NodeAt,

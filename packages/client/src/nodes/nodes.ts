@@ -13,8 +13,8 @@ const WATCH_MS = 5_000
 /** Failed probes after which the node counts as down. One may be lost behind bulk data on a slow link. */
 const WATCH_FAILURES_MAX = 2
 /**
- * Called at least each second while a node works on an answer. The progress is empty where it can't be
- * counted.
+ * Called at least once a second while a node works on a request. The progress is empty if it is not
+ * measurable.
  */
 export type OnWork = (progress: WorkProgress) => void
 
@@ -39,7 +39,7 @@ export type Post = (
 export interface NodeAt {
   readonly url: string
   readonly token: string | undefined
-  /** Until then the node is asked last. */
+  /** Until this time the node is ranked last. */
   avoidUntilMs: number
   /** Whether the node has ever answered. */
   hasAnswered: boolean
@@ -52,7 +52,7 @@ export interface Call {
   type?: 'application/json' | 'application/vnd.ipld.car'
   accept?: string
   signal?: AbortSignal | undefined
-  /** Set if the caller watches over the answer itself. */
+  /** Set if the caller detects stalls itself. */
   unwatched?: boolean
   /** Set for an idempotent POST. */
   repeatable?: boolean
@@ -67,12 +67,12 @@ export interface Asked {
 
 export interface Nodes {
   readonly all: readonly NodeAt[]
-  /** The nodes, the best first: those that did not fail lately, in the order given. */
+  /** The nodes in configured order, with recently failed ones last. */
   ranked(): NodeAt[]
   avoid(node: NodeAt): void
   /** The node's successful response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
   call(node: NodeAt, call: Call): Promise<Response>
-  /** The bytes of a good answer to a POST. */
+  /** The body of a successful POST. */
   pieces(node: NodeAt, asked: Asked): Promise<Pick<Posted, 'pieces' | 'lasts'>>
   /** The JSON of a call to one node. */
   json(node: NodeAt, call: Call): Promise<unknown>
@@ -154,7 +154,7 @@ export function createNodes(
     if (response.ok) return response
     throw await errorOf(node.url, response)
   }
-  /** Over a socket of our own where there are any. If one that was kept closes under it, it asks again. */
+  /** Uses a raw socket where available. The request is repeated if a kept-alive socket has closed. */
   const ownPost = async (node: NodeAt, asked: Call): Promise<Response | Posted> => {
     if (post === undefined || !node.url.startsWith('http:')) return call(node, asked)
     const posted = await watched(node, asked, (signal) => {
@@ -175,7 +175,7 @@ export function createNodes(
     const caller = asked.signal
     const signal = caller === undefined ? silent.signal : AbortSignal.any([caller, silent.signal])
     const question = { ...asked, signal, accept: JSON_ACCEPTED }
-    // `fetch` alone takes Node longer to load than a small answer takes
+    // on Node, loading `fetch` takes longer than a small request
     const mayRepeat = (asked.method ?? 'GET') === 'GET' || asked.repeatable === true
     const answer = await (mayRepeat ? ownPost : call)(node, question)
     return jsonOf(answer, { url: node.url, silent, caller, onProgress })
@@ -225,10 +225,10 @@ const TELLING: readonly ErrorCode[] = [
   'BUSY'
 ]
 
-/** How many different failures one error tells of. */
+/** Distinct failures listed in one error. */
 const TOLD_MAX = 3
 
-/** One error of those of several nodes, naming each and what was wrong with it. */
+/** Combines the errors of several nodes into one that names each node and its failure. */
 export function allFailed(
   failures: readonly { node: NodeAt; error: CairnError }[],
   what = 'no node could answer'
@@ -277,7 +277,7 @@ function initOf(node: NodeAt, asked: Call, signal: AbortSignal): RequestInit {
 /** Probes a silent node's liveness: a suspended process keeps its sockets open. */
 function watchOver(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
   const gone = new AbortController()
-  const stopped = new AbortController() // not `gone`: the answer's body hangs on that one
+  const stopped = new AbortController() // separate from `gone`, which also aborts the response body
   let failures = 0
   let timer: ReturnType<typeof setTimeout>
   const look = async (): Promise<void> => {
@@ -316,7 +316,7 @@ function unreachable(node: NodeAt, cause: unknown): CairnError {
 /** Strips white space, such as a trailing newline or line wrapping. Tokens contain none. */
 function tokenOf(text: string | undefined): string | undefined {
   if (text === undefined) return undefined
-  const token = `${text}`.replace(/\s+/g, '') // JavaScript may pass what `readFileSync` gives
+  const token = `${text}`.replace(/\s+/g, '') // JavaScript callers may pass a Buffer
   if (/^[!-~]*$/.test(token)) return token
   throw new CairnError('BAD_CONFIG', 'the token contains an invalid character', {
     hint: 'copy it again: it consists of letters, digits, - and _'

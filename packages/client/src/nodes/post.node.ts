@@ -9,38 +9,35 @@ import { RECEIVE_BUFFER_BYTES_MAX, RECEIVE_BUFFER_BYTES_MIN, receiveBuffers } fr
 import type { Posted } from './responses.ts'
 
 /**
- * Bytes that are read at a time, and the memory of a socket. 64 KiB to 1 MiB do equally well. With less there
- * are more turns of the event loop.
+ * Size of a socket's read buffer. Sizes from 64 KiB to 1 MiB perform alike; smaller ones need more event loop
+ * turns.
  */
 const READ_BYTES = 64 * 1024
-/** The most bytes of an answer before its body, and of any one other line of its framing. */
+/** Size limits of the response headers, and of any other framing line. */
 const HEAD_BYTES_MAX = 32 * 1024
 const LINE_BYTES_MAX = 1024
 const HEAD_END = '\r\n\r\n'
 const ONE_LINE = /^[\t\x20-\x7e\x80-\xff]*$/
-/** A question of up to this many bytes is written together with its head. */
+/** A request body below this size is written together with the headers. */
 const JOINED_BYTES_MAX = 16 * 1024
-/**
- * How many sockets are kept for the next question to the same node, and for how long. Node's servers close
- * them after 5 s.
- */
+/** Keep-alive sockets per node, and their idle timeout. Node's servers close them after 5 s. */
 const IDLE_MAX = 8
 const IDLE_MS = 4_000
 
-/** The most lines after the last chunk. */
+/** Limit on trailer lines. */
 const TRAILERS_MAX = 32
 
 type Fields = ReadonlyMap<string, string>
 
 interface Wire {
   readonly socket: Socket
-  /** Bytes that were read and are not used up. */
+  /** Bytes read but not yet consumed. */
   rest: Uint8Array
   /** Whether the socket is idle. Data that arrives then is a protocol error. */
   idle: boolean
   /** The next bytes, which the next call may overwrite. Empty at the end. */
   read(): Promise<Uint8Array>
-  /** From here on bytes go into `memory` until it is full, and are not overwritten. */
+  /** Reads the following bytes into `memory` until it is full. They are not overwritten. */
   land(memory: Uint8Array): void
 }
 
@@ -97,7 +94,7 @@ async function ask(
     for (const part of question) socket.write(part)
     socket.uncork()
     let answer = await readHead(wire)
-    while (answer.status < 200) answer = await readHead(wire) // said before the answer
+    while (answer.status < 200) answer = await readHead(wire) // skip informational responses
     const length = lengthOf(answer.headers)
     const lasts =
       length !== 'chunked' && length >= RECEIVE_BUFFER_BYTES_MIN && length <= RECEIVE_BUFFER_BYTES_MAX
@@ -121,10 +118,10 @@ function keep(host: string, wire: Wire): void {
   wire.idle = true
   socket.setTimeout(IDLE_MS)
   socket.unref()
-  socket.resume() // its end is to be heard
+  socket.resume() // so that a close is noticed
 }
 
-/** All of the body in one piece of memory, what was read of it already at its beginning. */
+/** Allocates one buffer for the whole body, starting with the bytes already read. */
 function land(wire: Wire, length: number, isShared: boolean): Uint8Array {
   const memory = isShared ? receiveBuffers.takeShared(length) : receiveBuffers.take(length)
   memory.set(wire.rest)
@@ -143,16 +140,16 @@ function wireTo({ hostname, port }: URL): Wire {
   let ended = false
   const buffer = (): Uint8Array => (landing.length > 0 ? landing : common)
   const callback = (count: number, into: Uint8Array): boolean => {
-    if (wire.idle || (landing.length > 0 && count > landing.length)) socket.destroy() // nobody asked for it
+    if (wire.idle || (landing.length > 0 && count > landing.length)) socket.destroy() // unsolicited data
     const piece = into.subarray(0, count)
     if (landing.length === 0 || socket.destroyed) came = piece
     else {
-      if (into === common) landing.set(piece) // it was to be read into before we knew of the landing
+      if (into === common) landing.set(piece) // this read was set up before the receive buffer
       came = came.length === 0 ? landing.subarray(0, count) : joined(came, count)
       landing = landing.subarray(count)
     }
     wake()
-    return landing.length > 0 // `false` pauses the socket until more is asked for
+    return landing.length > 0 // `false` pauses the socket until the next read
   }
   const to = { host: hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(port || 80), noDelay: true }
   const socket = connect({ ...to, onread: { buffer, callback } })
@@ -188,12 +185,12 @@ function wireTo({ hostname, port }: URL): Wire {
   return wire
 }
 
-/** The piece with what follows it in memory. */
+/** Extends a view by `more` bytes. */
 function joined({ buffer, byteOffset, length }: Uint8Array, more: number): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length + more)
 }
 
-/** At most so many bytes of what comes next; none at the end. */
+/** Reads up to `bytesMax` bytes. Empty at the end of the stream. */
 async function take(wire: Wire, bytesMax: number): Promise<Uint8Array> {
   if (wire.rest.length === 0) wire.rest = await wire.read()
   const part = wire.rest.subarray(0, bytesMax)
@@ -205,7 +202,7 @@ function textOf({ buffer, byteOffset, length }: Uint8Array): string {
   return Buffer.from(buffer, byteOffset, length).toString('latin1')
 }
 
-/** Has something in `rest`. @throws Error when nothing more comes */
+/** Ensures that `rest` is not empty. @throws Error at the end of the stream */
 async function awaitMore(wire: Wire): Promise<void> {
   if (wire.rest.length === 0) wire.rest = await wire.read()
   if (wire.rest.length === 0) throw new Error('the connection closed during the response')
@@ -240,7 +237,7 @@ async function readHead(wire: Wire): Promise<{ status: number; headers: Fields }
   return { status: Number(status), headers: fieldsOf(lines) }
 }
 
-/** By name in lower case; what is said twice is both, as a list. */
+/** Header fields by lower-case name. Repeated fields are joined with commas. */
 function fieldsOf(lines: readonly string[]): Fields {
   const fields = new Map<string, string>()
   for (const line of lines) {
@@ -254,7 +251,7 @@ function fieldsOf(lines: readonly string[]): Fields {
   return fields
 }
 
-/** Bytes until the end of the body, or of its first chunk. */
+/** The body length, or 'chunked'. */
 function lengthOf(headers: Fields): number | 'chunked' {
   const coding = headers.get('transfer-encoding')
   const length = headers.get('content-length')

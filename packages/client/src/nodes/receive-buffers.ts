@@ -5,10 +5,10 @@
 import { type Buffers, createBuffers } from '@cairn/blocks'
 
 const MIB = 1024 * 1024
-/** Beside blocks an answer has their CIDs, and each encrypted one is a page longer than what is in it. */
+/** Headroom for the CIDs in a response, and for the extra page of each encrypted block. */
 const SLACK_BYTES = 192 * 1024
 
-/** Shorter answers are not worth memory of their own, and longer ones would take too much at once. */
+/** Smaller responses are not worth a buffer, and larger ones would take too much memory. */
 export const RECEIVE_BUFFER_BYTES_MIN = 256 * 1024
 export const RECEIVE_BUFFER_BYTES_MAX = 32 * MIB + SLACK_BYTES
 
@@ -19,7 +19,7 @@ const how = {
 }
 const own = createBuffers({ ...how, make: (length) => Buffer.allocUnsafeSlow(length) })
 
-/** Bytes of shared memory that there are, also of what is garbage and was not collected yet. */
+/** Allocated shared memory, including garbage that has not been collected yet. */
 let sharedBytes = 0
 const collected = new FinalizationRegistry<number>((length) => {
   sharedBytes -= length
@@ -28,7 +28,7 @@ const collected = new FinalizationRegistry<number>((length) => {
 const shared = createBuffers({
   ...how,
   make(length) {
-    // V8 does not count it, and would let it pile up
+    // V8 does not count shared memory as GC pressure, so it would pile up
     if (sharedBytes + length > how.keptBytesMax) return Buffer.allocUnsafeSlow(length)
     const memory = new SharedArrayBuffer(length, { maxByteLength: length })
     sharedBytes += length
@@ -39,7 +39,7 @@ const shared = createBuffers({
 
 export const receiveBuffers: Buffers & { takeShared: Buffers['take'] } = {
   take: own.take,
-  /** In shared memory, as long as there is not too much of that. */
+  /** Takes a buffer in shared memory, or an ordinary one above the limit. */
   takeShared: shared.take,
   give(bytes) {
     own.give(bytes)

@@ -2,37 +2,34 @@
 import { CairnError, errorsOf, isError } from '@cairn/core'
 import type { WorkProgress } from './types.ts'
 
-/** The most bytes of an error's body. */
+/** Size limit of an error body. */
 const ERROR_BYTES_MAX = 64 * 1024
-/**
- * The most bytes of any other JSON answer. `keep` names 8,192 CIDs at the most, `peers` some thousand
- * members.
- */
+/** Size limit of other JSON responses. `keep` lists at most 8,192 CIDs, and `peers` thousands of nodes. */
 const JSON_BYTES_MAX = 16 * 1024 * 1024
-/** The most characters in one line of an answer that goes on and on. */
+/** Length limit of a line in a streaming response. */
 const LINE_CHARS_MAX = 64 * 1024
 /** Default and maximum wait for a busy node, ms. */
 const BUSY_MS = 1_000
 const BUSY_MS_MAX = 10_000
-/** An answer that has begun and is silent for this long is dead, ms. Three of the node's heartbeats. */
+/** Idle timeout of a started response, ms: three of the node's heartbeats. */
 const SILENCE_MS = 45_000
 const LINES_TYPE = 'application/x-ndjson'
-/** What every question accepts whose answer is JSON. */
+/** The Accept header of JSON requests. */
 export const JSON_ACCEPTED = `${LINES_TYPE}, application/json`
 
-/** What a node said to a POST, whatever it is. */
+/** A raw HTTP response, of any status. */
 export interface Posted {
   readonly status: number
   readonly headers: { get(name: string): string | null | undefined }
   readonly pieces: AsyncIterable<Uint8Array>
-  /** Whether its pieces stay as they are. Otherwise each may be overwritten once the next is asked for. */
+  /** Whether its pieces stay valid. Otherwise each may be overwritten once the next is requested. */
   readonly lasts: boolean
 }
 
-/** Seconds to wait before a busy node is asked again; set on the BUSY error of its answer. */
+/** The Retry-After delay of each BUSY error, ms. */
 const waits = new WeakMap<CairnError, number>()
 
-/** How long to wait before asking again the node that gave `error`, ms. */
+/** The delay before retrying the node that returned `error`, ms. */
 export function waitAfter(error: CairnError): number {
   return waits.get(error) ?? BUSY_MS
 }
@@ -45,7 +42,7 @@ export function reasonOf(error: unknown): string {
 }
 
 export async function errorOf(url: string, response: Response | Posted): Promise<CairnError> {
-  const body = await textOf(piecesIn(response), ERROR_BYTES_MAX).catch(() => '') // its status says enough
+  const body = await textOf(piecesIn(response), ERROR_BYTES_MAX).catch(() => '') // the status is enough
   const error = parseError(body)
   if (error === undefined) {
     return new CairnError(
@@ -69,11 +66,11 @@ function parseError(text: string): CairnError | undefined {
   try {
     return errorIn(JSON.parse(text))
   } catch {
-    return undefined // not JSON: the caller says what that means
+    return undefined // not JSON; the caller reports it
   }
 }
 
-/** The error of `{"error": {…}}`, if that is what the value is. */
+/** Decodes `{"error": {…}}`, or returns undefined for any other value. */
 export function errorIn(value: unknown): CairnError | undefined {
   const { error, retryAfter } = (value ?? {}) as { error?: Record<string, unknown>; retryAfter?: unknown }
   const { code, message, hint } = error ?? {}
@@ -85,7 +82,7 @@ export function errorIn(value: unknown): CairnError | undefined {
 
 export interface Listening {
   url: string
-  /** Ends the answer, once it is silent for too long. */
+  /** Aborts the response on an idle timeout. */
   silent: AbortController
   /** The caller's signal. When it aborts, the node has not failed. */
   caller: AbortSignal | undefined
@@ -93,7 +90,7 @@ export interface Listening {
   silenceMs?: number
 }
 
-/** The values of an answer in lines, as they come. @throws UNREACHABLE, BAD_MESSAGE; the caller's reason */
+/** Parses an NDJSON response as it arrives. @throws UNREACHABLE, BAD_MESSAGE; the caller's reason */
 export async function* readLines(
   answer: Response | Posted,
   { url, caller, charsMax = LINE_CHARS_MAX, ...listening }: Listening
@@ -118,7 +115,7 @@ export async function* readLines(
   }
 }
 
-/** The pieces of an answer, which ends if none comes for too long. The time of its reader does not count. */
+/** Yields a response's pieces with an idle timeout. Time spent in the consumer does not count. */
 async function* heard(
   answer: Response | Posted,
   { silent, silenceMs = SILENCE_MS }: Pick<Listening, 'silent' | 'silenceMs'>
@@ -136,11 +133,11 @@ async function* heard(
   }
 }
 
-/** How far the work is, then what it gave. @throws the error that ended it */
+/** Reports progress lines, and returns the final result. @throws the error that ended the work */
 export async function resultIn<P>(
   lines: AsyncIterable<unknown>,
   url: string,
-  /** Without progress, this tells only that the work goes on. */
+  /** Called without progress for a heartbeat. */
   onSign: (progress?: P) => void
 ): Promise<unknown> {
   let result: unknown
@@ -204,7 +201,7 @@ function piecesIn(answer: Response | Posted): AsyncIterable<Uint8Array> {
   return 'pieces' in answer ? answer.pieces : piecesOf(answer)
 }
 
-/** The pieces of an answer's body. (Safari's streams can't be iterated; a reader works everywhere.) */
+/** Yields a response's body through a reader, because Safari's streams are not iterable. */
 export async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void> {
   if (response.body !== null) yield* piecesOfStream(response.body)
 }
@@ -222,7 +219,7 @@ export async function* piecesOfStream(stream: ReadableStream<Uint8Array>): Async
       yield value
     }
   } finally {
-    if (!ended) await reader.cancel().catch(() => {}) // it had failed, and its reader has been told
+    if (!ended) await reader.cancel().catch(() => {}) // it had failed, and the consumer has that error
     reader.releaseLock()
   }
 }

@@ -4,12 +4,12 @@ import type { NodeAt } from './nodes.ts'
 
 /** Grace period for reading buffered bytes after this process itself was paused, ms. */
 const GRACE_MS = 25
-/** How many bytes count as progress. A node that drips is as good as silent. */
+/** Minimum bytes that count as progress, so that a trickle counts as a stall. */
 const PROGRESS_BYTES = 16 * 1024
 
 export interface ProgressGuard {
   readonly signal: AbortSignal
-  /** The longest time without progress so far, and since when there is none, ms. */
+  /** The longest gap in progress so far, and the current one, ms. */
   readonly gapMs: number
   readonly quietMs: number
   progress(): void
@@ -18,8 +18,8 @@ export interface ProgressGuard {
 }
 
 /**
- * Aborts when there was no progress for `ms`. This takes one timer that looks back, and not one that is reset
- * with each piece.
+ * Aborts after `ms` without progress. One timer checks the last progress time, instead of being reset for
+ * each piece.
  */
 export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
   const controller = new AbortController()
@@ -57,12 +57,12 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
     async *over(pieces) {
       const { signal } = controller
       const { promise: aborted, reject } = Promise.withResolvers<never>()
-      aborted.catch(() => {}) // the reader of the progress gets the error
+      aborted.catch(() => {}) // the consumer gets the error through the race below
       signal.addEventListener('abort', () => reject(signal.reason), { once: true })
       const iterator = pieces[Symbol.asyncIterator]()
       try {
         for (;;) {
-          // not left to the body: one that stands still does not always end with its signal
+          // raced, because a stalled body does not always honour its signal
           const next = await Promise.race([iterator.next(), aborted])
           if (next.done === true) return
           bytes += next.value.length

@@ -14,7 +14,7 @@ export interface ContentStat {
   type: 'file' | 'directory' | 'symlink'
   /** Bytes of a file, or entries of a directory. Unknown for a sharded directory. */
   size: number | undefined
-  /** The digests that were kept of a file. A directory has none of its own. */
+  /** The stored digests of a file. A directory has none. */
   digests: Digests
   status: DagStatus
 }
@@ -25,7 +25,7 @@ export interface WhatIf {
   network: Safety
   /** The pins and refs that would be under-replicated, lost ones first. */
   affected: Affected[]
-  /** How many pins and refs were looked at. */
+  /** The number of pins and refs examined. */
   roots: number
 }
 
@@ -47,7 +47,9 @@ export interface NodeInfo {
   name: string
   version: string
   api: number
-  /** `owner`: whose names every member can update; absent in an open network, and from older nodes. */
+  /**
+   * `owner`: the shared key whose names every node can update. Absent in open networks and from older nodes.
+   */
   network: {
     id: string
     open: boolean

@@ -15,7 +15,7 @@ export type UploadRoot = Root & { digests?: CID; loose?: boolean; encrypted?: En
 export interface EncryptedFacts {
   /** Bytes of its files. */
   size: number
-  /** What nodes are given in the place of a label. */
+  /** Encrypts a label before it is sent to nodes. */
   label(label: string): Promise<string>
 }
 

@@ -7,15 +7,13 @@ import { BLOCK_BYTES_MAX } from '@cairn/core'
 import { varint } from 'multiformats'
 import type { CID } from 'multiformats/cid'
 
-/** How many bytes of blocks one batch has. The node turns them into one group of receipts. A guess. */
+/** Block bytes per batch. The node returns one group of receipts for each. An estimate. */
 export const BATCH_BYTES = 6 * 1024 * 1024
 export const BATCH_BLOCKS = 1_024
 /** Space for a section's length and CID: at most 5 + 77 bytes. */
 const PREFIX_BYTES = 96
 const BUFFER_BYTES = BATCH_BYTES + BLOCK_BYTES_MAX + BATCH_BLOCKS * PREFIX_BYTES
-/**
- * The length of a first buffer. Most puts need no more, and to clear a large one takes longer than the put.
- */
+/** Initial buffer size. Most puts need no more, and zeroing a full buffer would take longer than the put. */
 const FIRST_BYTES = 64 * 1024
 
 export interface Batch {
@@ -24,9 +22,9 @@ export interface Batch {
   readonly ends: number[]
   /** Bytes of the blocks alone. */
   bytes: number
-  /** How many of these are bytes of files. Progress is counted in them. */
+  /** The file bytes among them, for progress reporting. */
   fileBytes: number
-  /** How many blocks are no part of what is put but go with it, and their bytes. */
+  /** The number and size of auxiliary blocks, such as the digest record. */
   beside: number
   besideBytes: number
   buffer: Uint8Array

@@ -15,7 +15,7 @@ import type { CID } from 'multiformats/cid'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { UploadDependencies } from './upload.ts'
 
-/** How many missing blocks of a CAR are named. */
+/** Missing blocks named in an error. */
 const MISSING_TOLD_MAX = 3
 
 export async function* blocksOfCar(
@@ -41,7 +41,7 @@ export async function* blocksOfCar(
     return block
   }
   for await (const block of blocks) if (!isInlined(block.cid)) yield count(block)
-  // A CAR may hold only what is new: the rest is kept with it, if anybody has it.
+  // An incremental CAR omits blocks that the network already has. They are fetched and claimed too.
   for (let missing = whole.missing(); missing.length > 0; missing = whole.missing()) {
     for (const cid of missing) {
       keyOf(cid)
@@ -54,7 +54,7 @@ export async function* blocksOfCar(
   return { cid: root, size, dagSize }
 }
 
-/** Some writers put in what CIDs carry themselves: it is as it is called. */
+/** Some writers include blocks with identity CIDs, whose bytes must equal the embedded data. */
 function verifyInCar(cid: CID, bytes: Uint8Array): void {
   if (!isInlined(cid)) verifyBlock(cid, bytes)
   else if (!equalBytes(cid.multihash.digest, bytes))

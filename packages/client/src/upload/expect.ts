@@ -17,7 +17,7 @@ import { CairnError } from '@cairn/core'
  */
 export type Expect = string | { sums: string; except?: string; name?: string }
 
-/** How many problems are named. For the others only their number is told. */
+/** Problems listed in an error. The rest are only counted. */
 const NAMED_MAX = 20
 
 export interface Expectation {
@@ -29,7 +29,7 @@ export interface Expectation {
   end(root: 'file' | 'directory'): void
 }
 
-/** @param name of what is put, as its pin is called. @throws CairnError BAD_REQUEST */
+/** @param name the name of the pin. @throws CairnError BAD_REQUEST */
 export function expectation(expect: Expect, name: string): Expectation {
   if (typeof expect === 'string') return ofOne(parseDigest(expect))
   const listedAs = expect.name ?? name.replace(/\/$/, '')
@@ -72,7 +72,7 @@ function ofMany(sums: readonly Sum[], { name, pinnedAs, except }: Listing): Expe
       else problems.push(...differences(file, list.sums.get(path) as Sum[]))
     },
     end(root) {
-      // of a list for many, a file by itself is one
+      // a single file may be checked against a list of many
       const missing = root === 'file' ? [] : [...list.sums.keys()].filter((path) => !seen.has(path))
       refuse([
         ...problems,
@@ -86,13 +86,10 @@ interface List {
   /** The digests, by path as listed. */
   readonly sums: ReadonlyMap<string, Sum[]>
   /**
-   * The path under which a file of the tree is listed: from inside the directory, from beside it, or as a
-   * whole path.
+   * The listed path of a file of the tree: relative to the directory, relative to its parent, or absolute.
    */
   find(path: string): string | undefined
-  /**
-   * The path under which a file is listed that was put by itself: its name, whatever the directory, or none.
-   */
+  /** The listed path of a single file: any path with its name, or a sole nameless entry. */
   alone(): string | undefined
 }
 
@@ -103,7 +100,7 @@ function listOf(all: readonly Sum[], name: string): List {
     sums.set(path, [...(sums.get(path) ?? []), sum])
   }
   const paths = [...sums.keys()]
-  /** What two systems write in two ways is looked up as written first, and then as it is meant. */
+  /** Listed paths by normalized form, for use if there is no exact match. Undefined if ambiguous. */
   const meant = new Map<string, string | undefined>()
   for (const path of paths) meant.set(meaning(path), meant.has(meaning(path)) ? undefined : path)
   const bases = ['', `${name}/`, baseOf([...meant.keys()], meaning(name))]
@@ -124,10 +121,12 @@ function listOf(all: readonly Sum[], name: string): List {
   }
 }
 
-/** What a digest is listed as that was made of standard input, or given without a name. */
+/** The names under which digests of standard input, or without a name, are listed. */
 const NAMELESS: ReadonlySet<string> = new Set(['', '-', 'stdin'])
 
-/** Windows writes backslashes, a Mac composes accents otherwise, and editors leave spaces at the end. */
+/**
+ * Normalizes a path: Windows uses backslashes, macOS decomposes accents, and editors leave trailing spaces.
+ */
 function meaning(path: string): string {
   return path
     .normalize('NFC')
@@ -136,7 +135,7 @@ function meaning(path: string): string {
     .trimEnd()
 }
 
-/** Where the tree begins in whole paths, as `Get-FileHash` lists them: at its name, else where all are. */
+/** The tree's prefix in absolute paths (as from `Get-FileHash`): up to its name, or the common directory. */
 function baseOf(paths: readonly string[], name: string): string {
   const [first = ''] = paths
   if (!paths.every((path) => /^(?:[a-z]:)?\//i.test(path))) return ''

@@ -10,10 +10,10 @@ import type { Upload } from './state.ts'
 
 /** How long an upload retries unreachable nodes, ms: more than a restart takes. */
 export const FAILOVER_MS = 30_000
-/** How long between two rounds over all nodes, ms. It is doubled each time. */
+/** Initial delay between rounds over all nodes, ms. It doubles each time. */
 const ROUND_MS = 250
 const ROUND_MS_MAX = 4_000
-/** How often a busy node is waited for before another is taken, if there is one. */
+/** Retries on a busy node before failing over, if there is another node. */
 const BUSY_WAITS_MAX = 5
 /** How long a batch waits for nodes that are merely busy, ms. */
 const BUSY_HOLD_OUT_MS = 600_000
@@ -55,7 +55,7 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
   }
 }
 
-/** How long it may take until one of these nodes is back, ms. One that never was there is not waited for. */
+/** How long to keep retrying these nodes, ms. By default, a node that has never answered is not retried. */
 function patienceMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; error: CairnError }[]): number {
   const passing = failed.filter(({ error }) => error.code === 'UNREACHABLE' || error.code === 'BUSY')
   if (passing.length === 0) return 0
@@ -63,7 +63,7 @@ function patienceMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; erro
   return holdOutMs ?? (wasThere ? FAILOVER_MS : 0)
 }
 
-/** Takes the next node, unless another batch has done so already. */
+/** Switches to the next node, unless another batch has already done so. */
 function leave(up: Upload, node: NodeAt): void {
   up.nodes.avoid(node)
   if (up.node !== node) return

@@ -27,17 +27,17 @@ import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expectation } from './expect.ts'
 
 export interface DigestedOptions {
-  /** Kept in the record. */
+  /** The digests to store in the record. */
   names: readonly DigestName[]
   expected?: Expectation | undefined
-  /** Of a file that is put by itself. */
+  /** The name to record for a single file. */
   rootName: string
-  /** Told of each file once its last block was used. */
+  /** Called for each file after its last block has been consumed. */
   onFile?: ((path: readonly string[], file: Root, digests: Digests) => void) | undefined
   hash?: HashName
 }
 
-/** @throws CairnError DIGEST_MISMATCH before the root is given, so before anything is made of the blocks */
+/** @throws CairnError DIGEST_MISMATCH before returning the root, so that nothing is pinned */
 export async function* digestedBlocks(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   { names, expected, rootName, hash, onFile }: DigestedOptions
@@ -112,10 +112,10 @@ interface Said {
   promised: Promise<Digests>
 }
 
-/** A file that is known has its digests with it. */
+/** An already imported file, with its digests. */
 export type KnownFile = Root & { digests?: Digests }
 
-/** The tree, its files' bytes passing through the digester. */
+/** Passes the content of the tree's files through the digester. */
 async function* taken(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   digester: Digester,
@@ -161,7 +161,7 @@ async function* piecesThrough(
       yield piece
     }
   } catch (cause) {
-    digester.end() // the tree may go on without this file: what was read of it is no part of the next
+    digester.end() // reset, because the import may continue with the next file
     throw cause
   }
   onEnd(digester.end())
@@ -169,9 +169,9 @@ async function* piecesThrough(
 
 interface GrowingRecord {
   add(file: Digested): void
-  /** The blocks that there is enough for. */
+  /** Yields the blocks that are complete so far. */
   ready(): AsyncGenerator<UploadBlock, void>
-  /** The rest; undefined when there was no file. */
+  /** Yields the remaining blocks. Returns undefined if there was no file. */
   end(): AsyncGenerator<UploadBlock, Root | undefined>
 }
 
@@ -179,7 +179,7 @@ function openRecord(options: { hash?: HashName }): GrowingRecord {
   let lines: string[] = []
   let length = 0
   let files = 0
-  /** Pieces of at least a chunk, but for the last: each makes a block. */
+  /** Pending pieces. All but the last are at least one chunk long, so each yields a block. */
   const pieces: Uint8Array[] = []
   let ended = false
   let wake = (): void => {}
@@ -214,7 +214,7 @@ function openRecord(options: { hash?: HashName }): GrowingRecord {
       while (pieces.length > 0) {
         next ??= blocks.next()
         wake()
-        const { value, done } = await next // there is a chunk's worth, so a block comes
+        const { value, done } = await next // a full chunk is pending, so this cannot block
         next = undefined
         if (done !== true) yield beside(value)
       }

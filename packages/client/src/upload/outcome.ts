@@ -2,17 +2,17 @@
 import { CairnError, counted } from '@cairn/core'
 import type { Holding, Outcome } from '../nodes/types.ts'
 
-/** How many blocks are named that are short of copies. */
+/** Limit on the under-replicated blocks listed in a result. */
 const SHORT_MAX = 100
 
-/** What is known of all batches so far. `replicas` is the least that any batch has. */
+/** The combined outcome of all batches so far. `replicas` is their minimum. */
 export type Tally = Pick<Outcome, 'blocks' | 'bytes' | 'replicas' | 'wanted' | 'holders' | 'short'>
 
 export function newTally(): Tally {
   return { blocks: 0, bytes: 0, replicas: Number.POSITIVE_INFINITY, wanted: 0, holders: [], short: [] }
 }
 
-/** @param outcomes of one batch: of what was there, of what was sent, or of both */
+/** @param outcomes of one batch: for its existing blocks, its sent blocks, or both */
 export function addOutcomes(tally: Tally, outcomes: readonly Outcome[]): void {
   for (const outcome of outcomes) {
     tally.replicas = Math.min(tally.replicas, outcome.replicas)
@@ -22,7 +22,7 @@ export function addOutcomes(tally: Tally, outcomes: readonly Outcome[]): void {
   }
 }
 
-/** Names blocks that are short, as far as there is room. */
+/** Adds under-replicated blocks to the list, up to its limit. */
 export function addShort({ short }: Tally, more: Tally['short']): void {
   const room = SHORT_MAX - short.length
   if (room > 0) short.push(...more.slice(0, room))
@@ -34,7 +34,7 @@ function addHolder(holders: Holding[], more: Holding): void {
   else known.blocks += more.blocks
 }
 
-/** @throws CairnError TOO_FEW_REPLICAS where no fewer copies than N were asked for */
+/** @throws CairnError TOO_FEW_REPLICAS if a strict put has fewer replicas than requested */
 export function checkCopies(
   { isStrict }: { readonly isStrict: boolean },
   { replicas, wanted, short }: Omit<Tally, 'blocks' | 'bytes'>

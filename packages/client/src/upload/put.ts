@@ -98,7 +98,7 @@ function newMeter(known: number | undefined): Meter {
   let allHashed = false
   let ended = false
   let version = 0
-  /** Made by those that wait: blocks go by the thousand. */
+  /** Created only when a consumer waits, because changes come by the thousand. */
   let changed: PromiseWithResolvers<void> | undefined
 
   const change = (): void => {

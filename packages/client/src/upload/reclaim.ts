@@ -21,7 +21,7 @@ export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
   }
 }
 
-/** Of blocks that were confirmed, some copies went with the nodes that were lost. */
+/** Accounts for the confirmed replicas that were on the lost nodes. */
 function countLost(up: Upload, cids: readonly CID[], replicas: number): void {
   const { tally } = up
   tally.replicas = Math.min(tally.replicas, replicas)

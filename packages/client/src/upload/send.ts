@@ -10,7 +10,7 @@ import { addOutcomes, checkCopies } from './outcome.ts'
 import { keep, sendCar } from './requests.ts'
 import type { Upload } from './state.ts'
 
-/** Batches under way at once, besides the one being filled: with its buffers, some 50 MiB. */
+/** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3
 /** A put below this size is sent without a deduplication check, which would cost a round trip. */
 const ASK_BYTES_MIN = 64 * 1024
@@ -19,11 +19,11 @@ const ASK_EVERY = 8
 
 interface Sending {
   failed: AbortController
-  /** Offered the only batch of a put. Returns whether it needs not be sent any more. */
+  /** Called if a put has only one batch. Returns true if it has stored the batch itself. */
   bring(batch: Batch, root: UploadRoot): Promise<boolean>
 }
 
-/** Fills batches and sends them, `BATCHES_MAX` at once; the first error ends all. */
+/** Fills and sends batches, `BATCHES_MAX` at a time. The first error aborts the rest. */
 export async function sendAll(
   up: Upload,
   blocks: UploadBlocks,
@@ -83,7 +83,7 @@ function add(up: Upload, batch: Batch, block: UploadBlock): void {
 
 async function send(up: Upload, batch: Batch): Promise<void> {
   const number = up.batches++
-  // What is known of the first batch decides whether the others are asked about.
+  // The first batch's deduplication check decides whether later batches are checked.
   if (number > 0) await up.first.promise
   const worthIt = batch.bytes >= ASK_BYTES_MIN || number > 0
   const ask = up.fresh ? number % ASK_EVERY === 0 : worthIt
@@ -97,7 +97,7 @@ async function send(up: Upload, batch: Batch): Promise<void> {
   }
 }
 
-/** Counts a batch that is stored. Returns how many copies each of its blocks has at least. */
+/** Accounts for a stored batch. Returns the lowest replica count of its blocks. */
 export function confirm(up: Upload, batch: Batch, outcomes: readonly Outcome[]): number {
   const replicas = Math.min(...outcomes.map((outcome) => outcome.replicas))
   for (const outcome of outcomes) checkCopies(up, outcome)
@@ -120,11 +120,11 @@ async function sendTo(
   up.first.resolve()
   if (absent.size === 0) return [kept]
   const sent = await sendCar(up, node, carBody(batch, up.fresh ? undefined : absent))
-  // those not absent have N copies; the numbers that `keep` gives are over all of its blocks
+  // blocks that are not absent have N replicas; the counts from `keep` include the absent ones
   return up.fresh ? [sent] : [{ ...kept, replicas: kept.wanted, short: [] }, sent]
 }
 
-/** One of them is asked for at a time. The signal ends the wait for it: its source may never give another. */
+/** Wraps the block source so that the signal aborts a pending `next`, which might never settle. */
 function until(signal: AbortSignal, blocks: UploadBlocks) {
   let fail = (_reason: unknown): void => {}
   const abort = (): void => fail(signal.reason)

@@ -8,7 +8,7 @@ import { type SparingMeans, spareReplaced } from '../names/replaced-versions.ts'
 import type { Ack, Outcome } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 
-/** The most characters of a value in a ref's metadata. */
+/** Length limit of a value in a ref's metadata. */
 const VALUE_CHARS_MAX = 512
 
 export type RefToPoint = RefSetOptions & { name: string }
@@ -85,7 +85,7 @@ export async function pointNew(
   return await refs.bring?.(name, { root: root.cid, car, ack }, { ...options, metadata })
 }
 
-/** The records of digests of what the ref keeps, the latest first, as a value of its metadata. */
+/** The `digests` metadata value: the ref's digest records, newest first. */
 function digestsAfter(before: Ref | undefined, { digests }: UploadRoot): Record<string, string> {
   if (digests === undefined) return {}
   const known = (before?.metadata.digests ?? '')

@@ -37,7 +37,7 @@ export interface Shared {
   endsMs: number
 }
 
-/** @throws CairnError BAD_REQUEST for what is not encrypted, and for no time */
+/** @throws CairnError BAD_REQUEST for unencrypted content or a lifetime that is not positive */
 export async function share(
   means: PutDependencies,
   where: CID | string,
@@ -60,7 +60,7 @@ export async function share(
   const endsMs = Date.now() + lifetimeMs
   const sealer = createSealer(owner, { headSecret: secret, endsMs })
   const blocks = sharedBlocks({ reading, sealer, signal }, cid)
-  /** A new pin claims all of the tree, also what was kept already and is not sent. */
+  /** A new pin claims the whole tree, including the existing blocks that are not sent. */
   const keep = async ({ cid }: UploadRoot): Promise<void> => {
     await means.pins.add(cid, { name, hide: true, lifetimeMs, signal })
   }
@@ -80,10 +80,7 @@ async function isBucket({ reading, signal }: Sealing, cid: CID): Promise<boolean
   return readNode(cid, await reading.fetchBlock(cid, { signal })).type === 'bucket'
 }
 
-/**
- * A bucket, or a folder of one, as directories that whoever has the link can read: its nodes are not opened
- * by it.
- */
+/** Converts a bucket or folder to directories, because the link's key cannot decrypt bucket nodes. */
 async function* bucketBlocks(sharing: Sealing, cid: CID): UploadBlocks {
   const { reading, sealer, signal } = sharing
   const files = new Map<string, CID>()
@@ -97,7 +94,7 @@ async function* bucketBlocks(sharing: Sealing, cid: CID): UploadBlocks {
   return yield* sealer.end(next.value)
 }
 
-/** @param files is given those that are not read, by their CIDs */
+/** @param files receives the files that are reused without reading, by CID */
 async function* entriesOf(
   entries: AsyncIterable<WalkEntry>,
   files: Map<string, CID>
@@ -113,7 +110,7 @@ async function* entriesOf(
   }
 }
 
-/** Of a leaf by itself only its own block says how long it is. */
+/** The size of a single leaf is known only from its block. */
 async function sizeOf({ reading, signal }: Sealing, cid: CID): Promise<number> {
   return cid.code === CODECS.raw ? (await reading.fetchBlock(cid, { signal })).length : 0
 }

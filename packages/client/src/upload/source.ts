@@ -5,29 +5,29 @@ import type { ByteSource, TreeEntry } from '@cairn/blocks'
 import { bytesIn, CairnError, kindOf } from '@cairn/core'
 import { piecesOfStream } from '../nodes/responses.ts'
 
-/** Bytes in one piece: a typed array of any kind, a DataView, or the buffer itself. */
+/** A contiguous buffer: any typed array, a DataView or an ArrayBuffer. */
 export type Bytes = ArrayBufferView | ArrayBufferLike
 
 /**
- * A piece of an iterable must stay as it is until the next one is asked for. Each may come from another
- * realm, as from an iframe or a test runner's sandbox.
+ * A chunk of an iterable must not change until the next is requested. Values may come from another realm,
+ * such as an iframe or a test runner's sandbox.
  */
 export type Source = Blob | Bytes | string | ReadableStream<Bytes> | AsyncIterable<Bytes> | Iterable<Bytes>
 
 export interface Content {
   pieces: ByteSource
-  /** Bytes, where that is known before they are read. */
+  /** The size in bytes, if known in advance. */
   total: number | undefined
-  /** That a File has of its own. */
+  /** The name of a `File`. */
   name?: string
 }
 
-/** A piece that is given on at once, bytes: what a whole Uint8Array is cut into, without copying. */
+/** Chunk size into which buffers are sliced, without copying. */
 const PIECE_BYTES = 1024 * 1024
 
 const encoder = new TextEncoder()
 
-/** @throws TypeError for what holds no bytes; the pieces of an iterable are looked at when they are read */
+/** @throws TypeError for an unsupported source; an iterable's chunks are checked when they are read */
 export function bytesOf(source: Source): Content {
   if (isPieces(source)) return { pieces: source, total: undefined }
   const bytes = bytesIn(typeof source === 'string' ? encoder.encode(source) : source)
@@ -45,8 +45,7 @@ export function bytesOf(source: Source): Content {
 }
 
 /**
- * What gives pieces and nothing else, as files of a tree do. To find that by asking whether it is a buffer
- * costs an error for each.
+ * Fast check for a plain async iterable, as tree files have. The buffer check would throw an error for each.
  */
 function isPieces(source: Source): source is AsyncIterable<Uint8Array> {
   return isObject(source) && Symbol.asyncIterator in source && !('getReader' in source)
@@ -56,7 +55,7 @@ function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null
 }
 
-/** By its shape: a Blob of another realm is no instance of the one here. */
+/** Duck-typed, because `instanceof` fails for a Blob from another realm. */
 function isBlob(value: unknown): value is Blob {
   return isObject(value) && 'size' in value && 'slice' in value && 'arrayBuffer' in value
 }
@@ -66,14 +65,14 @@ function contentOf(blob: Blob): Content {
   return { pieces: piecesOfBlob(blob), total: blob.size, ...(typeof name === 'string' ? { name } : {}) }
 }
 
-/** In slices, not by its `stream`: jsdom's Blob has none. */
+/** Reads by slices, because jsdom's Blob has no `stream`. */
 async function* piecesOfBlob(blob: Blob): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < blob.size; at += PIECE_BYTES) {
     yield new Uint8Array(await blob.slice(at, at + PIECE_BYTES).arrayBuffer())
   }
 }
 
-/** Memory that others can write to is copied: a block must stay what its hash was made of. */
+/** Shared memory is copied, so that a block cannot change after it was hashed. */
 function* cut(bytes: Uint8Array): Generator<Uint8Array> {
   const isShared = 'growable' in bytes.buffer
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
@@ -90,8 +89,8 @@ export interface PathContent {
 export type DirEntry = PathContent | TreeEntry
 
 /**
- * The depth-first walk that blocks are made of. An array may be in any order; anything else must be depth
- * first already, because only that takes bounded memory.
+ * Normalizes entries to a depth-first walk. An array is sorted; any other source must already be depth first,
+ * to keep memory bounded.
  */
 export async function* treeOf(
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>
@@ -100,7 +99,7 @@ export async function* treeOf(
   let first = true
   for await (const entry of ordered) {
     const tree = toEntry(entry)
-    // said first, so that a directory of one file is not taken for that file
+    // yield the root first, so that a directory with one file is not mistaken for that file
     if (first && tree.path.length > 0) yield { type: 'directory', path: [] }
     first = false
     yield tree
@@ -122,7 +121,7 @@ function toEntry(entry: DirEntry): TreeEntry {
   return { type: 'file', path, content: pieces, ...(total === undefined ? {} : { size: total }) }
 }
 
-/** A directory before what it holds, and what it holds together. */
+/** Depth-first order: each directory directly precedes its contents. */
 function byPath(a: TreeEntry, b: TreeEntry): number {
   for (let i = 0; i < a.path.length && i < b.path.length; i++) {
     const [x, y] = [a.path[i] as string, b.path[i] as string]

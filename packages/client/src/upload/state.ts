@@ -22,8 +22,8 @@ export interface Upload {
   readonly nodes: Nodes
   readonly fetchBlock: FetchBlock
   /**
-   * For how long nodes that can't be reached are tried again, ms. Undefined: as usual, and not at all for
-   * nodes that never answered.
+   * How long unreachable nodes are retried, ms. Undefined: the default, and no retries for nodes that never
+   * answered.
    */
   readonly holdOutMs: number | undefined
   readonly isStrict: boolean
@@ -34,14 +34,14 @@ export interface Upload {
   readonly tally: Tally
   readonly onReceipt: ((receipt: HeldReceipt) => void) | undefined
   readonly sent: Sent[]
-  /** Every node that was given blocks, or tried to be. */
+  /** Every node to which blocks were sent, successfully or not. */
   readonly nodesUsed: Set<NodeAt>
-  /** The node that takes the blocks now, and how often it had to be changed. */
+  /** The current node, and the number of failovers. */
   node: NodeAt
   changes: number
   batches: number
-  /** Resolved once it is known whether the first batch was there, or it has failed. */
+  /** Resolves once the first batch has been checked for deduplication, or has ended. */
   readonly first: PromiseWithResolvers<void>
-  /** Whether nothing of the batch that was last asked about was there. */
+  /** Whether the last deduplication check found nothing stored. */
   fresh: boolean
 }

@@ -39,13 +39,12 @@ export interface UploadOptions {
   onReceipt?: (receipt: HeldReceipt) => void
 }
 
-/** What an upload works with. */
 export interface UploadDependencies extends PointDependencies {
   nodes: Nodes
   holdOutMs?: number | undefined
 }
 
-/** Keeps what was put in another way than by a pin or a name of its own. */
+/** Retains the root by some means other than the upload's own pin or name. */
 export type KeepRoot = (root: UploadRoot) => Promise<void>
 
 export interface Uploaded extends Tally {
@@ -91,7 +90,7 @@ export async function upload(
   try {
     let named: RefWithReceipts | undefined
     const isPlain = keep === undefined && onReceipt === undefined && asked.replicas === ref?.replicas
-    /** Whether the batch, which is all that there is, was stored with the name that is to keep it. */
+    /** Tries to store the only batch in the request that creates its name. Returns true on success. */
     const bring = async (batch: Batch, root: UploadRoot): Promise<boolean> => {
       const car = carBody(batch)
       const { ack } = asked
@@ -124,7 +123,7 @@ export async function upload(
     const pin = await finish(up, about, { isLoose: root.loose === true, replicas: asked.replicas })
     return { ...up.tally, root, pin, ref: undefined }
   } finally {
-    // not awaited: its source may be waiting for something that never comes
+    // not awaited, because the source may be blocked forever
     blocks.return(undefined as never).catch(() => {})
   }
 }
@@ -157,7 +156,7 @@ async function endClaims({ id, nodes, nodesUsed, signal }: Upload): Promise<void
   await Promise.allSettled([...nodesUsed].map((node) => nodes.json(node, { method: 'POST', path, signal })))
 }
 
-/** The ref claims what it points to; then the upload's own claims are not needed any more. */
+/** Points the ref to the root. The ref makes its own claims, so the upload's are then ended. */
 async function point(
   up: Upload,
   means: PointDependencies,
