@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
 import { dagBlocks } from '@cairn/blocks'
-import { type Client, createClient } from '@cairn/client'
+import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { CairnError, toHex } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode, type Files } from '@cairn/node'
@@ -18,7 +18,8 @@ const buckets = suite('encrypted buckets of the client')
 
 interface Scene {
   node: CairnNode
-  clientOf(options?: { secrets?: Uint8Array[]; encrypt?: boolean }): Client
+  url: string
+  clientOf(options?: ClientOptions): Client
 }
 
 function withNode(work: (scene: Scene) => Promise<void>, secrets?: Uint8Array[]): () => Promise<void> {
@@ -26,7 +27,7 @@ function withNode(work: (scene: Scene) => Promise<void>, secrets?: Uint8Array[])
     const node = await createNode({ home: ':memory:', ...(secrets === undefined ? {} : { secrets }) })
     const { url, close } = await serveNode(node, { onStop: () => {} })
     try {
-      await work({ node, clientOf: (options) => createClient({ url, token: node.token, ...options }) })
+      await work({ node, url, clientOf: (options) => createClient({ url, token: node.token, ...options }) })
     } finally {
       await close()
       await node.stop()
@@ -157,6 +158,28 @@ buckets(
       assert.equal(await Promise.all(calls.map(codeOf)), Array(4).fill('WRONG_SECRET'))
     }
     assert.is(node.stored().blocks, before)
+  })
+)
+
+buckets(
+  'a commit whose response is lost is not applied again after many later commits',
+  withNode(async ({ url, clientOf }) => {
+    const other = clientOf({ secrets: [SECRET] }).bucket('busy')
+    await other.create({ encrypt: true })
+    let isLost = false
+    const losing: ClientOptions['fetch'] = async (input, init) => {
+      const response = await fetch(input, init)
+      if (isLost || !`${input}`.endsWith('/root')) return response
+      isLost = true
+      await response.body?.cancel()
+      for (let i = 0; i < 60; i++) await other.put('key', `${i}`)
+      throw new Error('connection reset')
+    }
+    // The node is listed twice, so that the client fails over to it.
+    const bucket = clientOf({ secrets: [SECRET], urls: [url], fetch: losing }).bucket('busy')
+    const failure = await bucket.put('key', 'replayed').then(() => 'done', String)
+    assert.match(failure, 'the outcome of the write to busy is unknown')
+    assert.is((await other.info('key'))?.size, '59'.length)
   })
 )
 

@@ -98,11 +98,11 @@ export function createBucket(means: BucketMeans, typed: string): Bucket {
   const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
-  const committedRoot = async () => (await undefinedIfNotFound(means.refs.get(typed, { latest: true })))?.root
+  const latest = () => undefinedIfNotFound(means.refs.get(typed, { latest: true }))
   let opened: Promise<EncryptedBucket> | undefined
   const sealed = (): Promise<EncryptedBucket> => {
     opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket }) =>
-      createEncryptedBucket({ ...means, secrets, root: committedRoot }, name)
+      createEncryptedBucket({ ...means, secrets, latest }, name)
     )
     return opened
   }

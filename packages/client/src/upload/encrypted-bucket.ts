@@ -18,12 +18,12 @@ import {
   sealFile,
   settle
 } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, type RefVersion } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
-import type { Nodes } from '../nodes/nodes.ts'
+import { askAny, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { wait } from '../nodes/wait.ts'
 
@@ -43,8 +43,8 @@ export interface EncryptedBucketDeps {
   readonly fetchBlock: FetchBlock
   readonly reading: Pick<Reading, 'fetchBlock'>
   readonly secrets: readonly Uint8Array[]
-  /** The present root of the bucket. Undefined if there is none. */
-  root(): Promise<CID | undefined>
+  /** Quorum read of the bucket's ref. Undefined if there is none. */
+  latest(): Promise<(RefVersion & { root?: CID | undefined }) | undefined>
 }
 
 type Change = ObjectChange & Condition
@@ -87,7 +87,7 @@ async function secretAt(
 /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
 function kindOf(means: EncryptedBucketDeps): () => Promise<Kind> {
   return async () => {
-    const root = await means.root()
+    const root = (await means.latest())?.root
     return { isThere: root !== undefined, secret: root && (await secretAt(means, root)) }
   }
 }
@@ -155,13 +155,13 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
 }
 
 async function create(means: EncryptedBucketDeps, name: string, secret: Uint8Array): Promise<boolean> {
-  if ((await means.root()) !== undefined) return false
+  if ((await means.latest())?.root !== undefined) return false
   const { root, blocks } = await emptySealedBucket(secret)
   try {
     await replace(means, name, { before: undefined, root, blocks, files: [] })
     return true
   } catch (error) {
-    if (wasFirst(error)) return false
+    if (isConflict(error)) return false
     throw error
   }
 }
@@ -174,12 +174,13 @@ async function make(
 ): Promise<readonly (CairnError | undefined)[]> {
   const get = (cid: CID) => means.reading.fetchBlock(cid)
   for (let tries = 1; ; tries++) {
-    const before = await means.root()
-    if (before === undefined) {
+    const ref = await means.latest()
+    if (ref?.root === undefined) {
       if (asked.every(({ object }) => object === undefined)) return asked.map(() => undefined)
       await create(means, name, secret)
       continue
     }
+    const { root: before, epoch, sequence } = ref
     const own = await secretAt(means, before)
     if (own === undefined) throw notEncrypted(name)
     const { changes, refused } = await settle(
@@ -190,10 +191,10 @@ async function make(
     if (root.equals(before)) return refused
     const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
     try {
-      await replace(means, name, { before, root, blocks, files })
+      await replace(means, name, { before, base: { epoch, sequence }, root, blocks, files })
       return refused
     } catch (error) {
-      if (!wasFirst(error) || tries >= TRIES_MAX) throw error
+      if (!isConflict(error) || tries >= TRIES_MAX) throw error
       await wait(Math.random() * APART_MS * tries, undefined)
     }
   }
@@ -201,16 +202,20 @@ async function make(
 
 interface Replaced {
   before: CID | undefined
+  base?: RefVersion
   root: CID
   blocks: readonly Block[]
   files: readonly CID[]
 }
 
-/** The commit id lets another node recognize a retry of a commit that already succeeded. */
+/**
+ * The commit id lets another node recognize a retry of a commit that already succeeded. A node that cannot
+ * tell answers "outcome unknown" instead of REF_STALE, so that the changes are not applied again.
+ */
 async function replace(
   { nodes }: EncryptedBucketDeps,
   name: string,
-  { before, ...now }: Replaced
+  { before, base, ...now }: Replaced
 ): Promise<void> {
   const body = {
     id: base64url.baseEncode(crypto.getRandomValues(new Uint8Array(ID_BYTES))),
@@ -220,11 +225,19 @@ async function replace(
     files: now.files.map(String)
   }
   const path = `/v1/buckets/${encodeURIComponent(name)}/root`
-  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body: JSON.stringify(body) })
+  let sends = 0
+  await askAny(nodes, async (node) => {
+    const post = (json: object) =>
+      nodes.json(node, { method: 'POST', path, type: 'application/json', body: JSON.stringify(json) })
+    await post({ ...body, base, resent: sends++ > 0 }).catch((error: unknown) => {
+      if (!CairnError.is(error, 'BAD_REQUEST')) throw error
+      return post(body) // a node of 0.1.0 refuses fields that it does not know
+    })
+  })
 }
 
 /** True for a compare-and-swap conflict. */
-const wasFirst = (error: unknown): boolean =>
+const isConflict = (error: unknown): boolean =>
   CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
 
 function notEncrypted(name: string): CairnError {

@@ -43,6 +43,10 @@ const CHANGED = z.strictObject({
   id: z.string().regex(/^[A-Za-z0-9_-]{8}$/, 'eight letters of base64url'),
   /** The root from which the change was made. Without it the bucket is new. */
   before: CID_TEXT.exactOptional(),
+  /** The ref version that had this root. The commit applies to no other. */
+  base: z.strictObject({ epoch: z.int().nonnegative(), sequence: z.int().nonnegative() }).exactOptional(),
+  /** An earlier attempt to send this commit may have been applied. */
+  resent: z.boolean().exactOptional(),
   root: CID_TEXT,
   /** The new blocks of the tree. */
   nodes: z.array(z.base64url()).min(1),
@@ -52,9 +56,9 @@ const CHANGED = z.strictObject({
 
 /** @throws CairnError BAD_REQUEST, BAD_CID */
 export function parseBucketChange(body: unknown): ChangedBucket {
-  const { id, before, root, nodes, files } = check(CHANGED, body)
+  const { before, root, nodes, files, ...stamp } = check(CHANGED, body)
   return {
-    id,
+    ...stamp,
     before: before === undefined ? undefined : parseCid(before),
     root: parseCid(root),
     nodes: nodes.map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),

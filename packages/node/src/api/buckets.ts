@@ -77,6 +77,10 @@ export interface ChangedBucket {
   id: string
   /** The root from which the client made the change. Undefined for a new bucket. */
   before: CID | undefined
+  /** The ref version that had this root. The commit applies to no other. Clients of 0.1.0 omit it. */
+  base?: { epoch: number; sequence: number }
+  /** An earlier attempt to send this commit failed, and may have been applied. */
+  resent?: boolean
   root: CID
   /** The new nodes of the tree, the root among them. */
   nodes: readonly Uint8Array[]

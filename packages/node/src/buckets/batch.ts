@@ -66,8 +66,11 @@ export function inDoubt(name: string, reply: Reply): Reply {
   const cause = reply.type === 'failed' ? reply.error : undefined
   // The sender handles WRONG_SECRET by committing the batch itself.
   if (cause?.code === 'TOO_FEW_REPLICAS' || cause?.code === 'WRONG_SECRET') return reply
-  const why = cause?.message ?? 'its confirmation was lost'
+  return { type: 'failed', error: outcomeUnknown(name, cause?.message ?? 'its confirmation was lost', cause) }
+}
+
+export function outcomeUnknown(name: string, why: string, cause?: CairnError): CairnError {
   const message = `the outcome of the write to ${fromRefName(name)} is unknown: ${why}`
   const hint = 'read the object to see whether the write took effect'
-  return { type: 'failed', error: new CairnError('TOO_FEW_REPLICAS', message, { hint, cause }) }
+  return new CairnError('TOO_FEW_REPLICAS', message, { hint, cause })
 }

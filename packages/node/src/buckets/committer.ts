@@ -142,7 +142,8 @@ export function createCommitter(
           continue
         }
         const isOpen = CairnError.is(error, 'TOO_FEW_REPLICAS')
-        if (isOpen ? ++noQuorum > NO_QUORUM_TRIES_MAX : !wasLost(error) && cached === undefined) throw error
+        if (isOpen ? ++noQuorum > NO_QUORUM_TRIES_MAX : !isConflict(error) && cached === undefined)
+          throw error
         await wait(randomInt(Math.min(BACKOFF_MS_MAX, BACKOFF_MS * tries)))
       }
     }
@@ -241,6 +242,6 @@ export async function blocksOf(
 }
 
 /** True for a compare-and-swap conflict or a split vote. */
-function wasLost(error: unknown): boolean {
+export function isConflict(error: unknown): boolean {
   return CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
 }

@@ -1,7 +1,7 @@
 /** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
 import { parseCid } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
-import { CairnError, fromHex, fromRefName, given, type PeerId } from '@cairn/core'
+import { CairnError, fromHex, fromRefName, given, type PeerId, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import type { BroughtBlocks, CairnNode, PutBlock, PutOptions, RefAsked } from '../api/node.ts'
 import { toJson } from '../base/json.ts'
@@ -135,6 +135,7 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
     const { id, before, root, nodes, files } = body as { nodes: string[]; files: string[] } & Json
     return node.buckets.replace(fromRefName(written), {
       id: String(id),
+      ...given({ base: body.base as RefVersion | undefined, resent: body.resent === true }),
       before: before === undefined ? undefined : parseCid(String(before)),
       root: parseCid(String(root)),
       nodes: nodes.map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),
