@@ -23,7 +23,7 @@ function imports(file: string, found = new Set<string>()): Set<string> {
   return found
 }
 
-index('the main entry needs nothing of Node, so browsers can take it', () => {
+index('the main entry imports nothing from Node, so it runs in browsers', () => {
   const all = [...imports(join(SRC, 'index.ts'))]
   assert.ok(all.length > 10, 'the imports are found')
   assert.equal(

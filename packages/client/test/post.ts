@@ -60,7 +60,7 @@ async function failureOf(promise: Promise<unknown>): Promise<Error> {
   )
 }
 
-posting('an answer in chunks is the same however it is cut, over one socket', async () => {
+posting('a chunked response is parsed with any fragmentation, over one socket', async () => {
   const cuts = Array.from(CHUNKED, (_, at) => [CHUNKED.slice(0, at), CHUNKED.slice(at)])
   await serve([...cuts, [...CHUNKED]], async (url, sockets) => {
     for (let i = 0; i <= cuts.length; i++) assert.is(await ask(url), '200 abc0123456789')
@@ -68,22 +68,18 @@ posting('an answer in chunks is the same however it is cut, over one socket', as
   })
 })
 
-posting(
-  'an answer of a length, one to the end of the connection, and what is said before an answer',
-  async () => {
-    const early =
-      'HTTP/1.1 103 Early Hints\r\nlink: x\r\n\r\nHTTP/1.1 404 No\r\ncontent-length: 4\r\n\r\nnone'
-    await serve([[early], ['HTTP/1.1 200 OK\r\n\r\nall', ' of it']], async (url, sockets) => {
-      assert.is(await ask(url), '404 none')
-      const whole = ask(url)
-      while (sockets[0]?.bytesWritten !== early.length + 28) await new Promise((done) => setImmediate(done))
-      sockets[0].end()
-      assert.is(await whole, '200 all of it')
-    })
-  }
-)
+posting('Content-Length, close-delimited and informational responses are parsed', async () => {
+  const early = 'HTTP/1.1 103 Early Hints\r\nlink: x\r\n\r\nHTTP/1.1 404 No\r\ncontent-length: 4\r\n\r\nnone'
+  await serve([[early], ['HTTP/1.1 200 OK\r\n\r\nall', ' of it']], async (url, sockets) => {
+    assert.is(await ask(url), '404 none')
+    const whole = ask(url)
+    while (sockets[0]?.bytesWritten !== early.length + 28) await new Promise((done) => setImmediate(done))
+    sockets[0].end()
+    assert.is(await whole, '200 all of it')
+  })
+})
 
-posting('a long answer of a length is read into memory of its own, where its pieces stay', async () => {
+posting('a large response of known length is read into one buffer, where its pieces stay valid', async () => {
   const body = randomBytes(3_000_000).toString('latin1')
   const answer = `HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`
   await serve([[answer], [answer]], async (url, sockets) => {
@@ -113,7 +109,7 @@ const BAD = [
 ] as const
 
 for (const [name, answer] of BAD) {
-  posting(`${name} is refused, and the connection with it`, async () => {
+  posting(`${name} is refused, and its connection is closed`, async () => {
     await serve([[answer], ['HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n!']], async (url, sockets) => {
       await failureOf(ask(url))
       assert.is(await ask(url), '200 !')
@@ -145,39 +141,36 @@ posting('a request on a stale keep-alive socket is retried', async () => {
   })
 })
 
-posting(
-  'bytes arrive as they are; of those refused before they were read none follow the next question',
-  async () => {
-    const body = randomBytes(32 * 1024 * 1024) // more than the system keeps of what nobody reads
-    const answer = 'HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n!'
-    const sockets: Socket[] = []
-    const server = createServer((socket) => {
-      sockets.push(socket)
-      socket.on('error', () => {})
-      const [first, came] = [sockets.length === 1, createHash('sha256')]
-      let length = 0
-      socket.on('data', (bytes) => {
-        const head = length === 0 ? bytes.indexOf('\r\n\r\n') + 4 : 0
-        length += bytes.length - head
-        came.update(bytes.subarray(head))
-        if (first) socket.pause()
-        if (first) socket.write(answer)
-        else if (length === body.length) socket.write(`HTTP/1.1 200 OK\r\n\r\n${came.digest('hex')}`)
-        if (!first && length === body.length) socket.end()
-      })
+posting('a body arrives intact, and a body refused early never leaks into the next request', async () => {
+  const body = randomBytes(32 * 1024 * 1024) // more than the system keeps of what nobody reads
+  const answer = 'HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n!'
+  const sockets: Socket[] = []
+  const server = createServer((socket) => {
+    sockets.push(socket)
+    socket.on('error', () => {})
+    const [first, came] = [sockets.length === 1, createHash('sha256')]
+    let length = 0
+    socket.on('data', (bytes) => {
+      const head = length === 0 ? bytes.indexOf('\r\n\r\n') + 4 : 0
+      length += bytes.length - head
+      came.update(bytes.subarray(head))
+      if (first) socket.pause()
+      if (first) socket.write(answer)
+      else if (length === body.length) socket.write(`HTTP/1.1 200 OK\r\n\r\n${came.digest('hex')}`)
+      if (!first && length === body.length) socket.end()
     })
-    await once(server.listen(0, '127.0.0.1'), 'listening')
-    try {
-      const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/uploads`
-      assert.is(await ask(url, undefined, body), '200 !')
-      assert.is(await ask(url, undefined, body), `200 ${createHash('sha256').update(body).digest('hex')}`)
-      assert.is(sockets.length, 2)
-    } finally {
-      for (const socket of sockets) socket.destroy()
-      server.close()
-    }
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  try {
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/uploads`
+    assert.is(await ask(url, undefined, body), '200 !')
+    assert.is(await ask(url, undefined, body), `200 ${createHash('sha256').update(body).digest('hex')}`)
+    assert.is(sockets.length, 2)
+  } finally {
+    for (const socket of sockets) socket.destroy()
+    server.close()
   }
-)
+})
 
 posting('an abort closes the connection at once', async () => {
   await serve([['HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n!']], async (url, sockets) => {
@@ -191,7 +184,7 @@ posting('an abort closes the connection at once', async () => {
   })
 })
 
-posting('a header can carry no second line', async () => {
+posting('a header cannot contain a line break', async () => {
   const asked = { headers: { a: 'b\r\nc: d' }, body: '', signal: new AbortController().signal }
   assert.instance(await failureOf(post?.('http://127.0.0.1:1/', asked) as Promise<unknown>), TypeError)
 })
@@ -212,7 +205,7 @@ posting('a request without a body uses GET', async () => {
   }
 })
 
-posting('an answer that stops in its middle ends, whatever form it has', async () => {
+posting('a stalled response of any kind times out', async () => {
   const answers = ['application/json', 'application/x-ndjson'].map((type) => [
     `HTTP/1.1 200 OK\r\nContent-Type: ${type}\r\nContent-Length: 100\r\n\r\n{"a":`
   ])

@@ -1,5 +1,5 @@
 // limit: 180 s
-/** Members that lie, among honest ones: nobody is given a wrong byte for it, and who lies is found. */
+/** Byzantine nodes among honest ones: no reader gets a wrong byte, and the faulty node is detected. */
 import { type Block, keyOf } from '@cairn/blocks'
 import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
@@ -22,7 +22,7 @@ const KINDS: { name: string; ways: (deeds: Deeds) => Ways }[] = [
 
 for (const { name, ways } of KINDS) {
   liars(
-    `beside one that ${name}, every read gives the right bytes`,
+    `with a node that ${name}, every read returns the right bytes`,
     scoped(async (use) => {
       const net = use(await openNodes(3, { create: { open: false, replicas: 2 } }))
       const deeds = { lies: 0 }
@@ -42,7 +42,7 @@ for (const { name, ways } of KINDS) {
 }
 
 liars(
-  'one that dropped a tenth of what it acknowledged is found, told of, and made up for; nobody else is',
+  'only the node that dropped a tenth of its acknowledged blocks is reported, and they are repaired',
   scoped(async (use) => {
     const config = { auditIntervalMs: 300 }
     const net = use(await openNodes(1, { create: { open: false, replicas: 3 }, config }))

@@ -38,7 +38,7 @@ async function failure(options: NodeOptions): Promise<CairnError> {
 }
 
 node(
-  'an empty home and no wish make a private network; a restart keeps identity, port, name and network',
+  'the default is a private network; a restart keeps identity, port, name and network',
   scoped(async (use) => {
     const { path: home } = use(await temporary())
     const first = await createNode({ home, name: 'shelf' })
@@ -63,7 +63,7 @@ node(
 )
 
 node(
-  'blocks come by the port that was asked for',
+  'blocks use the configured bulk port',
   scoped(async (use) => {
     const bulkPort = await freePort()
     const net = use(await openNodes(1, { bulkPort }))
@@ -75,7 +75,7 @@ node(
 )
 
 node(
-  'what cannot work is refused by name, and is not kept',
+  'an invalid setting is refused by name, and is not saved',
   scoped(async (use) => {
     const { path: home } = use(await temporary())
     const bad: Partial<NodeOptions>[] = [
@@ -101,7 +101,7 @@ node(
 )
 
 node(
-  'a first contact that fails says why, and gives the home and the port back',
+  'a failed first contact gives the reason, and releases the data directory and the port',
   scoped(async (use) => {
     const net = use(await openNodes(1))
     const { path } = use(await temporary())
@@ -134,7 +134,7 @@ node(
 )
 
 node(
-  'a stop in the middle of work ends it, closes everything once, and frees the home',
+  'a stop during work ends it, closes everything once, and releases the data directory',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const told = eventsOf(net.at(0))
@@ -160,7 +160,7 @@ node(
 )
 
 node(
-  'a copy of a home is refused or hears nothing, and disturbs nobody',
+  'a copied data directory is refused or receives nothing, and disturbs no other node',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const { path } = use(await temporary())
@@ -194,7 +194,7 @@ node(
 )
 
 node(
-  'the same home twice is refused, and a damaged list of members is no obstacle',
+  'a data directory in use is refused, and a damaged peer list is tolerated',
   scoped(async (use) => {
     const net = use(await openNodes(2))
     const locked = await failure({ home: net.home(1), capacity: CAPACITY })

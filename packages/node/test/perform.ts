@@ -15,7 +15,7 @@ const knows = (node: CairnNode, id: string) =>
   node.peers().some((peer) => peer.id === id && peer.state === 'alive')
 
 perform(
-  'who gave wrong bytes for a block is told which, and the reader has the right ones from another',
+  'the sender of a corrupt block is notified, and the reader gets it from another node',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
     const [reader, holder] = net.nodes as [CairnNode, CairnNode]
@@ -42,7 +42,7 @@ perform(
 )
 
 perform(
-  'a member told that its copy is bad reads it again, puts it aside and fetches a good one',
+  'a node notified of a corrupt replica verifies it, discards it and fetches a good one',
   scoped(async (use) => {
     const net = use(await openNodes(2)) // N is 3: with the third member, all hold all
     const [one, two] = net.nodes as [CairnNode, CairnNode]

@@ -1,5 +1,5 @@
 // limit: 180 s
-/** The one rule on whole nodes: what is lost comes back, what is not lost stays where it is. */
+/** Repair on real nodes: lost replicas are restored, and intact ones are not moved. */
 import { cp, readdir, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, cidOf } from '@cairn/blocks'
@@ -20,7 +20,7 @@ const repaired = (told: readonly NodeEvent[]) =>
   told.reduce((sum, event) => sum + (event.type === 'repair' ? event.blocks : 0), 0)
 
 repair(
-  'a member that is gone is made up for, and told of',
+  'the replicas of a lost node are restored, and the loss is reported',
   scoped(async (use) => {
     // what a slow holder was stood in for with goes soon: with copies to spare nothing would be made up for
     const config = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
@@ -82,7 +82,7 @@ repair(
 )
 
 repair(
-  'a damaged copy is told of and fetched again',
+  'a corrupt replica is reported and fetched again',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const blocks = blocksOf(20, 50_000)
@@ -104,7 +104,7 @@ repair(
 )
 
 repair(
-  'a member restored from an old backup says so, loses nothing, and gets what it lacks',
+  'a node restored from an old backup reports it, loses nothing, and fetches what it lacks',
   scoped(async (use) => {
     const net = use(await openNodes(4))
     const [old, late] = [blocksOf(20), blocksOf(20)]
@@ -139,7 +139,7 @@ repair(
 )
 
 repair(
-  'an unpin ends the claims on every holder, whoever pinned it, those of an upload that was no news too',
+  'an unpin from any node ends the claims on every holder, including those of a repeated upload',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const bytes = new TextEncoder().encode('a leaf, pinned')

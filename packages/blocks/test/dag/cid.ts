@@ -33,7 +33,7 @@ cid('the golden file has the golden CID', () => {
   assert.is(String(cidOf(HELLO)), GOLDEN)
 })
 
-cid('the published digests of nothing and of "abc" come out of every hash', () => {
+cid('every hash gives the published digests of the empty string and "abc"', () => {
   const abc = new TextEncoder().encode('abc')
   const hex = (hash: HashName, bytes: Uint8Array) => Buffer.from(digestHere(hash, bytes)).toString('hex')
   assert.is(hex('sha2-256', abc), 'ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad')
@@ -52,11 +52,11 @@ cid('Node and browsers compute the same digests', () => {
   )
 })
 
-cid('the node condition chooses native digests', () => {
+cid('the node export condition selects native digests', () => {
   assert.ok(import.meta.resolve('#hash').endsWith('hash.node.ts'))
 })
 
-cid('a name leads to its key and back, for every hash and codec', () => {
+cid('a CID round-trips through its key, for every hash and codec', () => {
   for (const hash of names) {
     for (const codec of ['raw', 'dag-pb'] as const) {
       const name = cidOf(HELLO, { hash, codec })
@@ -69,7 +69,7 @@ cid('a name leads to its key and back, for every hash and codec', () => {
   }
 })
 
-cid('the codec is no part of the key', () => {
+cid('the codec is not part of the key', () => {
   assert.is(keyOf(cidOf(HELLO, { codec: 'raw' })), keyOf(cidOf(HELLO, { codec: 'dag-pb' })))
 })
 
@@ -81,7 +81,7 @@ cid('version 0, base58btc and base36 are read', () => {
   assert.ok(parseCid(name).equals(name))
 })
 
-cid('capitals and hexadecimal name the same block', () => {
+cid('upper-case and hexadecimal CIDs name the same block', () => {
   const known = parseCid(GOLDEN)
   for (const base of [base16, base16upper, base32upper, base36upper]) {
     assert.is(`${parseCid(known.toString(base.encoder))}`, GOLDEN, base.name)
@@ -89,7 +89,7 @@ cid('capitals and hexadecimal name the same block', () => {
   assert.is(`${parseCid(` ${GOLDEN.toUpperCase()}\n`)}`, GOLDEN)
 })
 
-cid('what is no CID is refused with a hint', async () => {
+cid('an invalid CID is refused with a hint', async () => {
   const others = [
     '',
     'hello',
@@ -104,7 +104,7 @@ cid('what is no CID is refused with a hint', async () => {
   }
 })
 
-cid('md5, sha1, identity and unknown hashes may not name a block, and the error says why', async () => {
+cid('md5, sha1, identity and unknown hashes are refused with a reason', async () => {
   const of = (code: number, length: number) => CID.createV1(0x55, Digest.create(code, new Uint8Array(length)))
   await rejects(() => parseCid(String(of(0xd5, 16))), 'BAD_CID', /md5: MD5 is not/)
   await rejects(() => parseCid(String(of(0x11, 20))), 'BAD_CID', /sha1: SHA-1 is not/)
@@ -112,7 +112,7 @@ cid('md5, sha1, identity and unknown hashes may not name a block, and the error 
   await rejects(() => parseCid(of(0x1b, 32)), 'BAD_CID', /unknown hash 0x1b/)
 })
 
-cid('a digest cut short may not name a block', async () => {
+cid('a truncated digest is refused', async () => {
   for (const [hash, code] of Object.entries(HASHES)) {
     for (const length of [0, 1, 20, 31, 33, 63, 65]) {
       const name = CID.createV1(0x55, Digest.create(code, new Uint8Array(length)))
@@ -122,7 +122,7 @@ cid('a digest cut short may not name a block', async () => {
   }
 })
 
-cid('one changed bit is found, whatever the hash', async () => {
+cid('a flipped bit is detected with every hash', async () => {
   for (const hash of names) {
     const name = cidOf(HELLO, { hash })
     verifyBlock(name, HELLO)
@@ -142,7 +142,7 @@ cid('a block of 2 MiB is accepted, one byte more is not', async () => {
   await rejects(() => verifyBlock(cidOf(more), more), 'BLOCK_TOO_LARGE')
 })
 
-cid('any text gives a CID whose key is a key, or BAD_CID', () => {
+cid('any text gives a CID with a valid key, or BAD_CID', () => {
   const text = fc.oneof(
     fc.string({ maxLength: 200 }),
     fc
@@ -166,7 +166,7 @@ cid('any text gives a CID whose key is a key, or BAD_CID', () => {
   )
 })
 
-cid('the usual CIDs are read quickly, to the same as any', () => {
+cid('the fast path decodes common CIDs like the generic decoder', () => {
   for (const hash of names) {
     for (const codec of ['raw', 'dag-pb', 0x71] as const) {
       const known = cidOfKey(keyOf(cidOf(HELLO, { hash })), codec)

@@ -38,7 +38,7 @@ dagPb('what @ipld/dag-pb writes is read back', () => {
   assert.is(decode(bytes).Links.length, node.links.length)
 })
 
-dagPb('a node cut anywhere is refused or shorter, never a crash', () => {
+dagPb('a truncated node is refused or shorter, and never crashes the decoder', () => {
   const bytes = encodeNode([{ name: 'a', cid: cidOf(Uint8Array.of(1)).bytes, size: 5 }], Uint8Array.of(8, 1))
   for (let end = 0; end < bytes.length; end++) {
     try {

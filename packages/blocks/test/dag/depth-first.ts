@@ -11,7 +11,7 @@ function inOrder(n: number): number[] {
   return [n, ...below(n).flatMap(inOrder)]
 }
 
-walk('items come depth first and in order, whatever order their answers come in', async () => {
+walk('items are yielded depth first, regardless of the order of responses', async () => {
   const seen: number[] = []
   const late = (n: number) => new Promise<number>((resolve) => setImmediate(resolve, n))
   const fetch = (n: number) => (n % 2 === 0 ? late(n) : Promise.resolve(n))
@@ -19,7 +19,7 @@ walk('items come depth first and in order, whatever order their answers come in'
   assert.equal(seen, inOrder(1))
 })
 
-walk('no more is asked for ahead than allowed, with the consumer standing still', async () => {
+walk('read-ahead stays bounded while the consumer is paused', async () => {
   let asked = 0
   const fetch = async (n: number) => {
     asked++
@@ -34,7 +34,7 @@ walk('no more is asked for ahead than allowed, with the consumer standing still'
   await steps.return()
 })
 
-walk('an error comes in its turn, after what was before it', async () => {
+walk('an error is thrown in order, after the preceding items', async () => {
   const seen: number[] = []
   const fetch = (n: number) => (n === 12 ? Promise.reject(new Error('gone')) : Promise.resolve(n))
   try {
@@ -46,7 +46,7 @@ walk('an error comes in its turn, after what was before it', async () => {
   assert.equal(seen, [1, ...inOrder(11)])
 })
 
-walk('more links than may wait is a bad DAG, not a full memory', async () => {
+walk('too many pending links are BAD_DAG, and do not exhaust memory', async () => {
   const expand = () => Array.from({ length: 300_000 }, (_, i) => i)
   try {
     for await (const _ of depthFirst(0, { fetch: async (n) => n, expand }));

@@ -6,7 +6,7 @@ import { hashName, labelOf, levelsOf, placeOf } from '../../src/dag/hamt.ts'
 const hamt = suite('hamt')
 const hex = (name: string) => Buffer.from(hashName(name)).toString('hex')
 
-hamt('the published hashes of murmur3-x64-128 come out, first half', () => {
+hamt('hashes match the first half of the published murmur3-x64-128 vectors', () => {
   // smhasher's MurmurHash3_x64_128 with seed 0, as other implementations publish it.
   assert.is(hex(''), '0000000000000000')
   assert.is(hex('hello'), 'cbd8a7b341bd9b02')
@@ -42,12 +42,12 @@ function slowHash(bytes: Uint8Array): string {
     .padStart(16, '0')
 }
 
-hamt('any name has the hash that whole numbers give', () => {
+hamt('any name hashes as in a BigInt reference implementation', () => {
   const name = fc.string({ unit: 'binary', maxLength: 70 })
   fc.assert(fc.property(name, (text) => assert.is(hex(text), slowHash(new TextEncoder().encode(text)))))
 })
 
-hamt('places take the hash from its highest bit', () => {
+hamt('slot indexes start at the most significant bit of the hash', () => {
   const hash = Uint8Array.of(0b10110011, 0b01010101, 0, 0, 0, 0, 0, 0b11)
   assert.is(placeOf(hash, 8, 0), 0b10110011)
   assert.is(placeOf(hash, 8, 1), 0b01010101)
@@ -57,14 +57,14 @@ hamt('places take the hash from its highest bit', () => {
   assert.is(placeOf(hash, 10, 0), 0b1011001101)
 })
 
-hamt('labels are as wide as the last place', () => {
+hamt('labels are as wide as the highest slot index', () => {
   assert.is(labelOf(10, 8), '0A')
   assert.is(labelOf(255, 8), 'FF')
   assert.is(labelOf(1, 3), '1')
   assert.is(labelOf(1, 10), '001')
 })
 
-hamt('a hash is used up after as many levels as it has bits for', () => {
+hamt('the number of levels is limited by the bits of the hash', () => {
   assert.is(levelsOf(8), 8)
   assert.is(levelsOf(1), 64)
   assert.is(levelsOf(10), 6)

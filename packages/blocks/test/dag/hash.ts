@@ -15,7 +15,7 @@ const EMPTY = {
   blake3: 'af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262'
 } as const
 
-hash('published digests come out, on Node and in browsers', () => {
+hash('digests match the published vectors, on Node and in browsers', () => {
   for (const [name, hex] of Object.entries(EMPTY) as [keyof typeof EMPTY, string][]) {
     for (const half of [digest, digestOfBrowsers]) {
       assert.is(Buffer.from(half(name, new Uint8Array())).toString('hex'), hex, name)
@@ -23,7 +23,7 @@ hash('published digests come out, on Node and in browsers', () => {
   }
 })
 
-hash('without the native part of BLAKE3 its digests are the same', () => {
+hash('the JavaScript fallback for BLAKE3 gives the same digests', () => {
   const missing = loadBlake3(() => {
     throw new Error('Cannot find native binding')
   })
@@ -31,7 +31,7 @@ hash('without the native part of BLAKE3 its digests are the same', () => {
   assert.is.not(loadBlake3(), missing, 'the native one is there, and taken')
 })
 
-hash('both halves agree on every length around a block of the hash', () => {
+hash('both implementations agree on every length around the hash block size', () => {
   for (let length = 0; length < 300; length++) {
     const bytes = Uint8Array.from({ length }, (_, i) => i)
     for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {

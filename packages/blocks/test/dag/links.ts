@@ -33,7 +33,7 @@ function cidsIn(whole: unknown): string[] {
   return Object.values(whole).flatMap(cidsIn)
 }
 
-links('of any value in DAG-CBOR and DAG-JSON all links are found, and nothing else', () => {
+links('exactly the links of any DAG-CBOR or DAG-JSON value are found', () => {
   fc.assert(
     fc.property(value, (whole) => {
       for (const [codec, cid] of [[dagCbor, ofCodec(0x71)] as const, [dagJson, ofCodec(0x0129)] as const]) {
@@ -50,22 +50,19 @@ links('of any value in DAG-CBOR and DAG-JSON all links are found, and nothing el
   )
 })
 
-links(
-  'a dag-pb block links without being a file, and a CID that carries its bytes stands for its links',
-  () => {
-    const [a, b] = [cidOf(noise(1)), cidOf(noise(2))]
-    const inner = dagCbor.encode({ b })
-    const inlined = CID.createV1(0x71, Digest.create(0, inner))
-    const Links = [
-      { Hash: a, Name: 'a', Tsize: 1 },
-      { Hash: inlined, Name: 'b', Tsize: 2 }
-    ]
-    assert.equal(textOf(ofCodec(0x70), dagPb.encode({ Links })), [`${a}`, `${b}`])
-    assert.equal(textOf(ofCodec(0x55), dagPb.encode({ Links })), [], 'raw bytes link to nothing')
-  }
-)
+links('dag-pb links are found outside UnixFS, and an inlined CID is replaced by its links', () => {
+  const [a, b] = [cidOf(noise(1)), cidOf(noise(2))]
+  const inner = dagCbor.encode({ b })
+  const inlined = CID.createV1(0x71, Digest.create(0, inner))
+  const Links = [
+    { Hash: a, Name: 'a', Tsize: 1 },
+    { Hash: inlined, Name: 'b', Tsize: 2 }
+  ]
+  assert.equal(textOf(ofCodec(0x70), dagPb.encode({ Links })), [`${a}`, `${b}`])
+  assert.equal(textOf(ofCodec(0x55), dagPb.encode({ Links })), [], 'raw bytes link to nothing')
+})
 
-links('bytes that are not what their CID says are an error of ours', async () => {
+links('bytes that do not match their codec throw a CairnError', async () => {
   for (const bytes of [[0x5a, 1], [0xd8, 42, 1], [0xd8, 42, 0x41, 0], [0x1c]]) {
     await rejects(() => linksOf(ofCodec(0x71), Uint8Array.from(bytes)), 'BAD_DAG')
     await rejects(() => linksOf(ofCodec(0x0129), Uint8Array.from(bytes)), 'BAD_DAG')

@@ -17,7 +17,7 @@ const link = (name: string, size = 9) => ({ name, cid: LEAF.bytes, size })
 const read = (bytes: Uint8Array) => readNode(NODE, bytes)
 const message = (fields: (to: Fields) => Fields) => fields(new Fields()).end()
 
-unixfs('dag-pb is what the reference library writes, and both read it alike', () => {
+unixfs('dag-pb matches the reference library in both directions', () => {
   const name = fc.string({ unit: 'grapheme', maxLength: 20 })
   const links = fc.array(fc.record({ name, size: fc.maxSafeNat() }), { maxLength: 20 })
   fc.assert(
@@ -50,7 +50,7 @@ unixfs('data before links is read too', () => {
   assert.is(node.type === 'directory' && node.links[0]?.name, 'a')
 })
 
-unixfs('files and directories are what the reference library reads', () => {
+unixfs('the reference library reads our files and directories', () => {
   const file = UnixFS.unmarshal(
     dagPb.decode(encodeFile([link('', 9), link('', 4)], [9, 4])).Data as Uint8Array
   )
@@ -167,7 +167,7 @@ const HOSTILE: [string, Uint8Array, RegExp][] = [
   ['an overlong name', encodeNodeOf(Uint8Array.of(0xc0, 0xaf)), /not valid UTF-8/]
 ]
 
-unixfs('each hostile node is refused, and the error says why', async () => {
+unixfs('each malformed node is refused with a reason', async () => {
   for (const [what, bytes, why] of HOSTILE) {
     const error = await rejects(() => read(bytes), 'BAD_DAG').catch((cause) => {
       throw new Error(`${what}: ${cause.message}`, { cause })
@@ -176,12 +176,12 @@ unixfs('each hostile node is refused, and the error says why', async () => {
   }
 })
 
-unixfs('another codec and a block too large are refused', async () => {
+unixfs('an unsupported codec and an oversized block are refused', async () => {
   await rejects(() => readNode(CID.createV1(0x71, NODE.multihash), noise(4)), 'BAD_DAG', /0x71/)
   await rejects(() => readNode(NODE, new Uint8Array(2 ** 21 + 1)), 'BLOCK_TOO_LARGE')
 })
 
-unixfs('any mutation of real nodes is a node or an error of ours', async () => {
+unixfs('any mutation of a valid node decodes or throws a CairnError', async () => {
   const names = Array.from({ length: 5_000 }, (_, i) => `n${i}`)
   const { root, blocks } = await collect(
     treeBlocks(names.map((name) => ({ type: 'file', path: [name], content: [noise(3)] })))

@@ -1,4 +1,4 @@
-/** Each form as its tool writes it. */
+/** Checksum files in the exact output format of each tool. */
 import { CairnError } from '@cairn/core'
 import fc from 'fast-check'
 import { suite } from 'uvu'
@@ -8,14 +8,14 @@ import { formatSum, type Sum } from '../../src/digests/checksum-line.ts'
 import { DIGEST_NAMES, DIGESTS } from '../../src/digests/digests.ts'
 import { decodeText } from '../../src/text/text.ts'
 
-const files = suite('sum files')
+const files = suite('checksum files')
 const A = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855'
 const B = 'BA7816BF8F01CFEA414140DE5DAE2223B00361A396177A9CB410FF61F20015AD'
 const LONG = `${A}${B}`
 const a = A.toLowerCase()
 const sum = (path: string, hex = a, name: Sum['name'] = 'sha256') => ({ path, name, hex })
 
-files('what Windows writes is read: Get-FileHash as table, list and CSV, and certutil', () => {
+files('Windows formats are parsed: Get-FileHash as table, list and CSV, and certutil', () => {
   const table = `
 Algorithm       Hash                                                                   Path
 ---------       ----                                                                   ----
@@ -64,7 +64,7 @@ Path      : C:\\Users\\ann\\a very long name that does not fit into the width of
   )
 })
 
-files('so are one space, a tab, OpenSSL, a digest alone, and what was signed', () => {
+files('single spaces, tabs, OpenSSL output, bare digests and PGP-signed lists are parsed', () => {
   for (const line of [`${A} a.txt`, `${a}\ta.txt`, `SHA2-256(a.txt)= ${a}`, `SHA256 (a.txt) = ${a} `]) {
     assert.equal(parseSums(`${line}\r\n`), [sum('a.txt')], line)
   }
@@ -82,7 +82,7 @@ iQIzBAEBCAAdFiEE
   assert.equal(parseSums(signed), [sum('a.txt')])
 })
 
-files('any list comes back, in every encoding that editors save', () => {
+files('any list round-trips in every encoding that editors save', () => {
   const sums = fc.array(
     fc.record({
       path: fc.string({ unit: 'grapheme', minLength: 1 }).filter((path) => !/^[ *]/.test(path)),
@@ -107,7 +107,7 @@ files('any list comes back, in every encoding that editors save', () => {
   )
 })
 
-files('text without a mark is told by its zeros; other bytes are names, or refused', () => {
+files('UTF-16 without a BOM is detected; invalid bytes are kept as names or refused', () => {
   const what = 'SUMS'
   assert.is(decodeText(Buffer.from('a = 1\n', 'utf16le'), { what }), 'a = 1\n')
   assert.is(decodeText(Buffer.from('a = 1\n', 'utf16le').swap16(), { what }), 'a = 1\n')

@@ -1,4 +1,4 @@
-/** Against the real tools of coreutils, which decide what a file of checksums is. */
+/** Interoperability with the real coreutils, which define the checksum file format. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -44,7 +44,7 @@ async function inFolder(use: (path: string, all: Sum[]) => Promise<void>): Promi
   }
 }
 
-sums('that we write, sha256sum, md5sum, sha1sum and sha512sum accept, with and without tags', async () => {
+sums('sha256sum, md5sum, sha1sum and sha512sum accept our output, with and without tags', async () => {
   await inFolder(async (path, all) => {
     for (const name of DIGEST_NAMES) {
       for (const tag of [false, true]) {
@@ -57,7 +57,7 @@ sums('that we write, sha256sum, md5sum, sha1sum and sha512sum accept, with and w
   })
 })
 
-sums('that coreutils writes, we read: text, binary, with tags, escaped names', async () => {
+sums('coreutils output is parsed: text, binary, tagged, and with escaped names', async () => {
   await inFolder(async (path, all) => {
     for (const name of DIGEST_NAMES) {
       for (const flag of ['--text', '--binary', '--tag']) {
@@ -69,7 +69,7 @@ sums('that coreutils writes, we read: text, binary, with tags, escaped names', a
   })
 })
 
-sums('a line is what coreutils writes for it, to the byte', async () => {
+sums('a line matches the output of coreutils byte for byte', async () => {
   await inFolder(async (path, all) => {
     const { stdout } = await run('sha512sum', ['--', ...NAMES], { cwd: path })
     const ours = all.filter(({ name, path }) => name === 'sha512' && NAMES.includes(path))
@@ -82,7 +82,7 @@ sums('comments, empty lines and CRLF are read as coreutils reads them', () => {
   assert.equal(parseSums(`# made by hand\r\n\r\n${hex}  a b\r\n`), [{ path: 'a b', name: 'md5', hex }])
 })
 
-sums('a line that is no checksum, another digest, an empty text: each is refused with a reason', () => {
+sums('an invalid line, an unsupported digest and an empty text are refused with a reason', () => {
   const refused: [string, RegExp][] = [
     [`${'0'.repeat(32)}  a\nnonsense\n`, /line 2 .*nonsense/],
     [`${'0'.repeat(56)}  a\n`, /unsupported kind of checksum: 56 digits/],

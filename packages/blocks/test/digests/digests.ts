@@ -35,7 +35,7 @@ function noise(length: number): Uint8Array {
   return new Uint8Array(words.buffer, 0, length)
 }
 
-digests('are those of the standards, on Node and elsewhere', async () => {
+digests('match the standard test vectors, on Node and in browsers', async () => {
   for (const open of [openOnNode, openOnWeb]) {
     const digester = open(DIGEST_NAMES)
     await digester.update(new TextEncoder().encode('ab'))
@@ -46,30 +46,27 @@ digests('are those of the standards, on Node and elsewhere', async () => {
   }
 })
 
-digests(
-  'of contents of any size and in any pieces, one after the other, are the same as of the whole',
-  async () => {
-    const all = noise(5 * 1024 * 1024 + 17)
-    const digester = createDigester(DIGEST_NAMES)
-    const promised: Promise<object>[] = []
-    const expected: object[] = []
-    try {
-      const lengths = [0, 1, 65_536, 65_537, 1024 * 1024 - 1, 1024 * 1024, 1024 * 1024 + 1, all.length]
-      for (const [i, length] of lengths.entries()) {
-        const bytes = all.subarray(0, length)
-        expected.push(nodeDigests(bytes))
-        const piece = [1024 * 1024, 700_001, 64 * 1024][i % 3] as number
-        for (let at = 0; at < length; at += piece) await digester.update(bytes.subarray(at, at + piece))
-        promised.push(digester.end()) // the next one begins before it is there
-      }
-      assert.equal(await Promise.all(promised), expected)
-    } finally {
-      await digester.close()
+digests('do not depend on the size or chunking of consecutive files', async () => {
+  const all = noise(5 * 1024 * 1024 + 17)
+  const digester = createDigester(DIGEST_NAMES)
+  const promised: Promise<object>[] = []
+  const expected: object[] = []
+  try {
+    const lengths = [0, 1, 65_536, 65_537, 1024 * 1024 - 1, 1024 * 1024, 1024 * 1024 + 1, all.length]
+    for (const [i, length] of lengths.entries()) {
+      const bytes = all.subarray(0, length)
+      expected.push(nodeDigests(bytes))
+      const piece = [1024 * 1024, 700_001, 64 * 1024][i % 3] as number
+      for (let at = 0; at < length; at += piece) await digester.update(bytes.subarray(at, at + piece))
+      promised.push(digester.end()) // the next one begins before it is there
     }
+    assert.equal(await Promise.all(promised), expected)
+  } finally {
+    await digester.close()
   }
-)
+})
 
-digests('a piece may change once it was taken', async () => {
+digests('a chunk may be overwritten once it has been consumed', async () => {
   const digester = createDigester(['sha256'])
   const bytes = noise(3 * 1024 * 1024)
   const expected = createHash('sha256').update(bytes).digest('hex')
@@ -83,7 +80,7 @@ digests('a piece may change once it was taken', async () => {
   }
 })
 
-digests('memory stays at the ring, however far the source is ahead of the hashing', async () => {
+digests('memory is bounded by the ring, however fast the source is', async () => {
   const piece = noise(1024 * 1024)
   const digester = createDigester(DIGEST_NAMES)
   try {
@@ -98,7 +95,7 @@ digests('memory stays at the ring, however far the source is ahead of the hashin
   }
 })
 
-digests('what is promised and never comes is rejected at the close', async () => {
+digests('close rejects pending digests', async () => {
   const digester = createDigester(['sha512'])
   await digester.update(noise(4 * 1024 * 1024))
   const promised = digester.end()
@@ -109,12 +106,12 @@ digests('what is promised and never comes is rejected at the close', async () =>
   )
 })
 
-digests('one call makes all of a content', async () => {
+digests('one call digests a whole file', async () => {
   assert.equal(await digestsOf([new TextEncoder().encode('abc')]), ABC)
   assert.equal(await digestsOf([new TextEncoder().encode('abc')], ['sha1']), { sha1: ABC.sha1 })
 })
 
-digests('many contents of any length, one after the other, have each their own', async () => {
+digests('many consecutive files of any length each get their own digests', async () => {
   const digester = openOnNode(DIGEST_NAMES)
   try {
     const lengths = Array.from(
@@ -137,7 +134,7 @@ digests('many contents of any length, one after the other, have each their own',
   }
 })
 
-digests('threads share the work evenly, by what it costs on this processor', () => {
+digests('hashes are balanced across threads by their measured cost', () => {
   const costs = (md5: number, sha1: number, sha256: number, sha512: number) =>
     new Map(Object.entries({ md5, sha1, sha256, sha512 })) as Parameters<typeof groupsOf>[2]
   const [withSha, without] = [costs(1_466, 546, 578, 1_565), costs(1_610, 1_170, 2_670, 1_750)]
@@ -154,7 +151,7 @@ digests('threads share the work evenly, by what it costs on this processor', () 
   assert.equal(groupsOf(['md5'], 3, withSha), [['md5']])
 })
 
-digests('are named with their hash, and names that mean nothing are refused with a next step', () => {
+digests('are parsed with their algorithm, and unknown names are refused with a hint', () => {
   assert.equal(parseDigest(`SHA-256:${ABC.sha256.toUpperCase()}`), { name: 'sha256', hex: ABC.sha256 })
   assert.equal(parseDigest(` ${ABC.md5}\n`), { name: 'md5', hex: ABC.md5 })
   assert.equal(parseDigestNames('sha512, md5'), ['md5', 'sha512'])
@@ -173,7 +170,7 @@ digests('are named with their hash, and names that mean nothing are refused with
   }
 })
 
-digests('what OpenSSL refuses, as builds for FIPS refuse MD5, is computed all the same', () => {
+digests('a digest that OpenSSL refuses, like MD5 under FIPS, is still computed', () => {
   const refuses = (): never => {
     throw Object.assign(new Error('digital envelope routines::unsupported'), {
       code: 'ERR_OSSL_EVP_UNSUPPORTED'

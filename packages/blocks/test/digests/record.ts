@@ -42,7 +42,7 @@ async function all(source: Iterable<Uint8Array>) {
 
 const plain = (each: Digested) => ({ ...each, cid: each.cid.toString() })
 
-record('says again what was written, however it is cut', async () => {
+record('round-trips with any chunking', async () => {
   const given = await files()
   const bytes = toUtf8(RECORD_HEADER + given.map(encodeDigested).join(''))
   for (const step of [1, 7, 1000, bytes.length]) {
@@ -52,7 +52,7 @@ record('says again what was written, however it is cut', async () => {
   }
 })
 
-record('has one encoding, for good', async () => {
+record('has a stable encoding', async () => {
   const [first] = await files()
   assert.is(
     RECORD_HEADER + encodeDigested({ ...(first as Digested), digests: { md5: '90', sha256: 'ba' } }),
@@ -61,7 +61,7 @@ record('has one encoding, for good', async () => {
   )
 })
 
-record('is a file of checksums that cksum of coreutils checks files by', async () => {
+record('is a checksum file that cksum from coreutils can verify', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-record-'))
   try {
     for (const [path, content] of CONTENTS) await writeFile(join(directory, path), content)
@@ -78,7 +78,7 @@ record('is a file of checksums that cksum of coreutils checks files by', async (
   }
 })
 
-record('what is none is refused, never read as one without files', async () => {
+record('an invalid record is refused, never read as empty', async () => {
   const cid = cidOf(toUtf8('abc'))
   const hex = '0'.repeat(32)
   const bad = [
@@ -99,7 +99,7 @@ record('what is none is refused, never read as one without files', async () => {
   }
 })
 
-record('the records that a name keeps are read in their order, whatever stands between them', () => {
+record('the record CIDs in metadata are parsed in order, skipping invalid text', () => {
   const [latest, earlier] = ['latest', 'earlier'].map((text) => String(cidOf(toUtf8(text))))
   assert.equal(recordCids(`${latest} rubbish  ${earlier}`).map(String), [latest, earlier])
   assert.equal(recordCids(''), [])

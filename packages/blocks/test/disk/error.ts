@@ -12,14 +12,14 @@ function failed(code: string): Error {
   return Object.assign(new Error(code), { code, syscall: 'open' })
 }
 
-disk('what a filesystem says comes out typed, with the file and a next step', async () => {
+disk('a file system error gets a code, the path and a hint', async () => {
   const path = join(tmpdir(), 'no-such-directory', 'file')
   const error = await onDisk(path, () => readFile(path)).catch((cause: unknown) => cause)
   assert.ok(CairnError.is(error, 'NOT_FOUND'))
   assert.ok(error.message.includes(path) && error.hint !== undefined)
 })
 
-disk('full, read-only and out of descriptors are told apart; the unknown is the disk itself', () => {
+disk('full, read-only and out of descriptors are distinguished; other errors are disk failures', () => {
   const codes = {
     ENOSPC: 'FULL',
     [`Unknown system error -${constants.errno.EDQUOT}`]: 'FULL', // what Node calls EDQUOT
@@ -33,7 +33,7 @@ disk('full, read-only and out of descriptors are told apart; the unknown is the 
   }
 })
 
-disk('a bug stays a bug, and our own error stays as it is', () => {
+disk('programming errors and CairnErrors pass through unchanged', () => {
   const bug = new TypeError('undefined is not a function')
   assert.is(diskError(bug, 'x'), bug)
   const ours = new CairnError('FULL', 'full')

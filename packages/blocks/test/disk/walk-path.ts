@@ -31,7 +31,7 @@ import { bytesOf, collect, inScratch, listed, noise, oracle, rejects } from '../
 
 const walk = suite('walkPath')
 
-walk('a directory has the CID that the importer gives to its files', () =>
+walk('a directory has the same CID as from the reference importer', () =>
   inScratch(async (dir) => {
     await mkdir(join(dir.path, 'd', 'e'), { recursive: true })
     const paths = ['b', 'a', 'd/x', 'd/e/y', 'd/ä 😀']
@@ -43,7 +43,7 @@ walk('a directory has the CID that the importer gives to its files', () =>
   })
 )
 
-walk('entries come sorted by their bytes, a directory before what it holds', () =>
+walk('entries are sorted by bytes, and a directory precedes its contents', () =>
   inScratch(async (dir) => {
     await mkdir(join(dir.path, 'b'))
     for (const name of ['b/z', 'b/a', 'c', 'B', '\uffff', '\u{1F600}'])
@@ -54,27 +54,24 @@ walk('entries come sorted by their bytes, a directory before what it holds', () 
   })
 )
 
-walk(
-  'a file that is known is not read, and the tree is the same; of the others it is told what they were',
-  () =>
-    inScratch(async (dir) => {
-      for (const name of ['a', 'b']) await writeFile(join(dir.path, name), noise(2_000_000, 1))
-      const files = new Map<string, Root>()
-      const sizes: string[] = []
-      const onFile = (path: readonly string[], file: Root) => void files.set(path.join('/'), file)
-      const onRead = (path: readonly string[], { size }: { size: bigint }) =>
-        void sizes.push(`${path} ${size}`)
-      const first = await collect(treeBlocks(walkPath(dir.path, { onRead }), { onFile }))
-      assert.equal(sizes, ['a 2000000', 'b 2000000'])
-      const known = (path: readonly string[]) => (path[0] === 'a' ? files.get('a') : undefined)
-      const again = await collect(treeBlocks(walkPath(dir.path, { onRead, known }), { onFile }))
-      assert.is(`${again.root.cid}`, `${first.root.cid}`)
-      assert.is(again.root.dagSize, first.root.dagSize)
-      assert.equal(sizes.slice(2), ['b 2000000'])
-    })
+walk('a cached file is not read and gives the same tree; the stats of the others are reported', () =>
+  inScratch(async (dir) => {
+    for (const name of ['a', 'b']) await writeFile(join(dir.path, name), noise(2_000_000, 1))
+    const files = new Map<string, Root>()
+    const sizes: string[] = []
+    const onFile = (path: readonly string[], file: Root) => void files.set(path.join('/'), file)
+    const onRead = (path: readonly string[], { size }: { size: bigint }) => void sizes.push(`${path} ${size}`)
+    const first = await collect(treeBlocks(walkPath(dir.path, { onRead }), { onFile }))
+    assert.equal(sizes, ['a 2000000', 'b 2000000'])
+    const known = (path: readonly string[]) => (path[0] === 'a' ? files.get('a') : undefined)
+    const again = await collect(treeBlocks(walkPath(dir.path, { onRead, known }), { onFile }))
+    assert.is(`${again.root.cid}`, `${first.root.cid}`)
+    assert.is(again.root.dagSize, first.root.dagSize)
+    assert.equal(sizes.slice(2), ['b 2000000'])
+  })
 )
 
-walk('a file is its content, also an empty one and one of several chunks', () =>
+walk('empty and multi-chunk files are read completely', () =>
   inScratch(async (dir) => {
     for (const length of [0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES]) {
       const path = join(dir.path, `${length}`)
@@ -87,7 +84,7 @@ walk('a file is its content, also an empty one and one of several chunks', () =>
   })
 )
 
-walk('pieces in memory used again make the same blocks, whatever the size of a chunk', () =>
+walk('reused buffers give the same blocks for any chunk size', () =>
   inScratch(async (dir) => {
     for (const [i, length] of [5 * CHUNK_BYTES + 9, 0, 3, 2 * CHUNK_BYTES].entries()) {
       await writeFile(join(dir.path, `${i}`), noise(length, i))
@@ -108,7 +105,7 @@ walk('pieces in memory used again make the same blocks, whatever the size of a c
   })
 )
 
-walk('small files that are read at once give the same, and are told of alike', () =>
+walk('synchronous reads of small files give the same blocks and callbacks', () =>
   inScratch(async (dir) => {
     const sizes = [0, 1, 65_536, 65_537, CHUNK_BYTES + 3]
     for (const [i, length] of sizes.entries()) await writeFile(join(dir.path, `${i}`), noise(length, i))
@@ -151,7 +148,7 @@ walk('a symlink named on the command line is followed, one inside is kept', () =
   })
 )
 
-walk('hidden files are left out and named, and taken when asked for', () =>
+walk('hidden files are skipped and reported, or included on request', () =>
   inScratch(async (dir) => {
     await mkdir(join(dir.path, '.git'))
     for (const name of ['.git/x', '.env', 'seen']) await writeFile(join(dir.path, name), name)
@@ -171,7 +168,7 @@ walk('hidden files are left out and named, and taken when asked for', () =>
   })
 )
 
-walk('sockets and pipes are left out and named; as the argument they are refused', () =>
+walk('sockets and pipes are skipped and reported; as the argument they are refused', () =>
   inScratch(async (dir) => {
     const path = join(dir.path, 'socket')
     const server = createServer().listen(path)
@@ -188,7 +185,7 @@ walk('sockets and pipes are left out and named; as the argument they are refused
   })
 )
 
-walk('names that are not UTF-8 are taken, and come back as they were', () =>
+walk('names that are not UTF-8 round-trip', () =>
   inScratch(async (dir) => {
     if (process.platform !== 'linux') return console.log('SKIPPED: names are text here')
     const [from, to] = [join(dir.path, 'from'), join(dir.path, 'to')]
@@ -203,7 +200,7 @@ walk('names that are not UTF-8 are taken, and come back as they were', () =>
   })
 )
 
-walk('what does not exist is NOT_FOUND', () =>
+walk('a missing path is NOT_FOUND', () =>
   inScratch(async (dir) => {
     await rejects(() => listed(walkPath(join(dir.path, 'none'))), 'NOT_FOUND', /none/)
   })
@@ -221,7 +218,7 @@ async function readWhile(path: string, change: () => Promise<void>): Promise<Buf
   return Buffer.concat(pieces)
 }
 
-walk('a file that grows is what it was when it was opened, and one that never stops growing too', () =>
+walk('a growing file is read as of open, even if it never stops growing', () =>
   inScratch(async (dir) => {
     const path = join(dir.path, 'log')
     await writeFile(path, noise(3 * CHUNK_BYTES + 7))
@@ -231,7 +228,7 @@ walk('a file that grows is what it was when it was opened, and one that never st
   })
 )
 
-walk('a file whose size is not told is refused, not taken for an empty one', () =>
+walk('a file with a wrong reported size is refused, not read as empty', () =>
   inScratch(async () => {
     if (process.platform !== 'linux') return console.log('SKIPPED: there is no /proc')
     for (const atOnce of [true, false]) {
@@ -244,7 +241,7 @@ walk('a file whose size is not told is refused, not taken for an empty one', () 
   })
 )
 
-walk('what can not be read costs itself alone, if somebody is told', () =>
+walk('with onUnread, an unreadable entry is skipped without affecting the others', () =>
   inScratch(async (dir) => {
     for (const name of ['a', 'b', 'c', 'd']) await writeFile(join(dir.path, name), noise(2 * CHUNK_BYTES, 3))
     await mkdir(join(dir.path, 'e'))
@@ -280,7 +277,7 @@ async function* cutShort(path: string, content: ByteSource): AsyncGenerator<Uint
   }
 }
 
-walk('modes and times are kept when asked for, and come back', () =>
+walk('modes and times round-trip on request', () =>
   inScratch(async (dir) => {
     const [from, to] = [join(dir.path, 'from'), join(dir.path, 'to')]
     await mkdir(join(from, 'd'), { recursive: true })
@@ -310,7 +307,7 @@ walk('modes and times are kept when asked for, and come back', () =>
   })
 )
 
-walk('what is ignored is left out, with all that is in it', () =>
+walk('ignored entries are skipped with their contents', () =>
   inScratch(async (dir) => {
     await mkdir(join(dir.path, 'build/deep'), { recursive: true })
     for (const name of ['build/x', 'build/deep/y', 'keep', 'b']) await writeFile(join(dir.path, name), name)
@@ -341,7 +338,7 @@ walk('a file that changes while it is read is refused', () =>
   })
 )
 
-walk('files are closed when the reader leaves early', () =>
+walk('files are closed when the reader stops early', () =>
   inScratch(async (dir) => {
     if (process.platform !== 'linux') return
     await writeFile(join(dir.path, 'file'), noise(4 * CHUNK_BYTES))

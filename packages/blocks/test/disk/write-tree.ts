@@ -59,7 +59,7 @@ function bothWays(name: string, run: (writeTree: typeof plainly) => Promise<void
   )
 }
 
-bothWays('names, symlinks and bytes come back', (writeTree) =>
+bothWays('names, symlinks and bytes round-trip', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     const target = join(dir.path, 'out')
@@ -88,7 +88,7 @@ bothWays('the root may be a file or a symlink', (writeTree) =>
   })
 )
 
-bothWays('a second run keeps everything and asks for no leaf', (writeTree) =>
+bothWays('a second run keeps everything and fetches no leaf', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     await writeTree(root.cid, blocks.get, dir.path)
@@ -99,7 +99,7 @@ bothWays('a second run keeps everything and asks for no leaf', (writeTree) =>
   })
 )
 
-bothWays('after a failure a second run asks only for what is missing', (writeTree) =>
+bothWays('after a failure a second run fetches only what is missing', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await collect(
       treeBlocks([{ type: 'file', path: ['f'], content: [noise(1_000)] }], { chunkBytes: 10 })
@@ -128,7 +128,7 @@ bothWays('after a failure a second run asks only for what is missing', (writeTre
   })
 )
 
-bothWays('the same twice at once to one place is there, and both say so', (writeTree) =>
+bothWays('two concurrent extractions to the same place both succeed', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     const target = join(dir.path, 'out')
@@ -150,7 +150,7 @@ bothWays('the same twice at once to one place is there, and both say so', (write
   })
 )
 
-bothWays('a part with holes, rubbish and too much is mended', (writeTree) =>
+bothWays('a partial download with holes, garbage and excess bytes is repaired', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await collect(
       treeBlocks([{ type: 'file', path: ['f'], content: [noise(1_000)] }], { chunkBytes: 10 })
@@ -171,7 +171,7 @@ bothWays('a part with holes, rubbish and too much is mended', (writeTree) =>
   })
 )
 
-bothWays('a file with other content is in the way, unless it may be replaced', (writeTree) =>
+bothWays('a file with different content is refused, unless overwrite is set', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     for (const spoil of [
@@ -188,7 +188,7 @@ bothWays('a file with other content is in the way, unless it may be replaced', (
   })
 )
 
-bothWays('no symlink that is there is followed', (writeTree) =>
+bothWays('existing symlinks are never followed', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     const outside = join(dir.path, 'outside')
@@ -212,7 +212,7 @@ bothWays('no symlink that is there is followed', (writeTree) =>
 )
 
 bothWays(
-  'what is in the place of a small file is kept, refused or replaced, and its part mended',
+  'an existing small file is kept, refused or replaced, and its partial download is repaired',
   (writeTree) =>
     inScratch(async (dir) => {
       const at = (name: string) => join(dir.path, 'out', name)
@@ -249,7 +249,7 @@ function withoutLeaves({ get }: Blocks): Blocks['get'] {
   }
 }
 
-bothWays('a part that is a symlink or another name of a file is not written through', (writeTree) =>
+bothWays('a partial download that is a symlink or a hard link is not written through', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await collect(
       treeBlocks([{ type: 'file', path: ['f'], content: [noise(30)] }], { chunkBytes: 10 })
@@ -274,7 +274,7 @@ bothWays('a part that is a symlink or another name of a file is not written thro
   })
 )
 
-bothWays('hostile names and bent trees never write outside', (writeTree) =>
+bothWays('hostile names and malformed trees never write outside the target', (writeTree) =>
   inScratch(async (dir) => {
     const blocks = new Blocks()
     const evil = blocks.add({ cid: cidOf(noise(6)), bytes: noise(6) })
@@ -307,7 +307,7 @@ bothWays('hostile names and bent trees never write outside', (writeTree) =>
   })
 )
 
-bothWays('a thousand random hostile trees write nothing outside', (writeTree) =>
+bothWays('a thousand random hostile trees write nothing outside the target', (writeTree) =>
   inScratch(async (dir) => {
     const random = seeded(77)
     const names = ['a', 'b', 'A', '..', '.', '/x', 'x/../..', '\0', 'l', 'c:\\x', '..\\x', 'aux']
@@ -341,7 +341,7 @@ bothWays('a thousand random hostile trees write nothing outside', (writeTree) =>
   })
 )
 
-write('names that only Windows minds are refused there', () => {
+write('names that are unsafe only on Windows are refused there', () => {
   for (const name of ['..\\x', 'c:x', 'CON', 'nul.txt', 'com1', 'x.', 'x ']) {
     assert.ok(unsafeName(name, 'win32'), name)
     assert.is(unsafeName(name, 'linux'), undefined)
@@ -349,41 +349,39 @@ write('names that only Windows minds are refused there', () => {
   for (const name of ['console', 'a.b', '.x', 'com']) assert.is(unsafeName(name, 'win32'), undefined)
 })
 
-write(
-  'a process killed at any moment leaves no final name with half a file, and a second run completes',
-  () =>
-    inScratch(async (dir) => {
-      const target = join(dir.path, 'out')
-      const tree: TreeEntry[] = Array.from({ length: 40 }, (_, i) => ({
-        type: 'file',
-        path: [`${i}`],
-        content: [noise(5_000 + i, i)]
-      }))
-      const { root, blocks } = await collect(treeBlocks(tree, { chunkBytes: 100 }))
-      const car = join(dir.path, 'blocks.json')
-      await writeFile(
-        car,
-        JSON.stringify([...blocks.all].map(([key, bytes]) => [key, Buffer.from(bytes).toString('hex')]))
-      )
-      const child = join(import.meta.dirname, '..', 'support', 'get.ts')
-      for (let round = 1; round <= 4; round++) {
-        const args = ['--conditions=cairn-src', child, car, String(root.cid), target, '400']
-        const killed = spawn(process.execPath, args, { stdio: 'inherit' })
-        await new Promise((resolve) => killed.once('close', resolve))
-        assert.is(killed.signalCode, 'SIGKILL', `round ${round}`)
-        for (const name of await readdir(target)) {
-          if (name.endsWith('.part')) continue
-          assert.equal(
-            await readFile(join(target, name)),
-            Buffer.from(noise(5_000 + Number(name), Number(name)))
-          )
-        }
+write('a kill at any moment leaves no partial file under its final name, and a second run completes', () =>
+  inScratch(async (dir) => {
+    const target = join(dir.path, 'out')
+    const tree: TreeEntry[] = Array.from({ length: 40 }, (_, i) => ({
+      type: 'file',
+      path: [`${i}`],
+      content: [noise(5_000 + i, i)]
+    }))
+    const { root, blocks } = await collect(treeBlocks(tree, { chunkBytes: 100 }))
+    const car = join(dir.path, 'blocks.json')
+    await writeFile(
+      car,
+      JSON.stringify([...blocks.all].map(([key, bytes]) => [key, Buffer.from(bytes).toString('hex')]))
+    )
+    const child = join(import.meta.dirname, '..', 'support', 'get.ts')
+    for (let round = 1; round <= 4; round++) {
+      const args = ['--conditions=cairn-src', child, car, String(root.cid), target, '400']
+      const killed = spawn(process.execPath, args, { stdio: 'inherit' })
+      await new Promise((resolve) => killed.once('close', resolve))
+      assert.is(killed.signalCode, 'SIGKILL', `round ${round}`)
+      for (const name of await readdir(target)) {
+        if (name.endsWith('.part')) continue
+        assert.equal(
+          await readFile(join(target, name)),
+          Buffer.from(noise(5_000 + Number(name), Number(name)))
+        )
       }
-      const written = await plainly(root.cid, blocks.get, target)
-      assert.ok(written.kept > 0)
-      assert.ok((await collect(treeBlocks(walkPath(target), { chunkBytes: 100 }))).root.cid.equals(root.cid))
-      assert.is((await readdir(target)).length, 40)
-    })
+    }
+    const written = await plainly(root.cid, blocks.get, target)
+    assert.ok(written.kept > 0)
+    assert.ok((await collect(treeBlocks(walkPath(target), { chunkBytes: 100 }))).root.cid.equals(root.cid))
+    assert.is((await readdir(target)).length, 40)
+  })
 )
 
 write.run()

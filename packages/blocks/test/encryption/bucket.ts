@@ -63,7 +63,7 @@ const keysOf = async ({ root, get }: Bucket, options = {}) =>
     'key' in entry ? entry.key : entry.prefix
   )
 
-test('it is read and changed as a plain one, and the same objects make the same bucket', async () => {
+test('an encrypted bucket is read and changed like a plain one, and is deterministic', async () => {
   const bucket = await emptyBucketIn(new Blocks())
   const keys = Array.from({ length: 400 }, (_, i) => `folder ${i % 7}/${i}`)
   const object = await fileIn(bucket, textBytes('a few words'))
@@ -105,7 +105,7 @@ test('files are read by ranges, and joined without being read', async () => {
   assert.ok(Buffer.from(range).equals(whole.subarray(offset, offset + length)))
 })
 
-test('members reach every block without the key, and see no key, no content and no exact size', async () => {
+test('nodes reach every block without the secret, and see no object key, content or exact size', async () => {
   const bucket = await emptyBucketIn(new Blocks())
   const text = 'what nobody else should read. '.repeat(50)
   const small = await fileIn(bucket, textBytes(text))
@@ -125,7 +125,7 @@ test('members reach every block without the key, and see no key, no content and 
   assert.is(kept.all.get(keyOf(keptAs(other.cid)))?.length, kept.all.get(keyOf(keptAs(small.cid)))?.length)
 })
 
-test('without its key a bucket is neither read nor changed, and it takes no plain file', async () => {
+test('a bucket cannot be read or changed without its key, and refuses unencrypted files', async () => {
   const { root, kept, get } = await emptyBucketIn(new Blocks())
   for (const secrets of [[], [new Uint8Array(32)]]) {
     const { fetch } = createOpener((cid: CID) => kept.get(cid), secrets, memory)

@@ -17,7 +17,7 @@ async function withoutSubtle(work: () => Promise<void>): Promise<void> {
   }
 }
 
-test('browsers encrypt to the same bytes as Node, and open them, with or without own ciphers', async () => {
+test('browsers encrypt and decrypt like Node, with or without WebCrypto', async () => {
   const check = async (): Promise<void> => {
     for (const length of [0, 1, 300_000]) {
       const text = noise(length, 4)

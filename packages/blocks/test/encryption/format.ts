@@ -1,4 +1,4 @@
-/** docs/encrypted-format.md is what is written: its vectors, and its program in Python. */
+/** Conformance with docs/encrypted-format.md: its test vectors and its Python program. */
 import { execFile, spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ const MIB = 1024 * 1024
 
 const inLines = (hex: string): string => (hex.match(/.{1,128}/g) ?? []).join('\n    ')
 
-test('the vectors in the page are what is written', async () => {
+test('the output matches the test vectors in the format page', async () => {
   const bytes = new TextEncoder().encode('Hello, world!\n')
   const text = {
     about: [cidOf(bytes).bytes],
@@ -51,7 +51,7 @@ test('the vectors in the page are what is written', async () => {
   assert.ok((await readFile(PAGE, 'utf8')).includes(`\n    ${vectors}\n`), `not in the page:\n    ${vectors}`)
 })
 
-test('a program in Python that knows the page alone reads a tree', async () => {
+test('a Python program written from the format page alone reads a tree', async () => {
   const found = spawnSync('python3', ['-c', 'import cryptography'])
   if (found.status !== 0) {
     console.log('SKIPPED: there is no python3 with the package cryptography')

@@ -45,7 +45,7 @@ const TREE = [
   file('b/é.txt', noise(1_000))
 ]
 
-test('a tree is read again by who has the secret, as if it were plain', async () => {
+test('with the secret, an encrypted tree reads like a plain one', async () => {
   const plain = await collect(treeBlocks(TREE))
   const { root, blocks } = await put(TREE)
   const get = opened(blocks)
@@ -62,7 +62,7 @@ test('a tree is read again by who has the secret, as if it were plain', async ()
   }
 })
 
-test('a file by itself is read too, however short, and its size is known without its bytes', async () => {
+test('a single file of any length is readable, and its size is known without its bytes', async () => {
   for (const length of [0, 5, MIB, MIB + 1]) {
     const bytes = noise(length)
     const { root, blocks } = await put([file('', bytes)])
@@ -72,7 +72,7 @@ test('a file by itself is read too, however short, and its size is known without
   }
 })
 
-test('a range reads only the blocks that it lies in', async () => {
+test('a range reads only the blocks that it overlaps', async () => {
   const bytes = noise(6 * MIB)
   const { root, blocks } = await put([file('film', bytes)])
   const get = opened(blocks)
@@ -83,7 +83,7 @@ test('a range reads only the blocks that it lies in', async () => {
   assert.is(blocks.asked.length, 2, 'the node of the file, and a leaf')
 })
 
-test('who has no secret, or another, is told that it is encrypted', async () => {
+test('a missing or wrong secret gives an error that says the tree is encrypted', async () => {
   const { root, blocks } = await put(TREE)
   for (const secrets of [[], [OTHER]]) {
     const { fetch } = createOpener((cid: CID) => blocks.get(cid), secrets, memory)
@@ -91,7 +91,7 @@ test('who has no secret, or another, is told that it is encrypted', async () => 
   }
 })
 
-test('without the secret it is a plain directory that tells nothing of names and bytes', async () => {
+test('without the secret it is a plain directory that reveals no names or content', async () => {
   const { root, blocks, order } = await put(TREE)
   const kept = await listed(dagBlocks(root.cid, blocks.get))
   assert.equal(new Set(kept.map(({ cid }) => `${cid}`)), new Set(order.map(String)))
@@ -105,7 +105,7 @@ test('without the secret it is a plain directory that tells nothing of names and
   )
 })
 
-test('one owner has the same blocks for the same files, and two owners have none in common', async () => {
+test('equal files deduplicate for one owner, and share no blocks between owners', async () => {
   const [first, again, other] = await Promise.all([put(TREE), put(TREE), put(TREE, OTHER)])
   assert.is(`${first.root.cid}`, `${again.root.cid}`)
   assert.equal(
@@ -114,7 +114,7 @@ test('one owner has the same blocks for the same files, and two owners have none
   )
 })
 
-test('files of about the same length can not be told apart by what is kept of them', async () => {
+test('files of similar length have indistinguishable stored sizes', async () => {
   const lengthsOf = async (length: number): Promise<number[]> => {
     const { blocks } = await put([file('', new Uint8Array(length).fill(length % 251))])
     return [...blocks.all.values()].map((bytes) => bytes.length).sort((a, b) => a - b)
@@ -128,7 +128,7 @@ test('files of about the same length can not be told apart by what is kept of th
   for (const [a, b] of pairs) assert.equal(await lengthsOf(a), await lengthsOf(b), `${a} and ${b}`)
 })
 
-test('a length is rounded up by a thirty-second at most', () => {
+test('a length is rounded up by at most 1/32', () => {
   for (let length = 1; length < 2 ** 40; length = Math.ceil(length * 1.37)) {
     const rounded = roundedUp(length)
     assert.ok(rounded >= length && rounded <= length * (1 + 1 / 32), `${length}: ${rounded}`)
@@ -136,7 +136,7 @@ test('a length is rounded up by a thirty-second at most', () => {
   }
 })
 
-test('of thousands of files one that changes costs its own blocks and a few of the directory', async () => {
+test('changing one of thousands of files costs its own blocks and a few directory blocks', async () => {
   const files = Array.from({ length: 5_000 }, (_, i) => file(`d${i % 50}/${i}`, Buffer.from(`file ${i}`)))
   const sorted = files.sort((a, b) => (a.path.join('/') < b.path.join('/') ? -1 : 1))
   const before = await put(sorted)
@@ -146,7 +146,7 @@ test('of thousands of files one that changes costs its own blocks and a few of t
   assert.ok(fresh.length < 12 && bytes < 200_000, `${fresh.length} blocks, ${bytes} bytes`)
 })
 
-test('a link opens until its time is over, and with its own secret alone', async () => {
+test('a link opens only until it expires, and only with its own secret', async () => {
   const sealAs = async (endsMs: number) => {
     const sealer = createSealer(SECRET, { headSecret: OTHER, endsMs })
     const blocks = new Blocks()
@@ -170,7 +170,7 @@ test('a link opens until its time is over, and with its own secret alone', async
   await rejects(() => opened(over.blocks, OTHER)(over.cid), 'NOT_FOUND')
 })
 
-test('what a tree is called is read by its owner alone', async () => {
+test('only the owner can read the label of a tree', async () => {
   const { root } = await put([file('a', noise(5))])
   const label = await sealLabel(SECRET, root.cid, 'Fotos 2024/')
   assert.not.match(label, 'Fotos')
@@ -179,7 +179,7 @@ test('what a tree is called is read by its owner alone', async () => {
   assert.is(await openLabel(SECRET, root.cid, 'encrypted: no'), 'encrypted: no')
 })
 
-test('a name is hidden the same way each time, and read by its owner alone', async () => {
+test('a name is encrypted deterministically, and only its owner can read it', async () => {
   for (const name of ['a', 'Fotos%202024', 'é'.repeat(77)]) {
     const hidden = (await hideName(SECRET, name)) as string
     assert.is(hidden, await hideName(SECRET, name))

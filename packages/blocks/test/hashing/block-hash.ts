@@ -5,7 +5,7 @@ import { hashAside } from '../../src/hashing/block-hash.ts'
 
 const aside = suite('hashAside')
 
-aside('many at once come out as they would one by one, whatever their length', async () => {
+aside('concurrent blocks of any length get the right digests', async () => {
   const all = Array.from({ length: 60 }, (_, i) => randomBytes(1 + i * 17_001))
   const names = ['sha256', 'sha512'] as const
   const found = await Promise.all(all.flatMap((bytes) => names.map((name) => hashAside(name, bytes))))
@@ -15,12 +15,12 @@ aside('many at once come out as they would one by one, whatever their length', a
   )
 })
 
-aside('bytes that are longer than any block are hashed too', async () => {
+aside('input larger than a block is hashed too', async () => {
   const bytes = randomBytes(3 * 1024 * 1024)
   assert.is(await hashAside('sha256', bytes), hash('sha256', bytes))
 })
 
-aside('the event loop turns while a block is hashed', async () => {
+aside('the event loop keeps running while a block is hashed', async () => {
   const bytes = randomBytes(2 * 1024 * 1024)
   await hashAside('sha256', bytes) // the thread runs
   let turns = 0
@@ -35,7 +35,7 @@ aside('the event loop turns while a block is hashed', async () => {
   assert.ok(turns > 0)
 })
 
-aside('what somebody waits to read does not queue behind what is put or repaired', async () => {
+aside('foreground reads do not queue behind puts and repairs', async () => {
   const bytes = randomBytes(2 * 1024 * 1024)
   await hashAside('sha256', bytes, true) // the thread runs
   const order: string[] = []

@@ -5,7 +5,7 @@ import { blockBuffers, freeNow, isPaged, isShared } from '../../src/hashing/buff
 const MIB = 1024 * 1024
 const buffers = suite('blockBuffers')
 
-buffers('a block lies at the beginning of a page, where threads see it', () => {
+buffers('block buffers are page-aligned shared memory', () => {
   for (const length of [MIB / 4, MIB, 2 * MIB]) assert.ok(isPaged(blockBuffers.take(length)))
   const torn = blockBuffers.take(MIB - 5)
   assert.ok(isShared(torn.buffer))
@@ -13,13 +13,13 @@ buffers('a block lies at the beginning of a page, where threads see it', () => {
   assert.not.ok(isPaged(blockBuffers.take(MIB).subarray(1, 4_097)))
 })
 
-buffers('small ones are of other memory', () => {
+buffers('small buffers use ordinary memory', () => {
   const small = blockBuffers.take(4_096)
   assert.not.ok(isShared(small.buffer))
   assert.is(small.buffer.byteLength, 4_096, 'and keep no neighbours')
 })
 
-buffers('memory is freed at once where nobody else can use it', () => {
+buffers('unshared memory is freed at once', () => {
   const whole = Buffer.allocUnsafeSlow(65_536)
   freeNow(whole)
   assert.is(whole.buffer.byteLength, 0)

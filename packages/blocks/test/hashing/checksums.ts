@@ -19,7 +19,7 @@ function slowCrc(bytes: Uint8Array, polynomial: bigint, bits: number): string {
   return (crc ^ all).toString(16).padStart(bits / 4, '0')
 }
 
-sums('files side by side have sums of their own, wherever their chunks lie', async () => {
+sums('concurrent files get their own checksums, in any kind of memory', async () => {
   const files = Array.from({ length: 5 }, (_, i) =>
     Array.from({ length: i }, (_, j) => randomBytes(100_000 * i + j))
   )
@@ -48,7 +48,7 @@ sums('files side by side have sums of their own, wherever their chunks lie', asy
   assert.equal(found, expected)
 })
 
-sums('cyclic checksums are as defined, however the bytes are cut', () => {
+sums('CRCs match their definitions with any chunking', () => {
   const cut = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 5 })
   fc.assert(
     fc.property(cut, (parts) => {
@@ -65,7 +65,7 @@ sums('cyclic checksums are as defined, however the bytes are cut', () => {
   )
 })
 
-sums('what comes after a file was given up harms no other', async () => {
+sums('data arriving for an abandoned file affects no other', async () => {
   const chunk = randomBytes(100_000)
   const [lost, whole] = [openSum('sha256'), openSum('sha256')]
   await Promise.all([lost.add(chunk), whole.add(chunk)])

@@ -18,7 +18,7 @@ function open(width: number) {
   return { waiting, add, givenUp }
 }
 
-gathering('a whole batch is due at once, and the rest once no more have come', async () => {
+gathering('a full batch is due at once, and a partial one after the wait', async () => {
   const { waiting, add, givenUp } = open(8)
   add(7)
   assert.not(waiting.isDue)
@@ -29,7 +29,7 @@ gathering('a whole batch is due at once, and the rest once no more have come', a
   assert.is(waiting.isDue && waiting.take().length, 5)
 })
 
-gathering('who hands over one block at a time is waited for once, and again only after many', async () => {
+gathering('a sequential caller is delayed once, and again only after many batches', async () => {
   const { waiting, add, givenUp } = open(8)
   add(1)
   await givenUp()
@@ -41,7 +41,7 @@ gathering('who hands over one block at a time is waited for once, and again only
   await givenUp()
 })
 
-gathering('after a whole batch blocks wait again', async () => {
+gathering('a full batch enables waiting again', async () => {
   const { waiting, add, givenUp } = open(8)
   add(1)
   await givenUp()
@@ -52,7 +52,7 @@ gathering('after a whole batch blocks wait again', async () => {
   await givenUp()
 })
 
-gathering('a short block ends the wait, and where nothing goes side by side there is none', () => {
+gathering('a short block ends the wait, and a width of one never waits', () => {
   const [wide, narrow] = [open(8), open(1)]
   wide.add(2)
   wide.waiting.add({ bytes: new Uint8Array(100_000) })

@@ -12,7 +12,7 @@ const lanes = suite('lanes')
 for (const width of [4, 8] as const) {
   const beside = hashBeside(createLanes(width))
 
-  lanes(`up to ${width} blocks that are hashed side by side have the digests of node:crypto`, () => {
+  lanes(`up to ${width} blocks hashed in parallel have the digests of node:crypto`, () => {
     const length = fc.oneof(fc.nat(200), fc.nat(70_000))
     fc.assert(
       fc.property(length, fc.integer({ min: 1, max: width }), fc.nat(255), (length, count, seed) => {
@@ -49,12 +49,12 @@ const slowly = ((name: string, bytes: Uint8Array) => {
   return hash(name, bytes)
 }) as typeof hash
 
-lanes('they are chosen where Node is slow, and not where it is quick', () => {
+lanes('SIMD is chosen only where OpenSSL is slow', () => {
   assert.ok(chooseLanes(slowly))
   assert.is(chooseLanes((() => '') as unknown as typeof hash), undefined)
 })
 
-lanes('they are not chosen where their digests are not those of Node', () => {
+lanes('SIMD is not chosen if its digests differ from OpenSSL', () => {
   const otherwise = ((name: string, bytes: Uint8Array) => `${slowly(name, bytes)}0`) as typeof hash
   assert.is(chooseLanes(otherwise), undefined)
 })

@@ -9,7 +9,7 @@ const newPool = (): Buffers => {
 }
 const buffers = suite('buffers')
 
-buffers('one that was given back is used again, and never by two', () => {
+buffers('a returned buffer is reused, and never lent twice', () => {
   const pool = newPool()
   const first = pool.take(MIB)
   assert.is(first.length, MIB)
@@ -21,7 +21,7 @@ buffers('one that was given back is used again, and never by two', () => {
   assert.is.not(pool.take(MIB).buffer, first.buffer, 'given back twice, lent once')
 })
 
-buffers('small and foreign memory is no part of it', () => {
+buffers('small and foreign buffers are not pooled', () => {
   const pool = newPool()
   const small = pool.take(1_000)
   const foreign = new Uint8Array(MIB)
@@ -31,7 +31,7 @@ buffers('small and foreign memory is no part of it', () => {
   assert.is.not(pool.take(MIB).buffer, foreign.buffer)
 })
 
-buffers('what several look at is used again when the last of them has given it back', () => {
+buffers('a shared buffer is reused after its last reference is released', () => {
   const pool = newPool()
   const shared = pool.take(MIB)
   pool.share(shared)
@@ -42,7 +42,7 @@ buffers('what several look at is used again when the last of them has given it b
   pool.share(new Uint8Array(MIB)) // not from here
 })
 
-buffers('what is kept for use is bounded', () => {
+buffers('idle pooled memory is bounded', () => {
   const pool = newPool()
   const all = Array.from({ length: 40 }, () => pool.take(MIB))
   const known = new Set(all.map(({ buffer }) => buffer))

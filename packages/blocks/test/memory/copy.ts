@@ -8,7 +8,7 @@ import { copyInto } from '../../src/memory/copy.ts'
 
 const copy = suite('copying into and out of shared memory')
 
-copy('it does what `set` does, wherever both begin and whichever realm made the bytes', () => {
+copy('it behaves like `set`, for any offsets and any realm', () => {
   const random = seeded(1)
   const own = Uint8Array.from({ length: 5_000 }, () => pick(random, 256))
   for (const all of [own, runInNewContext('Uint8Array.from(own)', { own }) as Uint8Array]) {
@@ -23,7 +23,7 @@ copy('it does what `set` does, wherever both begin and whichever realm made the 
   }
 })
 
-copy('what lies in shared memory is copied out of it as `set` does', () => {
+copy('copies out of shared memory match `set`', () => {
   const shared = randomFillSync(paged(8_192))
   for (let from = 0; from < 8; from++) {
     const plain = Buffer.alloc(8_192)
@@ -32,7 +32,7 @@ copy('what lies in shared memory is copied out of it as `set` does', () => {
   }
 })
 
-copy('nothing is written behind the end of a view', () => {
+copy('nothing is written past the end of a view', () => {
   assert.throws(() => copyInto(paged(8_192).subarray(0, 2_048), new Uint8Array(2_048), 1), /out of bounds/)
 })
 

@@ -27,7 +27,7 @@ async function forcedBy(act: () => void): Promise<number> {
   return forced
 }
 
-young('a young collection comes for every 4 MiB, however small the pieces', async () => {
+young('a minor collection is forced every 4 MiB, however small the pieces', async () => {
   enableV8Tuning()
   noteGarbage(4 * MIB) // V8 may make a full one of the first, after all that was loaded
   const forced = await forcedBy(() => {
@@ -36,7 +36,7 @@ young('a young collection comes for every 4 MiB, however small the pieces', asyn
   assert.is(forced, 2)
 })
 
-young('the young generation is made as large as it is to be, and stays so whatever survives', () => {
+young('the young generation grows to its target size and stays there', () => {
   const size = () => getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size
   setYoung(8 * MIB)
   const made = size() ?? 0
@@ -46,7 +46,7 @@ young('the young generation is made as large as it is to be, and stays so whatev
   assert.is(size(), made)
 })
 
-young('what V8 made small while nothing went on grows again with the work', async () => {
+young('a young generation that shrank while idle grows again under load', async () => {
   const size = () =>
     getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
   setYoung(4 * MIB)
@@ -61,14 +61,14 @@ young('what V8 made small while nothing went on grows again with the work', asyn
   }
 })
 
-young('the old generation doubles at most, and grows by less the more lives', () => {
+young('the old generation at most doubles, and grows less as the live heap grows', () => {
   assert.equal(
     [20, 40, 80, 1_000].map((mebibytes) => growthPercent(mebibytes * MIB)),
     [100, 60, 30, 25]
   )
 })
 
-young('a browser is left to itself', async () => {
+young('the browser variant does nothing', async () => {
   assert.is(await forcedBy(() => noteOnWeb(100 * MIB)), 0)
 })
 

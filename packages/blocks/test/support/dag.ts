@@ -1,4 +1,4 @@
-/** Blocks in memory, the importer to compare with, and what else the tests of this package share. */
+/** Shared test fixtures: an in-memory block store and the reference importer. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Trees as an encrypted put sends them, in memory. */
+/** In-memory encrypted trees, as an encrypted put sends them. */
 import { type Block, createSealer, type Root, type TreeEntry, treeBlocks } from '../../src/index.ts'
 import { collect } from './dag.ts'
 

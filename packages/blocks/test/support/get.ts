@@ -1,4 +1,4 @@
-/** A process that writes a tree and kills itself after so many blocks: FILE CID TARGET BLOCKS. */
+/** A process that extracts a tree and kills itself after a number of blocks: FILE CID TARGET BLOCKS. */
 import { readFileSync } from 'node:fs'
 import { writeTree } from '../../src/fs.ts'
 import { keyOf, parseCid } from '../../src/index.ts'

@@ -5,13 +5,13 @@ import { bytesOfName, textOfName } from '../../src/text/raw-names.ts'
 
 const names = suite('raw names')
 
-names('text stays text, and what is none has a text of its own', () => {
+names('valid UTF-8 is unchanged, and invalid bytes are escaped', () => {
   assert.is(textOfName(Buffer.from('grün/日本')), 'grün/日本')
   assert.is(textOfName(Buffer.from('caf\xe9.txt', 'latin1')), 'caf\uefe9.txt')
   assert.equal([...bytesOfName('caf\uefe9')], [...Buffer.from('caf\xe9', 'latin1')])
 })
 
-names('any bytes come back, and no two names become one', () => {
+names('any bytes round-trip, and no two names collide', () => {
   const byte = fc.oneof(fc.integer({ min: 0, max: 255 }), fc.constantFrom(0xee, 0xbe, 0xbf, 0x80, 0xc3, 0xa9))
   const name = fc.array(byte, { maxLength: 12 }).map((bytes) => Uint8Array.from(bytes))
   fc.assert(

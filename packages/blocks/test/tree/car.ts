@@ -93,7 +93,7 @@ car('the bytes are those that @ipld/car writes', async () => {
   }
 })
 
-car('blocks of every hash go through in pieces of any size', async () => {
+car('blocks of every hash round-trip with any chunking', async () => {
   const blocks = Object.keys(HASHES).flatMap((hash) =>
     [3, 300, 66_000].map((n) => blockOf(noise(n), hash as HashName))
   )
@@ -102,7 +102,7 @@ car('blocks of every hash go through in pieces of any size', async () => {
     same(await read(cut(whole, most, most)), blocks)
 })
 
-car('small blocks are gathered, large ones are not copied', async () => {
+car('small blocks are coalesced, and large ones are not copied', async () => {
   const small = Array.from({ length: 1_000 }, (_, i) => blockOf(noise(100, i)))
   const large = blockOf(noise(100_000))
   const pieces = await listed(carOf([], [...small, large, ...small]))
@@ -110,7 +110,7 @@ car('small blocks are gathered, large ones are not copied', async () => {
   assert.ok(pieces.includes(large.bytes))
 })
 
-car('sections that are not small go into the memory given for them, the others into none', async () => {
+car('only large sections use the supplied allocator', async () => {
   const blocks = [blockOf(noise(300)), blockOf(noise(66_000)), blockOf(noise(200_000))]
   const whole = await bytesOf(carOf([], blocks))
   for (const most of [7, 5_000, whole.length]) {
@@ -127,7 +127,7 @@ car('sections that are not small go into the memory given for them, the others i
   }
 })
 
-car('who keeps a CID keeps none of the piece that it came in', async () => {
+car('a CID does not retain the buffer that it was parsed from', async () => {
   for (const size of [10, 100_000]) {
     const { cid, bytes } = blockOf(noise(size))
     const whole = await bytesOf(carOf([], [{ cid, bytes }]))
@@ -139,7 +139,7 @@ car('who keeps a CID keeps none of the piece that it came in', async () => {
   }
 })
 
-car('blocks of a source that overwrites its pieces are no views of them', async () => {
+car('blocks are copied from a source that reuses its buffers', async () => {
   const blocks = [blockOf(noise(300)), blockOf(noise(66_000)), blockOf(noise(200_000))]
   const whole = await bytesOf(carOf([], blocks))
   const piece = new Uint8Array(100_000)
@@ -153,7 +153,7 @@ car('blocks of a source that overwrites its pieces are no views of them', async 
   same(await listed((await readCar(overwriting(), { reused: true })).blocks), blocks)
 })
 
-car('version 2 is read by its inner file, whatever the index says', async () => {
+car('version 2 is read through its inner payload, ignoring the index', async () => {
   const inner = await bytesOf(carOf(roots, some))
   for (const padding of [0, 1, 1_000]) {
     const { version, roots: found, blocks } = await readCar(cut(version2(inner, { padding }), 10_000))
@@ -163,7 +163,7 @@ car('version 2 is read by its inner file, whatever the index says', async () => 
   }
 })
 
-car('a version 2 whose header invalid data offset is refused', async () => {
+car('a version 2 header with an invalid data offset is refused', async () => {
   const inner = await bytesOf(carOf(roots, some))
   const bad = version2(inner)
   bad[11 + 16] = 5 // data that begins inside the header
@@ -173,7 +173,7 @@ car('a version 2 whose header invalid data offset is refused', async () => {
   await rejects(() => read([version2(inner, { size: inner.length + 100, index: 0 })]), 'BAD_CAR')
 })
 
-car('a file cut short anywhere but between two blocks is refused', async () => {
+car('a file truncated anywhere except between two blocks is refused', async () => {
   const blocks = [blockOf(noise(3)), blockOf(noise(40))]
   const whole = await bytesOf(carOf(roots, blocks))
   const ends = new Set<number>()
@@ -185,7 +185,7 @@ car('a file cut short anywhere but between two blocks is refused', async () => {
   }
 })
 
-car('one changed bit in a block is found, and the blocks before it were given', async () => {
+car('a flipped bit is detected after the preceding blocks were yielded', async () => {
   const whole = await bytesOf(carOf([], some))
   whole[whole.length - 1] = (whole.at(-1) as number) ^ 4
   const found: Block[] = []
@@ -195,7 +195,7 @@ car('one changed bit in a block is found, and the blocks before it were given', 
   same(found, some.slice(0, -1))
 })
 
-car('who verifies in its place is shown every block, and may say no', async () => {
+car('a custom verifier sees every block and can reject it', async () => {
   const whole = await bytesOf(carOf([], some))
   whole[whole.length - 1] = (whole.at(-1) as number) ^ 4
   const shown: string[] = []
@@ -212,7 +212,7 @@ car('who verifies in its place is shown every block, and may say no', async () =
   await rejects(() => listed(refused.blocks), 'BLOCK_CORRUPT')
 })
 
-car('hostile lengths are refused before anything is read for them', async () => {
+car('oversized lengths are refused before their data is read', async () => {
   const header = await bytesOf(carOf([], []))
   const after = (...bytes: number[]) => concat([header, Uint8Array.from(bytes)])
   await rejects(() => read([after(...varintBytes(BLOCK_BYTES_MAX + 129))]), 'BAD_CAR', /limit/)
@@ -228,7 +228,7 @@ car('hostile lengths are refused before anything is read for them', async () => 
   await rejects(async () => read([await bytesOf(carOf([], [identity]))]), 'BAD_CID')
 })
 
-car('the source is closed when the reader leaves early or fails', async () => {
+car('the source is closed when the reader stops early or fails', async () => {
   const whole = await bytesOf(carOf(roots, some))
   let closed = 0
   async function* source(bytes: Uint8Array) {
@@ -247,7 +247,7 @@ car('the source is closed when the reader leaves early or fails', async () => {
   assert.is(closed, 2)
 })
 
-car('any mutation gives the same blocks, fewer, or an error of ours', async () => {
+car('any mutation gives the same blocks, fewer blocks, or a CairnError', async () => {
   const random = seeded(5)
   const blocks = Array.from({ length: 6 }, (_, i) => blockOf(randomBytes(random, 40 * i)))
   const one = await bytesOf(carOf(roots, blocks))
@@ -275,7 +275,7 @@ car('any mutation gives the same blocks, fewer, or an error of ours', async () =
   )
 })
 
-car('256 MiB pass in a small part of their size', async () => {
+car('256 MiB stream through in bounded memory', async () => {
   const piece = noise(1024 * 1024)
   const { cid } = blockOf(piece)
   async function* blocks() {
@@ -300,20 +300,17 @@ car('256 MiB pass in a small part of their size', async () => {
   assert.ok(peak < 96 * 1024 * 1024, `held ${Math.round(peak / 1024 / 1024)} MiB`)
 })
 
-car(
-  'pieces that follow each other in memory are one: blocks that lie across them are no copies',
-  async () => {
-    const whole = await bytesOf(carOf(roots, some))
-    const pieces = Array.from({ length: whole.length / 40_000 + 1 }, (_, i) =>
-      whole.subarray(i * 40_000, (i + 1) * 40_000)
-    )
-    const found = await read(pieces)
-    same(found, some)
-    assert.ok(found.every(({ bytes }) => bytes.length === 0 || bytes.buffer === whole.buffer))
-  }
-)
+car('blocks that span contiguous pieces are not copied', async () => {
+  const whole = await bytesOf(carOf(roots, some))
+  const pieces = Array.from({ length: whole.length / 40_000 + 1 }, (_, i) =>
+    whole.subarray(i * 40_000, (i + 1) * 40_000)
+  )
+  const found = await read(pieces)
+  same(found, some)
+  assert.ok(found.every(({ bytes }) => bytes.length === 0 || bytes.buffer === whole.buffer))
+})
 
-car('the length is known before', async () => {
+car('the length can be computed in advance', async () => {
   const about = some.map(({ cid, bytes }) => ({ cid, size: bytes.length }))
   assert.is(carLength(roots, about), (await bytesOf(carOf(roots, some))).length)
 })

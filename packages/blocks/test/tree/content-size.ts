@@ -21,18 +21,18 @@ async function sizeOf(tree: readonly TreeEntry[]): Promise<number | undefined> {
   return size.of(root.cid)
 }
 
-sizes('each file counts as often as it is there, also where its blocks come once', async () => {
+sizes('a duplicated file counts each time, although its blocks occur once', async () => {
   const twice = [file('a/one', 25), file('a/small', 4), file('b/one', 25), file('b/small', 4)]
   const link: TreeEntry = { type: 'symlink', path: ['link'], target: 'a' }
   assert.is(await sizeOf([...twice, file('c', 7), link, { type: 'directory', path: ['none'] }]), 65)
 })
 
-sizes('a sharded directory has the files of its shards', async () => {
+sizes('a sharded directory includes the files of its shards', async () => {
   const many = Array.from({ length: 9_000 }, (_, i) => file(`a folder/with quite a long name ${i}`, 3))
   assert.is(await sizeOf(many), 27_000)
 })
 
-sizes('what was not added, or is no tree, has no size', async () => {
+sizes('an incomplete tree or a non-tree has no size', async () => {
   const { root, blocks } = await collect(treeBlocks([file('a/b', 25)], { chunkBytes: 10 }))
   const size = contentSize()
   assert.is(size.of(root.cid), undefined)

@@ -104,7 +104,7 @@ directory('the order of the entries does not matter', async () => {
   assert.ok(one.root.cid.equals(two.root.cid))
 })
 
-directory('empty directories and symlinks are in', async () => {
+directory('empty directories and symlinks are included', async () => {
   const { root, blocks } = await collect(
     treeBlocks([
       { type: 'directory', path: [] },
@@ -132,18 +132,18 @@ directory('symlinks have the bytes that the reference library writes', () => {
   }
 })
 
-directory('a symlink to nothing is refused', async () => {
+directory('a symlink with an empty target is refused', async () => {
   await rejects(() => symlinkBlock(''), 'BAD_NAME')
 })
 
-directory('a tree whose root is a file or a symlink is that', async () => {
+directory('the root of a tree may be a file or a symlink', async () => {
   const file = await collect(treeBlocks([{ type: 'file', path: [], content: [CONTENT] }]))
   assert.ok(file.root.cid.equals(cidOf(CONTENT)))
   const link = await collect(treeBlocks([{ type: 'symlink', path: [], target: 'x' }]))
   assert.ok(link.root.cid.equals(symlinkBlock('x').cid))
 })
 
-directory('a name that no directory may hold is refused', async () => {
+directory('an invalid name is refused', async () => {
   for (const name of ['', '.', '..', 'a/b', 'a\0b', '\ud800']) {
     await rejects(() => collect(treeBlocks([{ type: 'file', path: ['d', name], content: [] }])), 'BAD_NAME')
     await rejects(() => collect(treeBlocks([{ type: 'directory', path: [name] }])), 'BAD_NAME')
@@ -151,7 +151,7 @@ directory('a name that no directory may hold is refused', async () => {
   }
 })
 
-directory('a name twice in one directory is refused, also after the walk has left it', async () => {
+directory('a duplicate name is refused, even after the walk has left its directory', async () => {
   for (const paths of [
     ['a', 'a'],
     ['a/b', 'c', 'a/d'],

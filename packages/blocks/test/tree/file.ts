@@ -10,7 +10,7 @@ import { bytesOf, collect, listed, noise, oracle, randomBytes } from '../support
 const file = suite('fileBlocks')
 const MIB = 1024 * 1024
 
-file('has the CID and the sizes of the importer at every edge of a chunk', async () => {
+file('has the CID and the sizes of the importer at every chunk boundary', async () => {
   for (const length of [0, 1, MIB - 1, MIB, MIB + 1, 2 * MIB, 3 * MIB + 5]) {
     const content = noise(length)
     const { root, order } = await collect(fileBlocks([content]))
@@ -55,7 +55,7 @@ file('a file of one chunk is its leaf', async () => {
   assert.ok(root.cid.equals(cidOf(content)))
 })
 
-file('every block is named by the hash that was asked for', async () => {
+file('every block uses the requested hash', async () => {
   for (const hash of ['sha2-512', 'blake3'] as const) {
     const { order } = await collect(fileBlocks([noise(100)], { hash, chunkBytes: 10, linksPerNode: 3 }))
     assert.is(order.length, 10 + 4 + 2 + 1)
@@ -63,7 +63,7 @@ file('every block is named by the hash that was asked for', async () => {
   }
 })
 
-file('chunks do not depend on how the source is cut', async () => {
+file('chunks do not depend on the piece sizes of the source', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.nat(40), { maxLength: 30 }),
@@ -86,7 +86,7 @@ file('a whole chunk is not copied', async () => {
   for await (const chunk of chunks(16)([piece])) assert.is(chunk.buffer, piece.buffer)
 })
 
-file('with memory given, every whole chunk lies there, however the source is cut', async () => {
+file('with an allocator, every full chunk is copied into its memory', async () => {
   const whole = noise(70)
   const given: Uint8Array[] = []
   const memory = (length: number): Uint8Array => {
@@ -100,7 +100,7 @@ file('with memory given, every whole chunk lies there, however the source is cut
   }
 })
 
-file('an error of the source ends it', async () => {
+file('an error of the source ends the import', async () => {
   async function* broken() {
     yield noise(CHUNK_BYTES)
     throw new Error('unplugged')
@@ -113,7 +113,7 @@ file('an error of the source ends it', async () => {
   }
 })
 
-file('options that make no blocks are refused', () => {
+file('invalid options are refused', () => {
   for (const chunkBytes of [0, -1, Number.NaN, 2 * MIB + 1]) {
     assert.throws(
       () => fileBlocks([], { chunkBytes }),
@@ -126,7 +126,7 @@ file('options that make no blocks are refused', () => {
   )
 })
 
-file('256 MiB pass in a small part of their size', async () => {
+file('256 MiB stream through in bounded memory', async () => {
   const piece = noise(64 * 1024)
   async function* source() {
     // Fresh pieces, as a disk or a network gives them.
@@ -148,7 +148,7 @@ file('256 MiB pass in a small part of their size', async () => {
   assert.ok(peak < 96 * MIB, `held ${Math.round(peak / MIB)} MiB`)
 })
 
-file('the blocks hold the file, in order', async () => {
+file('the blocks contain the file, in order', async () => {
   const content = noise(1000)
   const { blocks, order } = await collect(fileBlocks([content], { chunkBytes: 64, linksPerNode: 4 }))
   const leaves = order.filter(({ code }) => code === 0x55)

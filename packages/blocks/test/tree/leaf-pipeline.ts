@@ -21,7 +21,7 @@ async function told(blocks: ReturnType<typeof fileBlocks>): Promise<string[]> {
   }
 }
 
-ahead('a file has the same blocks in the same order, with their memory used again or not', async () => {
+ahead('a file has the same blocks in the same order, with or without buffer reuse', async () => {
   for (const length of LENGTHS) {
     const bytes = randomBytes(length)
     const expected = await told(fileBlocks([bytes]))
@@ -33,7 +33,7 @@ ahead('a file has the same blocks in the same order, with their memory used agai
   }
 })
 
-ahead('what a source throws comes before blocks that are not hashed yet', async () => {
+ahead('an error of the source is thrown before blocks that are not hashed yet', async () => {
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield randomBytes(2 * CHUNK_BYTES)
     throw new Error('unplugged')

@@ -5,7 +5,7 @@ import { type GetBlock, type TreeEntry, treeBlocks, walk } from '../../src/index
 import { ASKED_MAX, HELD_MAX } from '../../src/tree/node-prefetch.ts'
 import { collect, listed } from '../support/dag.ts'
 
-const ahead = suite('nodes ahead')
+const ahead = suite('node prefetch')
 
 /** Directories with so many in each, level by level, and a file of its own in each. */
 function* nested(counts: readonly number[], path: readonly string[] = []): Generator<TreeEntry> {
@@ -31,7 +31,7 @@ function far(get: GetBlock) {
   return { getBlock, seen }
 }
 
-ahead('directories in directories share round trips, and each is asked for once', async () => {
+ahead('nested directories share round trips, and each is fetched once', async () => {
   const tree = [...nested([5, 5, 5, 5, 3])]
   const { root, blocks } = await collect(treeBlocks(tree))
   const { getBlock, seen } = far(blocks.get)
@@ -44,7 +44,7 @@ ahead('directories in directories share round trips, and each is asked for once'
   assert.ok(seen.roundTrips < 100, `${seen.roundTrips} for 781 directories with others in them`)
 })
 
-ahead('a walk that stands still holds a bounded number, and one that was left asks for no more', async () => {
+ahead('a paused walk buffers a bounded number of nodes, and an ended one fetches no more', async () => {
   const { root, blocks } = await collect(treeBlocks(nested([60, 60])))
   const askedAfter = async (isLeft: boolean): Promise<number> => {
     const { getBlock, seen } = far(blocks.get)
@@ -59,7 +59,7 @@ ahead('a walk that stands still holds a bounded number, and one that was left as
   assert.ok((await askedAfter(true)) <= 1 + ASKED_MAX)
 })
 
-ahead('a directory that nobody has fails the walk when its turn comes, and not before', async () => {
+ahead('a missing directory fails the walk only when it is reached', async () => {
   const { root, blocks } = await collect(treeBlocks(nested([3, 3])))
   const all = await listed(walk(root.cid, blocks.get))
   const at = all.findLastIndex(({ type }) => type === 'directory')

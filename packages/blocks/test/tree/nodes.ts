@@ -11,7 +11,7 @@ const files = Array.from({ length: 2_000 }, (_, i) => ({
   content: [noise(5, i % 1_500)]
 }))
 
-nodes('every block comes with the node that links to it, and only nodes are asked for', async () => {
+nodes('every leaf is reported with its parent, and only interior nodes are fetched', async () => {
   const { root, blocks } = await collect(treeBlocks(files))
   const found = await listed(dagNodes(root.cid, blocks.get, { readAhead: 64 }))
   const leaves = found.flatMap((node) => node.leaves)
@@ -22,7 +22,7 @@ nodes('every block comes with the node that links to it, and only nodes are aske
   assert.is(`${found[0]?.cid}`, `${root.cid}`)
 })
 
-nodes('what is skipped is left out with all below it, and a leaf by itself is not read', async () => {
+nodes('a skipped node is omitted with its subtree, and a leaf root is not read', async () => {
   const { root, blocks } = await collect(treeBlocks(files))
   const [, first] = await listed(dagNodes(root.cid, blocks.get))
   assert.ok(first)
@@ -33,7 +33,7 @@ nodes('what is skipped is left out with all below it, and a leaf by itself is no
   assert.equal(await listed(dagNodes(cid, unread)), [{ cid, depth: 0, leaves: [], isTwig: true }])
 })
 
-nodes('a node that is not what its CID says is BAD_DAG', async () => {
+nodes('a node that does not match its codec is BAD_DAG', async () => {
   const bytes = noise(9)
   const wrong: Block = { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
   await rejects(() => listed(dagNodes(wrong.cid, async () => wrong.bytes)), 'BAD_DAG')

@@ -23,7 +23,7 @@ const read = suite('read')
 const node = (bytes: Uint8Array): Block => ({ cid: cidOf(bytes, { codec: 'dag-pb' }), bytes })
 const leaf = (bytes: Uint8Array): Block => ({ cid: cidOf(bytes), bytes })
 
-read('any range of a file is that range, and no leaf outside it is asked for', async () => {
+read('any range of a file is correct, and no leaf outside it is fetched', async () => {
   const content = noise(1_000)
   const { root, blocks } = await collect(fileBlocks([content], { chunkBytes: 10, linksPerNode: 3 }))
   await fc.assert(
@@ -75,7 +75,7 @@ read('files of other writers are read: bytes in nodes, version 0', async () => {
   assert.is(Buffer.from(ranged).toString(), ' hello w')
 })
 
-read('a slow reader has no more asked for than the read-ahead', async () => {
+read('a slow reader fetches no more than the read-ahead', async () => {
   const { root, blocks } = await collect(fileBlocks([noise(3_000)], { chunkBytes: 10 }))
   let delivered = 0
   for await (const piece of readFile(root.cid, blocks.get, { readAhead: 16 })) {
@@ -86,7 +86,7 @@ read('a slow reader has no more asked for than the read-ahead', async () => {
   assert.is(blocks.asked.length, 301)
 })
 
-read('blocks are asked for ahead, and arrive in order whatever order they come in', async () => {
+read('blocks are prefetched, and delivered in order regardless of arrival', async () => {
   const content = noise(640)
   const { root, blocks } = await collect(fileBlocks([content], { chunkBytes: 10 }))
   let flying = 0
@@ -108,7 +108,7 @@ read('blocks are asked for ahead, and arrive in order whatever order they come i
   assert.ok(most >= 8, `${most} at once`)
 })
 
-read('an error arrives in its turn, after the bytes before it', async () => {
+read('an error is thrown in order, after the preceding bytes', async () => {
   const { root, blocks, order } = await collect(fileBlocks([noise(100)], { chunkBytes: 10 }))
   blocks.all.delete([...blocks.all.keys()][4] as string)
   let bytes = 0
@@ -119,7 +119,7 @@ read('an error arrives in its turn, after the bytes before it', async () => {
   assert.is(order.length, 11)
 })
 
-read('a file whose sizes lie is refused', async () => {
+read('a file with wrong declared sizes is refused', async () => {
   const blocks = new Blocks()
   const part = leaf(noise(10))
   blocks.add(part)
@@ -138,7 +138,7 @@ read('a file whose sizes lie is refused', async () => {
   )
 })
 
-read('a file of more than 64 levels is refused; parts without bytes are never asked for', async () => {
+read('a file of more than 64 levels is refused; empty parts are never fetched', async () => {
   const blocks = new Blocks()
   const part = leaf(noise(1))
   let cid = blocks.add(part)
@@ -165,7 +165,7 @@ read('a file of more than 64 levels is refused; parts without bytes are never as
   assert.is(blocks.asked.length, 1)
 })
 
-read('memory that is used again once it is done with spoils nothing, whoever wrote the file', async () => {
+read('buffer reuse corrupts nothing, for files of any writer', async () => {
   const blocks = new Blocks()
   const leaves = [noise(300, 1), noise(300, 2), noise(300, 3)].map((bytes) => blocks.add(leaf(bytes)))
   const data = noise(200)
@@ -203,7 +203,7 @@ read('a file of 10^15 bytes made of a few blocks gives its last bytes at once', 
   assert.ok(blocks.asked.length < 10)
 })
 
-read('directories, symlinks and other codecs are no files', async () => {
+read('directories, symlinks and other codecs are not files', async () => {
   const { root, blocks } = await collect(treeBlocks([{ type: 'symlink', path: ['x'], target: 'y' }]))
   await rejects(() => bytesOf(readFile(root.cid, blocks.get)), 'BAD_DAG', /is a directory, not a file/)
   const link = await resolvePath(root.cid, 'x', blocks.get)
@@ -231,7 +231,7 @@ read('entries of directories of every size are listed and found', async () => {
   }
 })
 
-read('paths lead through directories, sharded or not, and say where they end', async () => {
+read('paths resolve through plain and sharded directories, and errors name the missing part', async () => {
   const many = Array.from({ length: 5_000 }, (_, i) => ({
     type: 'file' as const,
     path: ['a', 'many', `${i}`],
@@ -268,7 +268,7 @@ read('a name in the wrong shard is refused', async () => {
   await rejects(() => listed(readDirectory(under, blocks.get)), 'BAD_DAG', /wrong shard/)
 })
 
-read('shards without end, of two widths, or over a plain directory are refused', async () => {
+read('endless shards, mixed fanouts, and a plain directory as a shard are refused', async () => {
   const blocks = new Blocks()
   let cid = blocks.add(node(encodeShard([], [], 256)))
   for (let level = 0; level < 9; level++) {
@@ -283,7 +283,7 @@ read('shards without end, of two widths, or over a plain directory are refused',
   await rejects(() => listed(readDirectory(over, blocks.get)), 'BAD_DAG', /not a shard/)
 })
 
-read('a link that is no CID, or one that may not name a block, is no entry', async () => {
+read('a link with an invalid CID or a disallowed hash is not an entry', async () => {
   const blocks = new Blocks()
   const to = (cid: Uint8Array) => blocks.add(node(encodeDirectory([{ name: 'a', cid, size: 1 }])))
   await rejects(() => listed(readDirectory(to(noise(40)), blocks.get)), 'UNSAFE_PATH', /not a valid CID/)

@@ -1,4 +1,4 @@
-/** Directories that other software makes: entries that are no files, or whose names are none. */
+/** Directories from other software, with entries that are not files or have invalid names. */
 import { mkdtemp, readFile as readDisk, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ import {
 } from '../../src/index.ts'
 import { Blocks, bytesOf, listed, noise, rejects } from '../support/dag.ts'
 
-const odd = suite('odd directories')
+const odd = suite('unusual directories')
 const TEXT = new TextEncoder().encode('carried by the CID')
 
 /** A file of one inlined leaf and a block, and beside it every kind of entry that is none. */
@@ -53,7 +53,7 @@ function oddDirectory(): { blocks: Blocks; root: CID } {
   return { blocks, root: node(encodeDirectory(links)) }
 }
 
-odd('each bad entry costs itself alone, and is named at the end', async () => {
+odd('each bad entry is skipped by itself, and reported at the end', async () => {
   const { blocks, root } = oddDirectory()
   const left: string[] = []
   const walked = await listed(walk(root, blocks.get, { onLeftOut: (name) => left.push(name) }))
@@ -73,7 +73,7 @@ odd('each bad entry costs itself alone, and is named at the end', async () => {
   await rejects(() => resolvePath(root, ['..'], blocks.get), 'NOT_FOUND')
 })
 
-odd('the others are written, and what a CID carries is read as its block would be', async () => {
+odd('the other entries are written, and inlined CIDs are read like blocks', async () => {
   const { blocks, root } = oddDirectory()
   const folder = await mkdtemp(join(tmpdir(), 'cairn-odd-'))
   try {
@@ -91,7 +91,7 @@ odd('the others are written, and what a CID carries is read as its block would b
   }
 })
 
-odd('all blocks below it are walked, and a lack of any is seen in whatever order they come', async () => {
+odd('all blocks are walked, and a missing one is detected in any arrival order', async () => {
   const { blocks, root } = oddDirectory()
   const all = await listed(dagBlocks(root, blocks.get))
   assert.is(all.length, blocks.all.size)

@@ -31,7 +31,7 @@ const TREE: TreeEntry[] = [
   { type: 'file', path: ['small'], content: [noise(4)] }
 ]
 
-walks('every file, directory and symlink comes with its path, a directory before what it holds', async () => {
+walks('every file, directory and symlink is yielded with its path, in pre-order', async () => {
   const { root, blocks } = await collect(treeBlocks(TREE, { chunkBytes: 10 }))
   const found = await listed(walk(root.cid, blocks.get))
   assert.equal(
@@ -54,7 +54,7 @@ walks('every file, directory and symlink comes with its path, a directory before
   assert.is(link?.type === 'symlink' && Buffer.from(link.target).toString(), '../a')
 })
 
-walks('no leaf is asked for', async () => {
+walks('no leaf is fetched', async () => {
   const { root, blocks } = await collect(treeBlocks(TREE, { chunkBytes: 10 }))
   await listed(walk(root.cid, blocks.get))
   assert.ok(blocks.asked.every(({ code }) => code === 0x70))
@@ -70,7 +70,7 @@ walks('the root may be a file or a symlink', async () => {
   }
 })
 
-walks('a sharded directory is walked once, its shards unseen', async () => {
+walks('a sharded directory is yielded once, without its shards', async () => {
   const many: TreeEntry[] = Array.from({ length: 5_000 }, (_, i) => ({
     type: 'file',
     path: ['d', `${i}`, 'f'],
@@ -109,7 +109,7 @@ walks('a tree of few blocks and many entries ends at the limit', async () => {
   assert.is(count.entries, 5_000)
 })
 
-walks('directories in one another have a limit', async () => {
+walks('directory nesting is limited', async () => {
   const blocks = new Blocks()
   let cid = blocks.add(node(encodeDirectory([])))
   for (let level = 0; level < 2_000; level++) {
@@ -119,7 +119,7 @@ walks('directories in one another have a limit', async () => {
   await rejects(() => listed(dagBlocks(cid, blocks.get)), 'BAD_DAG', /levels/)
 })
 
-walks('links by the million are refused before they fill memory', async () => {
+walks('millions of links are refused before they exhaust memory', async () => {
   const blocks = new Blocks()
   const { bytes: leaf } = cidOf(noise(1))
   let cid = blocks.add(node(encodeDirectory([])))
@@ -131,7 +131,7 @@ walks('links by the million are refused before they fill memory', async () => {
   await rejects(() => listed(walk(cid, blocks.get)), 'BAD_DAG', /pending links/)
 })
 
-walks('every block of a DAG comes once, itself first, each before what it links to', async () => {
+walks('every block of a DAG is yielded once, in pre-order', async () => {
   const { root, blocks } = await collect(treeBlocks(TREE, { chunkBytes: 10, linksPerNode: 2 }))
   const found = await listed(dagBlocks(root.cid, blocks.get))
   assert.is(keyOf(found[0]?.cid as Block['cid']), keyOf(root.cid))
@@ -142,32 +142,29 @@ walks('every block of a DAG comes once, itself first, each before what it links 
   assert.is((await listed(reader.blocks())).length, blocks.all.size)
 })
 
-walks(
-  'leaves that are unread come without being asked for, and nodes are asked for many at a time',
-  async () => {
-    const files = Array.from({ length: 2_000 }, (_, i) => ({
-      type: 'file' as const,
-      path: [`${Math.floor(i / 10)}`, `${i}`],
-      content: [noise(5, i)]
-    }))
-    const { root, blocks } = await collect(treeBlocks(files))
-    let turns = 0
-    let isAsking = false
-    const getBlock = async (cid: Block['cid']) => {
-      if (!isAsking) turns++
-      isAsking = true
-      await new Promise((resolve) => setImmediate(resolve))
-      isAsking = false
-      return blocks.get(cid)
-    }
-    const found = await listed(dagBlocks(root.cid, getBlock, { unread: true, readAhead: 64 }))
-    assert.equal(found.map(({ cid }) => keyOf(cid)).toSorted(), [...blocks.all.keys()].toSorted())
-    assert.ok(blocks.asked.every(({ code }) => code === 0x70))
-    assert.ok(turns < 15, `${turns} turns for 201 directories`)
+walks('unread leaves are yielded without fetching, and nodes are fetched in batches', async () => {
+  const files = Array.from({ length: 2_000 }, (_, i) => ({
+    type: 'file' as const,
+    path: [`${Math.floor(i / 10)}`, `${i}`],
+    content: [noise(5, i)]
+  }))
+  const { root, blocks } = await collect(treeBlocks(files))
+  let turns = 0
+  let isAsking = false
+  const getBlock = async (cid: Block['cid']) => {
+    if (!isAsking) turns++
+    isAsking = true
+    await new Promise((resolve) => setImmediate(resolve))
+    isAsking = false
+    return blocks.get(cid)
   }
-)
+  const found = await listed(dagBlocks(root.cid, getBlock, { unread: true, readAhead: 64 }))
+  assert.equal(found.map(({ cid }) => keyOf(cid)).toSorted(), [...blocks.all.keys()].toSorted())
+  assert.ok(blocks.asked.every(({ code }) => code === 0x70))
+  assert.ok(turns < 15, `${turns} turns for 201 directories`)
+})
 
-walks('a block that is met twice comes where it is met first', async () => {
+walks('a repeated block is yielded at its first occurrence', async () => {
   const blocks = new Blocks()
   const c = blocks.add({ cid: cidOf(noise(3)), bytes: noise(3) })
   const b = blocks.add(node(encodeFile([{ name: '', cid: c.bytes, size: 3 }], [3])))
@@ -178,7 +175,7 @@ walks('a block that is met twice comes where it is met first', async () => {
   assert.equal(found, [a, b, c, d].map(String))
 })
 
-walks('a bomb of a few blocks gives those few', async () => {
+walks('a DAG bomb yields only its few distinct blocks', async () => {
   const blocks = new Blocks()
   let cid = blocks.add({ cid: cidOf(noise(1)), bytes: noise(1) })
   for (let level = 0; level < 60; level++) {
@@ -190,7 +187,7 @@ walks('a bomb of a few blocks gives those few', async () => {
   assert.ok(blocks.asked.length < 130, `${blocks.asked.length} asked for`)
 })
 
-walks('a slow consumer has no more than twice the read-ahead asked for', async () => {
+walks('a slow consumer fetches no more than twice the read-ahead', async () => {
   const { root, blocks } = await collect(
     treeBlocks(
       Array.from({ length: 900 }, (_, i) => ({
@@ -218,7 +215,7 @@ walks('a slow consumer has no more than twice the read-ahead asked for', async (
   assert.ok(blocks.asked.length < 1.3 * given, `${blocks.asked.length} asked for ${given}`)
 })
 
-walks('blocks that answer to any name, and so make cycles, end in an error of ours', async () => {
+walks('a cycle from an unverified block source ends in a CairnError', async () => {
   const { cid } = node(noise(5))
   const self = (bytes: Uint8Array) => async () => bytes
   const { bytes } = cid
@@ -231,7 +228,7 @@ walks('blocks that answer to any name, and so make cycles, end in an error of ou
   await rejects(() => listed(walk(cid, shard)), 'BAD_DAG', /deeper/)
 })
 
-walks('a DAG with changed bytes gives what it holds or an error of ours, whoever reads it', async () => {
+walks('a mutated DAG gives its content or a CairnError, in every reader', async () => {
   const many: TreeEntry[] = Array.from({ length: 6_000 }, (_, i) => ({
     type: 'file',
     path: ['m', `${i}`],

@@ -31,7 +31,7 @@ second('late blocks are hedged once, within a budget of one in twenty', async ()
   assert.ok(hedge.allowance < 20, 'which is used up')
 })
 
-second('what comes in time is not, nor what nobody waits for any more', async () => {
+second('timely and abandoned blocks are not hedged', async () => {
   const hedge = hedgeAt(4, 60)
   const ask = () => assert.unreachable('it was asked twice') as never
   let looks = 0

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { asWritten } from '../../src/download/unicode-paths.ts'
 
-const paths = suite('paths as a tree has them')
+const paths = suite('Unicode paths')
 const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // the same to whoever reads it
 const file = (path: string[]) => ({ type: 'file', path, content: [new Uint8Array(3)] }) as const
 
@@ -25,7 +25,7 @@ async function treeOf(...files: string[][]) {
   }
 }
 
-paths('a name is found however its accents are composed, at each depth', async () => {
+paths('a name is found in any normalization form, at each depth', async () => {
   const { look } = await treeOf([two, `${one}.jpg`], [two, 'a'])
   assert.equal(await look(one, `${two}.jpg`), [two, `${one}.jpg`])
   assert.is(await look(two, `${one}.jpg`), undefined)

@@ -1,4 +1,4 @@
-/** A token is what was meant, however it was copied. */
+/** Normalization and validation of pasted tokens. */
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -28,7 +28,7 @@ async function blocksOf(body: Uint8Array): Promise<string[]> {
 }
 
 batches(
-  'a batch is a CAR of its blocks, or of some of them, though the source uses its buffer again',
+  'a batch encodes all or some of its blocks as a CAR, although the source reuses its buffer',
   async () => {
     const batch = await newBatch(createBuffers())
     const bytes = new Uint8Array(100_000)
@@ -49,7 +49,7 @@ batches(
   }
 )
 
-batches('the largest batch there can be fits its buffer', async () => {
+batches('the largest possible batch fits its buffer', async () => {
   const batch = await newBatch(createBuffers())
   const small = (i: number) => bytesOf(Math.floor(BATCH_BYTES / BATCH_BLOCKS) - 1, i)
   while (batch.cids.length < BATCH_BLOCKS - 1) {
@@ -63,7 +63,7 @@ batches('the largest batch there can be fits its buffer', async () => {
   assert.is((await blocksOf(carBody(batch))).length, BATCH_BLOCKS)
 })
 
-batches('a buffer that was given back is taken again', async () => {
+batches('a returned buffer is reused', async () => {
   const buffers = createBuffers()
   const { buffer } = await newBatch(buffers)
   buffers.give(buffer)

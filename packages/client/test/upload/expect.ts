@@ -66,7 +66,7 @@ expect('the checksum file is not checked against its own entry', async () => {
   assert.is(await check(`${b}  SUMS\n${a}  a\n`, ['SUMS', 'a'], { except: 'SUMS' }), '')
 })
 
-expect('a file by itself is found by its name, or by a digest without one', async () => {
+expect('a single file is matched by its name, or by a nameless digest', async () => {
   const hex = await sha256('a.iso')
   const one = { name: 'a.iso', root: 'file' } as const
   for (const sums of [
@@ -82,7 +82,7 @@ expect('a file by itself is found by its name, or by a digest without one', asyn
   assert.match(await check(hex, ['a', 'b']), /without a name/)
 })
 
-expect('any tree agrees with its own list, and with none that differs', async () => {
+expect('any tree matches its own list, and no different one', async () => {
   const name = fc.stringMatching(/^[a-zé\\ .]{1,6}$/).filter((one) => !/^\.*$/.test(one))
   const paths = fc.uniqueArray(
     fc.array(name, { minLength: 1, maxLength: 3 }).map((names) => names.join('/')),

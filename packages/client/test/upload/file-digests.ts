@@ -11,7 +11,7 @@ import { digestedBlocks } from '../../src/upload/file-digests.ts'
 const digested = suite('digestedBlocks')
 const NAMES: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'sha512']
 
-digested('each file has its own digests, however it is read and however many share a piece', async () => {
+digested('each file gets its own digests, however it is read and batched', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'digested-'))
   try {
     // more than is hashed without threads, and more than the threads are given at once

@@ -68,7 +68,7 @@ source('other values are rejected by type, and never read as an empty file', asy
   }
 })
 
-source('the content of a tree is anything that a file may be', async () => {
+source('the files of a tree accept every kind of source', async () => {
   const content = Uint8Array.of(1, 2, 3)
   for await (const entry of treeOf([{ type: 'file', path: ['a'], content: content as never }])) {
     if (entry.type !== 'file') continue

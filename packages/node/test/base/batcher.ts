@@ -12,7 +12,7 @@ function waiting(most = 100) {
   return { add, done, runs, run: () => runs.shift()?.() }
 }
 
-gather('what comes before its time is done together, in order, once', () => {
+gather('calls made before the flush run as one batch, in order', () => {
   const { add, done, runs, run } = waiting()
   for (const i of [1, 2, 3]) add(i)
   assert.is(runs.length, 1)
@@ -23,7 +23,7 @@ gather('what comes before its time is done together, in order, once', () => {
   assert.equal(done, [[1, 2, 3], [4]])
 })
 
-gather('so many do not wait for more, and nothing is done twice or left', () => {
+gather('a full batch is flushed at once, and no item is repeated or lost', () => {
   const { add, done, run } = waiting(3)
   for (let i = 1; i <= 7; i++) add(i)
   assert.equal(done, [
@@ -34,7 +34,7 @@ gather('so many do not wait for more, and nothing is done twice or left', () => 
   assert.equal(done.flat(), [1, 2, 3, 4, 5, 6, 7])
 })
 
-gather('each who asked gets the answer to his own, from one piece of work', async () => {
+gather('each caller gets its own result from one batch', async () => {
   const asked: number[][] = []
   const double = together<number, number>(
     async (all) => {
@@ -47,7 +47,7 @@ gather('each who asked gets the answer to his own, from one piece of work', asyn
   assert.equal(asked, [[3, 1, 3]])
 })
 
-gather('work that fails fails for all who asked, and for nobody after', async () => {
+gather('a failed batch rejects its callers, and no later ones', async () => {
   const work = async (all: number[]): Promise<number[]> => {
     if (all.includes(0)) throw new Error('no zero')
     return all

@@ -12,7 +12,7 @@ async function all(source: AsyncIterable<number>): Promise<number[]> {
   return seen
 }
 
-events('a listener hears what comes after it began, whether it reads or not, until the end', async () => {
+events('a listener gets all events from subscription to the end, even before it reads', async () => {
   const source = numbers()
   source.emit(1)
   const early = source.listen()
@@ -26,7 +26,7 @@ events('a listener hears what comes after it began, whether it reads or not, unt
   assert.is(source.listeners(), 0)
 })
 
-events('the slow lose the oldest, and are told how many', async () => {
+events('a slow listener loses the oldest events, and gets their count', async () => {
   const source = numbers()
   const slow = source.listen()
   for (let i = 0; i < WAITING_MAX + 5; i++) source.emit(i)
@@ -36,25 +36,22 @@ events('the slow lose the oldest, and are told how many', async () => {
   assert.is(seen.length, WAITING_MAX + 1)
 })
 
-events(
-  'whoever goes leaves nothing behind: by its signal, by a break, or without ever having read',
-  async () => {
-    const source = numbers()
-    const abort = new AbortController()
-    const waiting = all(source.listen(abort.signal))
-    source.listen(abort.signal)
-    const unread = source.listen()
-    const broken = source.listen()
-    source.emit(1)
-    for await (const one of broken) if (one === 1) break
-    assert.is(source.listeners(), 3)
-    await unread.return?.()
-    abort.abort()
-    assert.equal(await waiting, [1])
-    assert.is(source.listeners(), 0)
-    assert.is(getEventListeners(abort.signal, 'abort').length, 0)
-    assert.equal(await all(source.listen(abort.signal)), [], 'an old signal is an end')
-  }
-)
+events('a listener is removed on abort, on break, or without ever reading', async () => {
+  const source = numbers()
+  const abort = new AbortController()
+  const waiting = all(source.listen(abort.signal))
+  source.listen(abort.signal)
+  const unread = source.listen()
+  const broken = source.listen()
+  source.emit(1)
+  for await (const one of broken) if (one === 1) break
+  assert.is(source.listeners(), 3)
+  await unread.return?.()
+  abort.abort()
+  assert.equal(await waiting, [1])
+  assert.is(source.listeners(), 0)
+  assert.is(getEventListeners(abort.signal, 'abort').length, 0)
+  assert.equal(await all(source.listen(abort.signal)), [], 'an old signal is an end')
+})
 
 events.run()

@@ -3,10 +3,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { cidSet } from '../../src/base/cid-set.ts'
 
-const sets = suite('many CIDs')
+const sets = suite('CID set')
 const cid = (n: number) => cidOf(Buffer.from(`${n}`))
 
-sets('what was added is there, by its number, and nothing else, also after the table grew', () => {
+sets('exactly the added CIDs are found with their index, also after the table grows', () => {
   const set = cidSet()
   for (let n = 0; n < 5_000; n++) {
     assert.is(set.indexOf(cid(n)), -1)
@@ -19,7 +19,7 @@ sets('what was added is there, by its number, and nothing else, also after the t
   assert.ok(set.has(cidOf(Buffer.from('7'), { codec: 'dag-pb' })), 'a block is its digest')
 })
 
-sets('where it matters what a block leads to, a file that is a copy of it is another', () => {
+sets('with `apart`, a leaf and a node with the same bytes are distinct', () => {
   const set = cidSet({ apart: true })
   const [leaf, node] = [cid(7), cidOf(Buffer.from('7'), { codec: 'dag-pb' })]
   assert.ok(set.add(leaf))

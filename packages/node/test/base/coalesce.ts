@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { coalesce } from '../../src/base/coalesce.ts'
 
-const answers = suite('answers that many share')
+const answers = suite('request coalescing')
 
-answers('who asks while a question is under way shares the next one', async () => {
+answers('callers that arrive during a request share the next one', async () => {
   const asked: { key: string; resolve(answer: number): void; reject(error: Error): void }[] = []
   const ask = coalesce<number>((key) => {
     return new Promise((resolve, reject) => asked.push({ key, resolve, reject }))
@@ -29,7 +29,7 @@ answers('who asks while a question is under way shares the next one', async () =
   assert.is(asked.length, 5, 'nothing was under way')
 })
 
-answers('questions for several callers begin apart, those for one at once', async () => {
+answers('shared requests are spaced apart, and a single caller is not delayed', async () => {
   const beganMs: number[] = []
   const ask = coalesce(async () => beganMs.push(performance.now()), 30)
   await Promise.all([ask('a'), ask('a'), ask('a')])

@@ -26,7 +26,7 @@ function fullDisk() {
   }
 }
 
-room('all who find the disk full at once write once the reserve of their home is given', async () => {
+room('concurrent writers on a full disk retry after one release of the reserve', async () => {
   const disk = fullDisk()
   registerReserve(HOME, disk.make)
   try {
@@ -41,7 +41,7 @@ room('all who find the disk full at once write once the reserve of their home is
   }
 })
 
-room('another error, and another home, cost no reserve', async () => {
+room('other errors and other data directories do not release the reserve', async () => {
   const disk = fullDisk()
   registerReserve(HOME, disk.make)
   const thrown = (path: string, write: () => Promise<unknown>) =>

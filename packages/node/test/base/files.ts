@@ -8,14 +8,14 @@ import { temporary } from '../support/home.ts'
 
 const files = suite('files')
 
-files('what the system said is read from an error of any realm', () => {
+files('the errno is read from an error of any realm', () => {
   const foreign: unknown = runInNewContext("Object.assign(new Error('no'), { code: 'ENOENT' })")
   assert.is(errnoOf(foreign), 'ENOENT')
   assert.is(errnoOf(new Error('no')), undefined)
   assert.is(errnoOf({ code: 'ENOENT' }), undefined)
 })
 
-files('a disk without file modes holds a home, and is known to hide nothing', async () => {
+files('a disk without file modes is usable, and reported as not private', async () => {
   const home = await temporary()
   const refuses = (code: string) => async (): Promise<void> => {
     throw Object.assign(new Error(code), { code, syscall: 'chmod' })
@@ -52,7 +52,7 @@ async function syncsOf(path: string, work: () => Promise<unknown>): Promise<numb
   return count
 }
 
-files('a directory is synced once for all who ask while that waits', async () => {
+files('concurrent callers share one directory sync', async () => {
   const home = await temporary()
   const { path } = home
   try {
@@ -69,7 +69,7 @@ files('a directory is synced once for all who ask while that waits', async () =>
   }
 })
 
-files('who can not sync a directory is told, and so is whoever waited', async () => {
+files('a failed directory sync rejects its caller and its waiters', async () => {
   const home = await temporary()
   await home[Symbol.asyncDispose]()
   const all = await Promise.allSettled([1, 2, 3].map(() => syncDirectory(home.path)))

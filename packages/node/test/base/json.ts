@@ -6,7 +6,7 @@ import { toJson } from '../../src/base/json.ts'
 
 const json = suite('toJson')
 
-json('CIDs are text, bytes hex, large numbers text, absence left out', () => {
+json('CIDs and big integers become text, bytes become hex, and undefined is omitted', () => {
   const cid = cidOf(Uint8Array.of(1))
   const value = {
     cid,
@@ -24,7 +24,7 @@ json('CIDs are text, bytes hex, large numbers text, absence left out', () => {
   assert.is(toJson(cid), JSON.stringify(cid.toString()))
 })
 
-json('an error is what it says of itself, without its stack and its cause', () => {
+json('an error is serialized without its stack and cause', () => {
   const error = new CairnError('FULL', 'no room', { hint: 'add a disk', cause: new Error('secret') })
   assert.equal(JSON.parse(toJson({ error })), {
     error: { code: 'FULL', message: 'no room', hint: 'add a disk', retryable: true, exit: 9 }

@@ -10,7 +10,7 @@ const digest = { count: 0, hash: 0 } as unknown as Extract<Message, { type: 'pin
 const ping = (seq: number): Message => ({ type: 'ping', seq, digest, rumours: [] })
 const ack = (seq: number): Message => ({ type: 'ack', seq, digest, rumours: [] })
 
-trips('the last answered probe of each member counts, by its own number and from it alone', () => {
+trips('the last answered probe counts, matched by peer and sequence number', () => {
   const { sent, heard, lastMs } = roundTrips()
   sent(a, ping(1), 100)
   heard(b, ack(1), 105)

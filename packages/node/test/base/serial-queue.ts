@@ -4,7 +4,7 @@ import { inTurn, inTurnByKey } from '../../src/base/serial-queue.ts'
 
 const turns = suite('inTurn')
 
-turns('each begins once the one before is over, and one that fails holds up nobody', async () => {
+turns('tasks run one at a time, and a failure does not block the queue', async () => {
   const serial = inTurn()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
@@ -21,7 +21,7 @@ turns('each begins once the one before is over, and one that fails holds up nobo
   assert.equal(seen, ['both were called', 'first', 'second'])
 })
 
-turns('by key, work waits for work of the same key alone', async () => {
+turns('keyed tasks wait only for tasks with the same key', async () => {
   const serial = inTurnByKey()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()

@@ -5,7 +5,7 @@ import { createShutdown, withinLimit } from '../../src/base/shutdown.ts'
 
 const ending = suite('endingOf')
 
-ending('closes the last first, once, and all of them although one fails', async () => {
+ending('closes everything once, in reverse order, even if one fails', async () => {
   const order: number[] = []
   const end = createShutdown()
   for (const i of [1, 2, 3]) {
@@ -25,7 +25,7 @@ ending('closes the last first, once, and all of them although one fails', async 
   assert.equal(await end.closed, { error: undefined })
 })
 
-ending('one that ends by an error tells the first', async () => {
+ending('a shutdown caused by errors reports the first', async () => {
   const end = createShutdown()
   const first = new CairnError('INTERNAL', 'a bug')
   end.fail(first)
@@ -33,7 +33,7 @@ ending('one that ends by an error tells the first', async () => {
   assert.equal(await end.closed, { error: first })
 })
 
-ending('waits for what may hang, but not for ever', async () => {
+ending('waits for hanging work only up to the timeout', async () => {
   let done = false
   await withinLimit(
     Promise.resolve().then(() => {

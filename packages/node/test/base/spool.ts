@@ -8,7 +8,7 @@ import { openSpool } from '../../src/base/spool.ts'
 import { temporary } from '../support/home.ts'
 import { scoped } from '../support/scope.ts'
 
-const spool = suite('a list of blocks on disk')
+const spool = suite('spool')
 
 async function all(parts: AsyncIterable<BlockKey[]>): Promise<BlockKey[][]> {
   const read: BlockKey[][] = []
@@ -17,7 +17,7 @@ async function all(parts: AsyncIterable<BlockKey[]>): Promise<BlockKey[][]> {
 }
 
 spool(
-  'it comes back whole, from its end or sorted in parts, and leaves no file',
+  'returns all keys, reversed or in sorted batches, and leaves no file',
   scoped(async (use) => {
     const { path } = use(await temporary())
     for (const count of [0, 3, 5_000]) {

@@ -72,11 +72,11 @@ const whole = Buffer.concat([
 
 const frame = suite('frame')
 
-frame('all messages come back', async () => {
+frame('all messages round-trip', async () => {
   assert.is(await readAll(whole), 6)
 })
 
-frame('mutated frames are malformed, cut short or harmless: nothing else', async () => {
+frame('a mutated frame is malformed, truncated or harmless', async () => {
   const mutation = fc.record({
     at: fc.nat(whole.length - 1),
     bytes: fc.uint8Array({ minLength: 1, maxLength: 8 }),
@@ -117,7 +117,7 @@ frame('lengths are checked before anything is allocated', async () => {
 })
 
 frame(
-  'a member that sends nonsense loses its stream and is noted, and others are served on',
+  'a peer that sends garbage loses its stream and is reported, while others are still served',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const server = use(await openPeer(network, { bulk: { read: () => new Promise<never>(() => {}) } }))
@@ -154,7 +154,7 @@ frame(
 )
 
 frame(
-  'pushes beyond the credit are refused, not stored up',
+  'pushes beyond the credit are refused, not buffered',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     let received = 0
@@ -174,7 +174,7 @@ frame(
 )
 
 frame(
-  'a peer that asks and never reads is given up, with little read for it',
+  'a peer that requests but never reads is dropped, after bounded read-ahead',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     let read = 0
@@ -213,7 +213,7 @@ frame(
 )
 
 frame(
-  'a fetch from a server that lies fails with BAD_MESSAGE',
+  'a fetch from a misbehaving server fails with BAD_MESSAGE',
   scoped(async (use) => {
     // The asker checks what comes as the server does: seen from here by asking one that sends another block.
     const { server, client } = use(await openPair())

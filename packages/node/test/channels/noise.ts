@@ -36,7 +36,7 @@ function errorOf(connection: MessageStream): unknown {
 
 const frugal = suite('noise')
 
-frugal('messages of all lengths come whole, and no error is made for the end of each', async () => {
+frugal('messages of all lengths arrive intact, without creating an error for each', async () => {
   const [from, to] = (await pair()) as [SecuredConnection, SecuredConnection]
   const lengths = [1, 2, 255, 256, 70_000, 3]
   const wanted = lengths.reduce((sum, length) => sum + length, 0)
@@ -61,7 +61,7 @@ frugal('messages of all lengths come whole, and no error is made for the end of 
   for (const { connection } of [from, to]) connection.abort(new Error('over'))
 })
 
-frugal('the library as it is agrees on the same keys', async () => {
+frugal('the unpatched library agrees on the same keys', async () => {
   const [from, to] = (await pair(noise())) as [SecuredConnection, SecuredConnection]
   const came = new Promise<Uint8Array>((resolve) => {
     to.connection.addEventListener('message', ({ data }) => resolve(data.subarray()))
@@ -71,7 +71,7 @@ frugal('the library as it is agrees on the same keys', async () => {
   for (const { connection } of [from, to]) connection.abort(new Error('over'))
 })
 
-frugal('a key that remembers its last signature gives none for other bytes', async () => {
+frugal('a cached signature is never returned for other bytes', async () => {
   const key = await generateKeyPair('Ed25519')
   const once = signingOnce(key)
   for (const text of ['one', 'one', 'other', 'one']) {

@@ -34,7 +34,7 @@ const INSIDE: readonly (readonly [string, readonly string[]])[] = [
 
 const outside = suite('outside')
 
-outside('an address that leads to a machine, a home or a data centre is none of the internet', () => {
+outside('loopback, LAN and cloud-internal addresses are not public', () => {
   for (const [what, addresses] of INSIDE) {
     for (const one of addresses) {
       assert.is(isPublicIp(one), false, `${what}: ${one}`)
@@ -42,7 +42,7 @@ outside('an address that leads to a machine, a home or a data centre is none of 
   }
 })
 
-outside('an address of the internet is one, in any spelling', () => {
+outside('a public address is recognized in any notation', () => {
   const all = [
     '8.8.8.8',
     '172.15.0.1',
@@ -56,7 +56,7 @@ outside('an address of the internet is one, in any spelling', () => {
   for (const one of [...all, ...v6]) assert.is(isPublicIp(one), true, one)
 })
 
-outside('a multiaddr counts only as IP, TCP port and peer: nothing hides behind the first part', () => {
+outside('a public multiaddr is only an IP address, a TCP port and a peer id', () => {
   const cases: [string, boolean][] = [
     ['/ip4/8.8.8.8/tcp/4001', true],
     [`/ip4/8.8.8.8/tcp/4001/p2p/${PEER}`, true],

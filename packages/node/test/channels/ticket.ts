@@ -7,7 +7,7 @@ const peer = (name: string) => name as PeerId
 
 const ticket = suite('ticket')
 
-ticket('is good once, and for whom it was given to', () => {
+ticket('is valid once, and identifies its peer', () => {
   const tickets = createTickets()
   const one = tickets.issue(peer('a'), 0)
   const two = tickets.issue(peer('b'), 0)
@@ -17,7 +17,7 @@ ticket('is good once, and for whom it was given to', () => {
   assert.is(tickets.redeem('00'.repeat(16), 1), undefined)
 })
 
-ticket('is good until it expires', () => {
+ticket('is valid until it expires', () => {
   const tickets = createTickets()
   const early = tickets.issue(peer('a'), 0)
   const late = tickets.issue(peer('a'), 1)
@@ -25,7 +25,7 @@ ticket('is good until it expires', () => {
   assert.is(tickets.redeem(late?.identity as string, TICKET_MS)?.peer, 'a')
 })
 
-ticket('one peer gets a few at once, all together a bounded number, and room comes back', () => {
+ticket('tickets are limited per peer and in total, and capacity is recovered', () => {
   const tickets = createTickets()
   const given = Array.from({ length: TICKETS_A_PEER_MAX + 1 }, () => tickets.issue(peer('a'), 0))
   assert.is(given.filter((one) => one !== undefined).length, TICKETS_A_PEER_MAX)
@@ -37,7 +37,7 @@ ticket('one peer gets a few at once, all together a bounded number, and room com
   assert.ok(tickets.issue(peer('b'), TICKET_MS + 3), 'once the others expired')
 })
 
-ticket('no two keys or names are alike', () => {
+ticket('keys and identities are unique', () => {
   const tickets = createTickets()
   const given = Array.from({ length: 50 }, (_, i) => tickets.issue(peer(`${i}`), 0))
   assert.is(new Set(given.map((one) => one?.identity)).size, 50)

@@ -90,10 +90,10 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
   return { id: self, asked, addresses, [Symbol.asyncDispose]: async () => node.stop() }
 }
 
-const secure = suite('secure bulk')
+const secure = suite('TLS bulk channels')
 
 secure(
-  'a ticket is given on an admitted control connection and on no other',
+  'tickets are issued only on admitted control connections',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const member = use(await openPeer(network))
@@ -126,7 +126,7 @@ secure(
 )
 
 secure(
-  'when the port is closed or mute, libp2p carries the blocks, and TLS is not tried again at once',
+  'a closed or silent port falls back to libp2p, and TLS is backed off',
   scoped(async (use) => {
     const mute = createServer((socket) => void socket.on('error', () => undefined).resume())
     mute.listen(0, '127.0.0.1')
@@ -158,7 +158,7 @@ secure(
 )
 
 secure(
-  'who gets blocks dials who has them, so that they come straight into its buffers',
+  'the receiver of blocks dials the sender, so that it reads without copying',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     await client.transport.sendBlocks(server.id, [{ key, bytes: block, proofs: [] }], { onAnswer: () => {} })
@@ -171,7 +171,7 @@ secure(
 )
 
 secure(
-  'a member that was dialled by its name in DNS is reached by it for blocks, too',
+  'a node dialled by DNS name is also reached by that name for blocks',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const giver = use(await openPeer(network))
@@ -191,7 +191,7 @@ for (const [how, called] of [
   ['is silent', () => {}]
 ] as const)
   secure(
-    `a member that is asked to dial and ${how} is dialled in its turn`,
+    `a node that is asked to dial back and ${how} is dialled instead`,
     scoped(async (use) => {
       const network = newNetwork({ open: false })
       const member = use(await openBehindWall(network, 1, called))
@@ -207,7 +207,7 @@ for (const [how, called] of [
   )
 
 secure(
-  'only an admitted member has another dial, and only to where its key is known',
+  'only an admitted node can request a reverse dial, and only to a port that knows the key',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const member = use(await openPeer(network))
@@ -229,7 +229,7 @@ secure(
 )
 
 secure(
-  'a member without the port, or that must not dial one, uses libp2p',
+  'a node with TLS bulk disabled, or whose peer has it disabled, uses libp2p',
   scoped(async (use) => {
     for (const options of [{ server: { bulkPort: false } }, { client: { bulkPort: false } }] as const) {
       const { server, client } = use(await openPair(options))
@@ -247,7 +247,7 @@ secure(
 )
 
 secure(
-  'giving a peer up ends its channels, and the next transfer opens another',
+  'disconnecting a peer closes its channels, and the next transfer opens a new one',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     server.blocks.set(key, { key, bytes: block, proofs: [] })
@@ -264,7 +264,7 @@ secure(
 )
 
 secure(
-  'a port for blocks that is taken is refused by name',
+  'a bulk port in use is reported by name',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const taken = createServer().listen(0, '127.0.0.1')

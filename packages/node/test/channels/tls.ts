@@ -77,10 +77,10 @@ function serverExtensions(record: Buffer): number[] {
   return numbers
 }
 
-const secure = suite('secure channel')
+const secure = suite('TLS channel')
 
 secure(
-  'bytes pass both ways, whole and in order, whatever the sizes of writes and reads',
+  'bytes pass both ways, intact and in order, for any write and read sizes',
   scoped(async (use) => {
     const { accepted, dial, issue } = use(await openListener())
     const near = await dial(issue())
@@ -114,7 +114,7 @@ secure(
 )
 
 secure(
-  'a reader that takes nothing holds the sender back, on either end',
+  'a paused reader applies backpressure to the sender, in both directions',
   scoped(async (use) => {
     const { accepted, dial, issue } = use(await openListener())
     const near = await dial(issue())
@@ -148,7 +148,7 @@ secure(
 )
 
 secure(
-  'an end that moves nothing within a frame is aborted with TIMEOUT, one between frames is not',
+  'a stall within a frame is a TIMEOUT, but silence between frames is not',
   scoped(async (use) => {
     const { accepted, dial, issue } = use(await openListener({ stallMs: 200 }))
     const near = await dial(issue())
@@ -168,7 +168,7 @@ secure(
 )
 
 secure(
-  'nobody gets an answer without the key: no ticket, a used one, one with another key, plain bytes',
+  'the port refuses no ticket, a used ticket, a wrong key, and plain bytes',
   scoped(async (use) => {
     const { accepted, listener, dial, issue } = use(await openListener({ say: Buffer.from('a block') }))
     const [used, mine, theirs] = [issue(), issue(), issue('other' as PeerId)]
@@ -187,7 +187,7 @@ secure(
 )
 
 secure(
-  'a session of an earlier handshake opens nothing',
+  'an earlier TLS session cannot be resumed',
   scoped(async (use) => {
     const { accepted, listener, issue } = use(await openListener({ say: Buffer.from('a block') }))
     const { identity, key } = issue()
@@ -204,7 +204,7 @@ secure(
 )
 
 secure(
-  'the handshake has both the key and an exchange: recorded bytes stay closed to whoever gets the key later',
+  'the handshake uses both the PSK and a key exchange, for forward secrecy',
   scoped(async (use) => {
     const { listener, dial, issue } = use(await openListener())
     const tap = use(await openTap(listener.port))
@@ -217,7 +217,7 @@ secure(
 )
 
 secure(
-  'strangers are few and get little time, and members pass beside them',
+  'unauthenticated connections are limited in number and time, while peers still connect',
   scoped(async (use) => {
     const { accepted, listener, dial, issue } = use(await openListener({ handshakeMs: 1_000 }))
     const many = Array.from({ length: STRANGERS_MAX - 1 }, () => connect(listener.port, HOST))
@@ -234,7 +234,7 @@ secure(
 )
 
 secure(
-  'of one peer the newest channels are kept',
+  'only the newest channels of a peer are kept',
   scoped(async (use) => {
     const { accepted, listener, dial, issue } = use(await openListener())
     const opened: ByteChannel[] = []
@@ -251,7 +251,7 @@ secure(
   })
 )
 
-secure('a port where nobody speaks TLS, or nobody listens, is left after the time given', async () => {
+secure('connecting to a closed or non-TLS port fails within the timeout', async () => {
   const mute = createServer((socket) => void socket.on('error', () => undefined).resume()).listen(0, HOST)
   await once(mute, 'listening')
   const { port } = mute.address() as { port: number }

@@ -29,7 +29,7 @@ async function pair() {
 
 const window = suite('window')
 
-window('small messages are not answered each by how much more may come', async () => {
+window('small messages do not each cause a window update', async () => {
   const { out, into, sent, muxers } = await pair()
   for (let i = 0; i < MESSAGES; i++) {
     const arrived = new Promise((resolve) => into.addEventListener('message', resolve, { once: true }))

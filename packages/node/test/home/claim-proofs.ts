@@ -1,4 +1,4 @@
-/** A node that is alone, and whose disk loses a file in which nothing but proofs lay. */
+/** Proof recovery on a single node whose disk loses a file that contained only proofs. */
 import { readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Block } from '@cairn/blocks'
@@ -14,7 +14,7 @@ const FILL = 450
 const CAPACITY = 64_000_000
 
 proofs(
-  'it loses nothing of a name, and members that come later take the blocks',
+  'a name loses no blocks, and nodes that join later replicate them',
   scoped(async (use) => {
     const net = use(await openNodes(1, { capacity: CAPACITY, create: { open: false, replicas: 2 } }))
     const [kept, ...fill] = blocksOf(FILL) as [Block, ...Block[]]

@@ -17,7 +17,7 @@ async function modeOf(path: string): Promise<number> {
 const home = suite('home')
 
 home(
-  'the first start makes directory, key and token, for the owner alone',
+  'the first start creates the directory, key and token, readable only by the owner',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const path = join(tmp.path, 'a', 'home')
@@ -32,7 +32,7 @@ home(
 )
 
 home(
-  "somebody's folder becomes no home, and stays as it is",
+  'an unrelated folder is refused and left unchanged',
   scoped(async (use) => {
     const tmp = use(await temporary())
     await chmod(tmp.path, 0o755)
@@ -48,7 +48,7 @@ home(
 )
 
 home(
-  'everything kept comes back after a restart, secrets 0600',
+  'all state survives a restart, and secrets have mode 0600',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const network = newNetwork({ open: false, replicas: 2 })
@@ -71,7 +71,7 @@ home(
 )
 
 home(
-  'wrong modes are put right',
+  'wrong modes are corrected',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const first = await openHome(tmp.path)
@@ -90,7 +90,7 @@ home(
 )
 
 home(
-  'a home of a newer version is refused, and free afterwards',
+  'a data directory of a newer version is refused and unlocked again',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const first = await openHome(tmp.path)
@@ -118,7 +118,7 @@ home(
 )
 
 home(
-  'a home that two want at once is given to one',
+  'only one of two concurrent opens succeeds',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const first = await openHome(tmp.path)
@@ -128,7 +128,7 @@ home(
 )
 
 home(
-  'readHome tells what a command needs, running or not',
+  'readHome describes a data directory, running or not',
   scoped(async (use) => {
     const tmp = use(await temporary())
     assert.is(await readHome(join(tmp.path, 'nothing')), undefined)

@@ -10,7 +10,7 @@ import { scoped } from '../support/scope.ts'
 const identity = suite('identity')
 
 identity(
-  'what one node signs, another verifies, and nothing else',
+  'only the signatures that a node made verify as its own',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const one = await openIdentity(join(tmp.path, 'one'))
@@ -31,13 +31,13 @@ identity(
   })
 )
 
-identity('only ids of Ed25519 keys are members', () => {
+identity('only Ed25519 peer ids are accepted', () => {
   assert.ok(isPeerId('12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ'))
   for (const text of ['', '12D3KooW', 'QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N'])
     assert.not.ok(isPeerId(text), text)
 })
 
-identity('a seed gives the key that RFC 8032 has for it', () => {
+identity('a seed gives the key from RFC 8032', () => {
   const seed = Buffer.from('9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60', 'hex')
   const { privateKey } = identityFromSeed(seed)
   const key = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a'

@@ -47,7 +47,7 @@ function contender(home: string) {
 const lock = suite('takeLock')
 
 lock(
-  'a second taker in the same process is refused and told who holds it',
+  'a second lock in the same process is refused, naming the holder',
   scoped(async (use) => {
     const home = use(await temporary())
     const held = await takeLock(home.path)
@@ -63,7 +63,7 @@ lock(
 )
 
 lock(
-  'a released lock can be taken again, and leaves the lock and one note',
+  'a released lock can be taken again, and leaves the lock file and one owner file',
   scoped(async (use) => {
     const home = use(await temporary())
     for (let i = 0; i < 5; i++) await (await takeLock(home.path)).release()
@@ -73,7 +73,7 @@ lock(
 )
 
 lock(
-  'of processes that start together exactly one takes it, and after its death exactly one again',
+  'exactly one of several concurrent processes gets the lock, and exactly one after it dies',
   scoped(async (use) => {
     const home = use(await temporary())
     for (let round = 0; round < 2; round++) {
@@ -96,7 +96,7 @@ lock(
 )
 
 lock(
-  'many rivals for a stale lock in one process: one wins',
+  'one of many contenders in one process gets a stale lock',
   scoped(async (use) => {
     const home = use(await temporary())
     for (let round = 0; round < 5; round++) {
@@ -115,7 +115,7 @@ const noteOf = async (home: string): Promise<string> => {
 }
 
 lock(
-  'process ids decide nothing: neither that of a killed process, nor one that is not to be seen from here',
+  'the PID of a killed or invisible process does not decide the lock',
   scoped(async (use) => {
     const home = use(await temporary())
     const before = await takeLock(home.path)
@@ -131,7 +131,7 @@ lock(
 )
 
 lock(
-  'a home that an older version uses is refused, and one that it left is taken',
+  'the lock of an older version is respected while it runs, and taken afterwards',
   scoped(async (use) => {
     const home = use(await temporary())
     await (await takeLock(home.path)).release()
@@ -146,7 +146,7 @@ lock(
 )
 
 lock(
-  'whatever a power cut did to the files beside the lock, it can be taken',
+  'owner files damaged by a power failure do not block the lock',
   scoped(async (use) => {
     const home = use(await temporary())
     await (await takeLock(home.path)).release()

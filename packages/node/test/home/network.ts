@@ -20,7 +20,7 @@ network('a private network has a secret, an open one none', () => {
   assert.is(newNetwork({ open: true, replicas: 5 }).replicas, 5)
 })
 
-network('an invite comes back as it was made, with several addresses and spaces around', () => {
+network('an invite round-trips, with several addresses and surrounding spaces', () => {
   for (const open of [false, true]) {
     const made = newNetwork({ open })
     const expected = { addresses: ADDRESSES, network: made.id, ...(open ? {} : { secret: made.secret }) }
@@ -28,11 +28,11 @@ network('an invite comes back as it was made, with several addresses and spaces 
   }
 })
 
-network('the plain address of a member is an invite to an open network', () => {
+network('the plain address of a node is an invite to an open network', () => {
   assert.equal(parseInvite(ADDRESSES[0] as string), { addresses: [ADDRESSES[0]] })
 })
 
-network('every invite that lost or changed a character of its end is refused', async () => {
+network('an invite with a missing or changed character in its token is refused', async () => {
   const whole = formatInvite(ADDRESSES, newNetwork({ open: false }))
   const from = whole.lastIndexOf('/cairn/') + '/cairn/'.length
   for (let i = from; i < whole.length; i++) {
@@ -42,7 +42,7 @@ network('every invite that lost or changed a character of its end is refused', a
   }
 })
 
-network('what is no invite is refused with BAD_INVITE and nothing else', async () => {
+network('any invalid invite is refused with BAD_INVITE', async () => {
   const none = [
     '',
     'hello',

@@ -13,7 +13,7 @@ names('128 short adjectives and 128 short animals, each once', () => {
   }
 })
 
-names('the same peer has the same name for ever', () => {
+names('the name of a peer is stable', () => {
   assert.is(nameOf('12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ' as PeerId), GOLDEN)
 })
 

@@ -18,7 +18,7 @@ function refusal(given: unknown): { code?: string; message: string; hint?: strin
 
 const config = suite('checkOptions')
 
-config('what is right passes through', () => {
+config('valid options pass unchanged', () => {
   const given = {
     home: '/h',
     create: { open: true },
@@ -45,7 +45,7 @@ config('an unknown key is refused with the nearest known one', () => {
   }
 })
 
-config('a key like nothing known lists what is known', () => {
+config('an unknown key without a close match lists the known keys', () => {
   assert.match(refusal({ home: 'h', zzzzzzzz: 1 }).hint ?? '', 'capacity')
 })
 
@@ -65,13 +65,13 @@ config('wrong values, and creating while joining, are refused', () => {
   for (const given of wrong) assert.is(refusal(given).code, 'BAD_CONFIG', JSON.stringify(given))
 })
 
-config('where typed arrays are those of a page, as in jsdom, a node says so and does not begin', () => {
+config('a node refuses to start if Uint8Array is replaced, as in jsdom', () => {
   checkArrays()
   assert.throws(() => checkArrays(runInNewContext('Uint8Array')), /as in jsdom/)
 })
 
 config(
-  'capacity by default is half of what is free',
+  'the default capacity is half of the free space',
   scoped(async (use) => {
     const tmp = use(await temporary())
     const capacity = await defaultCapacity(tmp.path)

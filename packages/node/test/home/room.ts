@@ -9,7 +9,7 @@ import { temporary } from '../support/home.ts'
 
 const MiB = 1024 * 1024
 
-const room = suite('a disk that others have filled')
+const room = suite('a disk filled by other programs')
 
 /** Takes all that is left, to the last block. */
 async function fill(path: string): Promise<void> {
@@ -45,7 +45,7 @@ async function onDisk(work: (disk: string) => Promise<void>): Promise<void> {
   }
 }
 
-room('refuses puts by name, lets a node stop and start, read and remove', () =>
+room('refuses puts with a clear error, but allows stop, start, read and remove', () =>
   onDisk(async (disk) => {
     let node = await atStart(disk)
     try {

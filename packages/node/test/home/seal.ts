@@ -1,4 +1,4 @@
-/** What one member seals every member opens, and nobody else. */
+/** Encryption of small values that only the nodes of one network can read. */
 import { CairnError } from '@cairn/core'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { suite } from 'uvu'
@@ -15,7 +15,7 @@ function refuses(work: () => unknown): void {
   assert.throws(work, (error: unknown) => CairnError.is(error, 'WRONG_SECRET'))
 }
 
-seal('another member opens it; another network does not, nor is a changed bit taken', async () => {
+seal('another node decrypts it; another network or a flipped bit is refused', async () => {
   const [one, two] = [await newIdentity(), await newIdentity()]
   const network = newNetwork({ open: false })
   const sealed = sealerOf(network, one).seal(secret)
@@ -30,7 +30,7 @@ seal('another member opens it; another network does not, nor is a changed bit ta
   refuses(() => sealerOf(network, one).unseal(new Uint8Array(3)))
 })
 
-seal('in an open network only the node itself opens it', async () => {
+seal('in an open network only the node itself can decrypt it', async () => {
   const [one, two] = [await newIdentity(), await newIdentity()]
   const network = newNetwork({ open: true })
   const sealed = sealerOf(network, one).seal(secret)

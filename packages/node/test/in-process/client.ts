@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { createNode } from '../../src/node.ts'
 
-const inside = suite('client inside')
+const inside = suite('in-process client')
 
 async function withNode(work: (node: CairnNode) => Promise<void>): Promise<void> {
   const node = await createNode({ home: ':memory:' })
@@ -19,7 +19,7 @@ async function withNode(work: (node: CairnNode) => Promise<void>): Promise<void>
   assert.not.ok(existsSync(node.home), 'what it kept in memory is gone with it')
 }
 
-inside('what comes from another realm, as in a test runner, is kept and given back', () =>
+inside('data from another realm, as in a test runner, round-trips', () =>
   withNode(async ({ client }) => {
     const source = runInNewContext('[new Uint8Array([104, 101]), new Uint8Array([121]).buffer]') as Source
     const { cid, size } = await client.put(source)
@@ -29,7 +29,7 @@ inside('what comes from another realm, as in a test runner, is kept and given ba
   })
 )
 
-inside('what is kept without a name keeps as many copies as its put asked for', () =>
+inside('unnamed data keeps the replication factor of its put', () =>
   withNode(async ({ client }) => {
     const { cid } = await client.put('twice', { replicas: 2 })
     await client.put('as usual')
@@ -39,7 +39,7 @@ inside('what is kept without a name keeps as many copies as its put asked for', 
   })
 )
 
-inside('a name that is a CID is refused: what is kept without a name is kept under it', () =>
+inside('a name that is a CID is refused, because unnamed data is retained under it', () =>
   withNode(async ({ client }) => {
     const { cid } = await client.put('kept')
     const other = await client.put('other', { name: 'other' })
@@ -56,7 +56,7 @@ inside('a name that is a CID is refused: what is kept without a name is kept und
   })
 )
 
-inside('one changed file among many small ones replaces nothing; other files in their place do', () =>
+inside('one changed file among many does not count as a replacement, but different files do', () =>
   withNode(async ({ client }) => {
     const files = (from: number) =>
       Array.from({ length: 100 }, (_, i) => ({ path: `below/${i}`, content: `${from + i}` }))
@@ -68,7 +68,7 @@ inside('one changed file among many small ones replaces nothing; other files in 
   })
 )
 
-inside('a folder that is pinned later has the size that its put had', () =>
+inside('a folder pinned later has the same size as its put', () =>
   withNode(async ({ client }) => {
     const files = [
       { path: 'a.txt', content: 'four' },
@@ -80,7 +80,7 @@ inside('a folder that is pinned later has the size that its put had', () =>
   })
 )
 
-inside('several nodes of one process are a network, and tell what happens in it', () =>
+inside('several nodes in one process form a network and report its events', () =>
   withNode(async (one) => {
     const two = await createNode({ home: ':memory:', join: one.invite() })
     try {

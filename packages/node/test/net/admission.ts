@@ -79,7 +79,7 @@ admission(
 )
 
 admission(
-  'whoever lacks the secret, or belongs elsewhere, is refused by code on both sides',
+  'a wrong secret or network is refused with its error code on both sides',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const member = use(await openPeer(network))
@@ -103,7 +103,7 @@ admission(
 )
 
 admission(
-  'a dialler that skips its own checks gets no further: no proof, a random one, the listeners own sent back',
+  'a dialler with no proof, a random proof or a reflected proof is refused',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const member = use(await openPeer(network))
@@ -165,7 +165,7 @@ admission(
 )
 
 admission(
-  'one address is enough to join an open network, and a node without one cannot admit',
+  'one address is enough to join an open network, and a node without a network cannot admit',
   scoped(async (use) => {
     const network = newNetwork({ open: true, replicas: 5 })
     const member = use(await openPeer(network))
@@ -180,7 +180,7 @@ admission(
 )
 
 admission(
-  'no protocol answers on a connection without a hello, and after a while it is closed',
+  'no protocol is served before the handshake, and such a connection times out',
   scoped(async (use) => {
     const member = use(await openPeer(newNetwork({ open: true }), { limits: { helloMs: 500 } }))
     const stranger = use(await openStranger())
@@ -198,7 +198,7 @@ admission(
 )
 
 admission(
-  'a hello cut short, too long or nonsense admits nobody',
+  'a truncated, oversized or invalid handshake admits nobody',
   scoped(async (use) => {
     const member = use(await openPeer(newNetwork({ open: true }), { limits: { helloMs: 500 } }))
     const stranger = use(await openStranger())
@@ -240,7 +240,7 @@ admission(
 )
 
 admission(
-  'bytes that are no libp2p do no harm',
+  'non-libp2p bytes do no harm',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const member = use(await openPeer(network))

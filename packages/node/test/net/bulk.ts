@@ -31,7 +31,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
     openPeers({ server: { bulkPort, ...options.server }, client: { bulkPort, ...options.client } })
 
   bulk(
-    'blocks of every size, claims alone and proofs arrive as they were sent',
+    'blocks of every size, claims without blocks, and proofs arrive intact',
     scoped(async (use) => {
       const { server, client } = use(await openPair())
       const sizes = [0, 1, 100, 4_096, 262_144, MIB, MIB + 1, BLOCK_BYTES_MAX]
@@ -125,7 +125,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'every outcome and reason comes back, and a receiver that throws fails its frame alone',
+    'every outcome and reason is returned, and a throwing receiver fails only its frame',
     scoped(async (use) => {
       const outcomes = ['held', 'absent', 'full', 'refused', 'failed'] as const
       let calls = 0
@@ -159,7 +159,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'unanswered pushes stop at the credit, and the rest goes on when answers come',
+    'unacknowledged pushes stop at the credit, and resume with the acknowledgements',
     scoped(async (use) => {
       const waiting: (() => void)[] = []
       let bytes = 0
@@ -189,7 +189,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'a slow reader holds the sender back: no more is read than its credit',
+    'a slow reader applies backpressure: no more than its credit is read',
     scoped(async (use) => {
       let read = 0
       const block = new Uint8Array(MIB)
@@ -223,7 +223,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'a cancelled fetch stops the sender, and the stream stays good',
+    'a cancelled fetch stops the sender, and the stream stays usable',
     scoped(async (use) => {
       let read = 0
       const block = new Uint8Array(MIB)
@@ -262,7 +262,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'readers wait neither for repairs that are under way nor for what those have read',
+    'readers wait neither for running repairs nor for their memory',
     scoped(async (use) => {
       const block = new Uint8Array(MIB)
       const { promise: released, resolve: release } = Promise.withResolvers<void>()
@@ -338,7 +338,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
     })
   )
 
-  bulk('entries beyond the limits are the callers bug', async () => {
+  bulk('entries beyond the limits are rejected locally', async () => {
     const pair = await openPair()
     try {
       const send = (entry: OutEntry) =>

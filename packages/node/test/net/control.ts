@@ -32,7 +32,7 @@ function slowChannel() {
 const control = suite('control')
 
 control(
-  'frames arrive whole and in order, both ways, from nothing to 64 KiB',
+  'frames of 0 to 64 KiB arrive intact and in order, both ways',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const texts = [
@@ -57,7 +57,7 @@ control(
 )
 
 control(
-  'a frame to a peer not connected dials it at its known address',
+  'a frame to a disconnected peer dials its known address',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const one = use(await openPeer(network))
@@ -72,7 +72,7 @@ control(
   })
 )
 
-control('a channel that takes no more is given up, so that the next frame goes over another', async () => {
+control('a stuck channel is aborted, and the next frame uses a new one', async () => {
   const aborted: Error[] = []
   const broken: ByteChannel = {
     ...slowChannel().channel,
@@ -84,7 +84,7 @@ control('a channel that takes no more is given up, so that the next frame goes o
   await until(() => aborted.length === 1, 'the channel is given up')
 })
 
-control('what a slow peer does not take is bounded: the oldest frames are dropped and counted', async () => {
+control('the queue for a slow peer is bounded: the oldest frames are dropped and counted', async () => {
   const { channel, sent, take } = slowChannel()
   const line = createControl({ open: async () => channel, deliver: () => {} })
   for (let i = 0; i < 1_000; i++) line.send(PEER, Buffer.from(String(i)))
@@ -101,7 +101,7 @@ control('what a slow peer does not take is bounded: the oldest frames are droppe
 })
 
 control(
-  'frames go on after the connection was lost',
+  'frames resume after a lost connection',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const one = use(await openPeer(network))

@@ -5,10 +5,10 @@ import { newNetwork } from '../../src/home/network.ts'
 import { openPair, openPeer } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const reach = suite('who can be dialled')
+const reach = suite('dial probe')
 
 reach(
-  'a peer that dialled can be dialled where it listens, and nowhere else',
+  'a peer is reachable only at its listen address',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const other = use(await openPeer(newNetwork({ open: true })))
@@ -21,7 +21,7 @@ reach(
 )
 
 reach(
-  'one that accepts connections and is too busy to say who it is can be dialled',
+  'a peer that accepts connections but is too busy to answer counts as reachable',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const busy = createServer(() => {})
@@ -37,7 +37,7 @@ reach(
 )
 
 reach(
-  'where another program answers, the peer can not be dialled',
+  'a peer is not reachable where another program answers',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const other = createServer((socket) => {
@@ -56,7 +56,7 @@ reach(
 )
 
 reach(
-  'each look ends by itself: many in a row leave no connection, and keep nobody out',
+  'repeated probes leave no connection behind, and block no other peer',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const [address = ''] = client.transport.addresses()

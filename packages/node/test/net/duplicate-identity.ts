@@ -18,7 +18,7 @@ const said = (incarnation: number, address = '/there', id = SELF): Message => {
   return { type: 'news', rumours: [{ type: 'facts', member }] }
 }
 
-twin('newer words of ours that are not ours, again and again, are a twin', () => {
+twin('repeated newer gossip about this identity from elsewhere reveals a duplicate', () => {
   const watch = watchForDuplicate(crypto)
   for (let i = 0; i < 3; i++) assert.is(watch.hear(said(10 + 2 * i), own(9 + 2 * i), i), undefined)
   const error = watch.hear(said(16), own(15), 4)
@@ -26,7 +26,7 @@ twin('newer words of ours that are not ours, again and again, are a twin', () =>
   assert.match(error?.message ?? '', '/there')
 })
 
-twin('old words, our own words, the same words from many, and those of others, are none', () => {
+twin('old, own, repeated and unrelated gossip does not reveal a duplicate', () => {
   const watch = watchForDuplicate(crypto)
   for (let i = 0; i < 20; i++) {
     assert.is(watch.hear(said(5), own(10), i), undefined)
@@ -38,7 +38,7 @@ twin('old words, our own words, the same words from many, and those of others, a
   for (let i = 0; i < 20; i++) assert.is(watch.hear(said(100 + i), own(99 + i), 100_000 * (i + 1)), undefined)
 })
 
-twin('words that this identity has not signed are none', () => {
+twin('gossip without a valid signature is ignored', () => {
   const watch = watchForDuplicate({ verify: () => false })
   for (let i = 0; i < 20; i++) assert.is(watch.hear(said(10 + 2 * i), own(9 + 2 * i), i), undefined)
 })

@@ -15,7 +15,7 @@ const joining = suite('joining')
 const PEER = '12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ' as PeerId
 const ADDRESS = `/ip4/127.0.0.1/tcp/4400/p2p/${PEER}`
 
-joining('what is known before the first contact comes from the home, the invite, or both alike', () => {
+joining('credentials come from the data directory, the invite, or both if they agree', () => {
   const network = newNetwork({ open: false })
   const invite = formatInvite([ADDRESS], network)
   const { id, secret } = network
@@ -33,7 +33,7 @@ joining('what is known before the first contact comes from the home, the invite,
   )
 })
 
-joining('of those found, one that will never let us in is not asked again, and the next is', async () => {
+joining('a discovered peer that refuses permanently is dropped, and the next is tried', async () => {
   const asked: (PeerId | undefined)[] = []
   const network = newNetwork({ open: true })
   const [never, later] = ['never', 'later'] as PeerId[] as [PeerId, PeerId]
@@ -58,7 +58,7 @@ joining('of those found, one that will never let us in is not asked again, and t
   assert.equal(asked, [never, later, later, later])
 })
 
-joining('an address that never lets us in is an error at once', async () => {
+joining('a permanent refusal from a given address fails at once', async () => {
   const dial = async () => {
     throw new CairnError('WRONG_SECRET', 'private')
   }

@@ -40,7 +40,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   lane(
-    'a consumer of ones own that takes its time is no stall',
+    'a slow local consumer does not count as a stall',
     scoped(async (use) => {
       const pair = use(await openPair({ client: { limits: { bulkStallMs: 400 } } }))
       const { server, client } = pair
@@ -58,7 +58,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   lane(
-    'a transfer ends when its peer goes away',
+    'a transfer fails when its peer disconnects',
     scoped(async (use) => {
       const receive = () => new Promise<never>(() => {})
       const { server, client } = use(await openPair({ server: { bulk: { receive } } }))

@@ -19,24 +19,21 @@ const newPublic = () => newNetwork({ open: true, rules: TESTNET_RULES, replicas:
 
 const strangers = suite('strangers')
 
-strangers(
-  'the id of a public network is the hash of its rules: other rules are of another network',
-  async () => {
-    const { id, genesis } = newPublic()
-    assert.ok(genesis)
-    if (genesis === undefined) return
-    const bytes = encodeGenesis(genesis)
-    assert.is(genesisId(bytes), id)
-    assert.equal(decodeGenesis(bytes, id), genesis)
-    const eased = encodeGenesis({ ...genesis, rules: { ...genesis.rules, rangeMembers: 99 } })
-    assert.is(await codeOf((async () => decodeGenesis(eased, id))()), 'WRONG_NETWORK')
-    const newer = encodeGenesis({ ...genesis, rules: { ...genesis.rules, ...{ tides: 2 } } })
-    assert.is(await codeOf((async () => decodeGenesis(newer, genesisId(newer)))()), 'WRONG_VERSION')
-  }
-)
+strangers('the id of a public network is the hash of its rules', async () => {
+  const { id, genesis } = newPublic()
+  assert.ok(genesis)
+  if (genesis === undefined) return
+  const bytes = encodeGenesis(genesis)
+  assert.is(genesisId(bytes), id)
+  assert.equal(decodeGenesis(bytes, id), genesis)
+  const eased = encodeGenesis({ ...genesis, rules: { ...genesis.rules, rangeMembers: 99 } })
+  assert.is(await codeOf((async () => decodeGenesis(eased, id))()), 'WRONG_NETWORK')
+  const newer = encodeGenesis({ ...genesis, rules: { ...genesis.rules, ...{ tides: 2 } } })
+  assert.is(await codeOf((async () => decodeGenesis(newer, genesisId(newer)))()), 'WRONG_VERSION')
+})
 
 strangers(
-  'a joiner learns the rules from the first member, by invite and by address alone',
+  'a joiner learns the rules from the first node, by invite or by address',
   scoped(async (use) => {
     const network = newPublic()
     const member = use(await openPeer(network, { local: true }))
@@ -54,7 +51,7 @@ strangers(
 )
 
 strangers(
-  'who is let in at an address within a house, and did not say that all is local, has not joined',
+  'admission at a private address does not count as joining, unless the network is local',
   scoped(async (use) => {
     const member = use(await openPeer(newPublic(), { local: true }))
     const joiner = use(await openPeer({}))
@@ -64,7 +61,7 @@ strangers(
 )
 
 strangers(
-  'a node that knows no such networks is told to update, and its own network goes on',
+  'a node without support for public networks is asked to update, and keeps working',
   scoped(async (use) => {
     const network = newPublic()
     const member = use(await openPeer(network, { local: true }))
@@ -88,7 +85,7 @@ strangers(
 )
 
 strangers(
-  'who has an invite to a public network is not let into an open one in its place',
+  'an invite to a public network never joins an open one instead',
   scoped(async (use) => {
     const { id } = newPublic()
     const pretender = use(await openPeer({ id, open: true, replicas: 1 }))
@@ -120,32 +117,29 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
   return { links, dialled }
 }
 
-strangers(
-  'among strangers nobody has this node dial its machine, its home or a metadata service',
-  async () => {
-    const inside = ['/ip4/127.0.0.1', '/ip4/192.168.1.1', '/ip4/169.254.169.254', '/ip6/::1', '/ip6/fe80::1']
-    const hidden = [
-      '/ip6/::ffff:10.0.0.1',
-      '/dns4/localhost',
-      '/dns/metadata.google.internal',
-      '/ip4/224.0.0.1'
-    ]
-    const told = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
-    const good = '/ip4/8.8.8.8/tcp/4001'
-    const strict = recording(true)
-    const full = [...told, good].map((address) => `${address}/p2p/${PEER}`)
-    assert.is(await codeOf(strict.links.dial(full)), 'UNREACHABLE')
-    strict.links.setAddresses(PEER as never, [...told, good])
-    assert.is(await codeOf(strict.links.connection(PEER as never, 'bulk')), 'UNREACHABLE')
-    assert.equal(strict.dialled, [`${good}/p2p/${PEER}`, `${good}/p2p/${PEER}`])
-    assert.is(await codeOf(strict.links.dial(full.slice(0, -1))), 'FORBIDDEN')
-    const elsewhere = recording(false)
-    await codeOf(elsewhere.links.dial(full))
-    assert.is(elsewhere.dialled.length, full.length, 'other networks dial them all')
-  }
-)
+strangers('untrusted peers cannot make this node dial loopback, the LAN or a metadata service', async () => {
+  const inside = ['/ip4/127.0.0.1', '/ip4/192.168.1.1', '/ip4/169.254.169.254', '/ip6/::1', '/ip6/fe80::1']
+  const hidden = [
+    '/ip6/::ffff:10.0.0.1',
+    '/dns4/localhost',
+    '/dns/metadata.google.internal',
+    '/ip4/224.0.0.1'
+  ]
+  const told = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
+  const good = '/ip4/8.8.8.8/tcp/4001'
+  const strict = recording(true)
+  const full = [...told, good].map((address) => `${address}/p2p/${PEER}`)
+  assert.is(await codeOf(strict.links.dial(full)), 'UNREACHABLE')
+  strict.links.setAddresses(PEER as never, [...told, good])
+  assert.is(await codeOf(strict.links.connection(PEER as never, 'bulk')), 'UNREACHABLE')
+  assert.equal(strict.dialled, [`${good}/p2p/${PEER}`, `${good}/p2p/${PEER}`])
+  assert.is(await codeOf(strict.links.dial(full.slice(0, -1))), 'FORBIDDEN')
+  const elsewhere = recording(false)
+  await codeOf(elsewhere.links.dial(full))
+  assert.is(elsewhere.dialled.length, full.length, 'other networks dial them all')
+})
 
-strangers('a candidate that is tried again before it has answered is dialled once', async () => {
+strangers('a candidate that is retried before it has answered is dialled once', async () => {
   const { links, dialled } = recording(false)
   const address = '/ip4/127.0.0.1/tcp/1'
   const all = [1, 2, 3].map(() => codeOf(links.dial([address], PEER as never)))
@@ -156,7 +150,7 @@ strangers('a candidate that is tried again before it has answered is dialled onc
 })
 
 strangers(
-  'a node behind a router tells where others reach it, and nothing that leads into a house',
+  'a node behind NAT advertises its external address and no private one',
   scoped(async (use) => {
     const { transport } = use(await openPeer(newPublic()))
     assert.equal([transport.addresses(), transport.lacksAddress()], [[], true])
@@ -171,7 +165,7 @@ strangers(
 )
 
 strangers(
-  'a member in the same house is found without any address that works, and only where that was asked for',
+  'LAN discovery finds a node without a working address, but only if enabled',
   scoped(async (use) => {
     const { path } = use(await temporary())
     const at = { capacity: 64 * 2 ** 20, listen: ['/ip4/127.0.0.1/tcp/0'], mdns: true }
@@ -201,7 +195,7 @@ strangers(
 )
 
 strangers(
-  'an invite to a public network lets somebody in after the member that made it has gone',
+  'an invite to a public network still works after its creator has left',
   scoped(async (use) => {
     const { path } = use(await temporary())
     const at = { capacity: 64 * 2 ** 20, listen: ['/ip4/127.0.0.1/tcp/0'], local: true }
@@ -223,7 +217,7 @@ strangers(
   })
 )
 
-strangers('a name is looked up once, and what it leads to is judged', async () => {
+strangers('a DNS name is resolved once, and the result is checked', async () => {
   const look = async (name: string) => {
     if (name === 'gone.example') throw new Error('ENOTFOUND')
     return [
@@ -247,7 +241,7 @@ strangers('a name is looked up once, and what it leads to is judged', async () =
   )
 })
 
-strangers('an invite to a public network says so, and older versions refuse it by its version', () => {
+strangers('an invite to a public network has its own version, which older versions refuse', () => {
   const network = newPublic()
   const address = `/ip4/8.8.8.8/tcp/4001/p2p/${PEER}`
   const invite = formatInvite([address], network)
@@ -257,7 +251,7 @@ strangers('an invite to a public network says so, and older versions refuse it b
 })
 
 strangers(
-  'strangers are told no private address, zone or server; who says that all is local tells where it is',
+  'untrusted peers learn no private address, zone or HTTP URL, unless the network is local',
   scoped(async (use) => {
     const { path } = use(await temporary())
     const rules = { ...SEAT_RULES, ageingMs: 120_000, roundMs: 10_000 }
@@ -290,7 +284,7 @@ strangers(
 )
 
 strangers(
-  'what a stranger puts is with the member that has the seat, and a dial tells where somebody is',
+  'a put from a node without a seat goes to the seated node, and a dial reveals an address',
   scoped(async (use) => {
     const { path } = use(await temporary())
     const at = { capacity: 64 * 2 ** 20, listen: ['/ip4/127.0.0.1/tcp/0'], local: true }

@@ -5,9 +5,9 @@ import { throttleLog } from '../../src/base/log-throttle.ts'
 import { perHost } from '../../src/channels/host-limit.ts'
 import { createRateLimit, FRAME_BYTES_A_SECOND, FRAMES_A_SECOND } from '../../src/net/rate-limit.ts'
 
-const pace = suite('limits on one peer')
+const pace = suite('per-peer limits')
 
-pace('frames and bytes of a second may come at once, and then the reader waits', async () => {
+pace('a burst of one second of frames and bytes is allowed, and then the reader waits', async () => {
   for (const [bytes, count] of [
     [1, FRAMES_A_SECOND],
     [FRAME_BYTES_A_SECOND / 64, 64]
@@ -23,7 +23,7 @@ pace('frames and bytes of a second may come at once, and then the reader waits',
   }
 })
 
-pace('a host has so many places, and gets one back once, however often it leaves', () => {
+pace('a host has a limited number of permits, and a repeated release returns only one', () => {
   const places = perHost(2)
   const at = (port: number, host = '127.0.0.1') => places.enter(multiaddr(`/ip4/${host}/tcp/${port}`))
   const leave = at(1)
@@ -36,7 +36,7 @@ pace('a host has so many places, and gets one back once, however often it leaves
   assert.is(at(4), undefined)
 })
 
-pace('a log has twenty such lines a minute, and then how many were left out', () => {
+pace('the log allows twenty lines a minute, and then reports how many were suppressed', () => {
   const lines: string[] = []
   let nowMs = 0
   const say = throttleLog(

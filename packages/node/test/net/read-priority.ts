@@ -19,7 +19,7 @@ ways('a repair waits until the last reader is served', async () => {
   assert.equal(order, ['reader', 'repair'])
 })
 
-ways('but not for ever', async () => {
+ways('a repair waits only up to the limit', async () => {
   const one = createReadPriority()
   one.reading()
   await one.giveWay()

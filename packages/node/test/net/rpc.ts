@@ -7,13 +7,13 @@ import { createRpc } from '../../src/net/rpc.ts'
 import { codeOf, openPair, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const questions = suite('questions between members')
+const questions = suite('RPC')
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const textOf = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes)
 
 questions(
-  'are answered by whom their subject names; of others there is no answer',
+  'requests are dispatched by subject, and an unknown subject gives undefined',
   scoped(async (use) => {
     const answererOf = (subject: string) =>
       subject === 'echo'
@@ -30,7 +30,7 @@ questions(
 )
 
 questions(
-  'end when who was asked does, or fails, so that the asker goes another way',
+  'a request fails when the peer stops or its handler throws',
   scoped(async (use) => {
     let asked = 0
     const answererOf = (subject: string) => () => {
@@ -46,7 +46,7 @@ questions(
   })
 )
 
-questions('that follow each other share a stream, where the other member knows how', async () => {
+questions('consecutive requests share a stream if the peer supports it', async () => {
   const echo = async (_: PeerId, content: Uint8Array) => content
   const server = createRpc({
     connection: () => Promise.reject(new Error('it asks nobody')),

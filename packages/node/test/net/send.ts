@@ -9,7 +9,7 @@ const [ONE, TWO] = ['12D3KooWa', '12D3KooWb'] as [PeerId, PeerId]
 const GOOD: Message = { type: 'ask-scrub', run: '01'.repeat(8) }
 const BAD: Message = { type: 'ask-scrub', run: 'too short' }
 
-tells("a message that can't be encoded is left out, with one line a minute, and the next ones go", () => {
+tells('a message that cannot be encoded is dropped and logged once a minute, and later ones are sent', () => {
   const sent: [PeerId, Message][] = []
   const lines: string[] = []
   const clock = { nowMs: 0 }

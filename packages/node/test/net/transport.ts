@@ -12,7 +12,7 @@ const key = keyOf(new Uint8Array(1))
 const transport = suite('transport')
 
 transport(
-  'connected and disconnected come once a peer, however many connections it has',
+  'connected and disconnected fire once per peer, however many connections it has',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     await server.transport.dial(client.transport.addresses()) // it is connected already
@@ -35,7 +35,7 @@ transport(
 )
 
 transport(
-  'a peer that was given up is dialled anew by the next frame',
+  'the next frame dials a disconnected peer again',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     client.transport.disconnect(server.id)
@@ -48,7 +48,7 @@ transport(
 )
 
 transport(
-  'two that dial each other at once are connected once',
+  'two peers that dial each other at the same time are connected once',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
     const one = use(await openPeer(network))
@@ -66,7 +66,7 @@ transport(
 )
 
 transport(
-  'a port in use and an address that is none are refused by name',
+  'a port in use and an invalid address are reported by name',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const first = use(await openPeer(network))
@@ -78,7 +78,7 @@ transport(
 )
 
 transport(
-  'a dial that nobody answers, and one that another answers, say so',
+  'an unanswered dial and a dial answered by another node have clear errors',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const one = use(await openPeer(network))
@@ -109,7 +109,7 @@ transport(
 )
 
 transport(
-  'mDNS finds a member, and one of another network is left alone after its refusal',
+  'mDNS finds a node, and does not retry one of another network after its refusal',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const member = use(await openPeer(network, { mdns: true }))

@@ -5,7 +5,7 @@ import { until } from '../support/peers.ts'
 
 const idle = suite('idle')
 
-idle('nodes with nothing to do ask each other whether they are there, and little else', async () => {
+idle('idle nodes send probes and little else', async () => {
   const sent = new Map<string, number>()
   const first = await createCounted({ home: ':memory:' }, sent)
   try {

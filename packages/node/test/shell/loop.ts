@@ -60,7 +60,7 @@ function crowded(timing: Timing) {
   return { loop, done }
 }
 
-runtime('a long queue is worked off in slices, in order, and each lets others have the thread', () => {
+runtime('a long queue is processed in order, in time slices that yield to I/O', () => {
   const { timing, soon } = testTiming(1)
   const { loop, done } = crowded(timing)
   assert.ok(done.length < 10, `${done.length} at one go`)
@@ -79,7 +79,7 @@ runtime('a long queue is worked off in slices, in order, and each lets others ha
   loop.stop()
 })
 
-runtime('a probe does not wait behind the work on data', () => {
+runtime('a probe does not wait behind data events', () => {
   const done: string[] = []
   const { timing, soon } = testTiming(1)
   const loop = startLoop(loneCore(), {
@@ -103,7 +103,7 @@ runtime('a probe does not wait behind the work on data', () => {
   loop.stop()
 })
 
-runtime('the longer others had the thread, the longer is a slice', () => {
+runtime('a slice grows with the preceding pause', () => {
   const { timing, clock, soon } = testTiming(1)
   const { loop, done } = crowded(timing)
   const slice = (afterMs: number): number => {
@@ -118,7 +118,7 @@ runtime('the longer others had the thread, the longer is a slice', () => {
   loop.stop()
 })
 
-runtime('what was dispatched can be waited for, behind a long queue, too', async () => {
+runtime('dispatched events can be awaited, even behind a long queue', async () => {
   const { loop, done } = crowded({ ...testTiming(1).timing, soon: (run) => void setImmediate(run) })
   assert.ok(done.length < 100)
   await loop.taken()
@@ -127,7 +127,7 @@ runtime('what was dispatched can be waited for, behind a long queue, too', async
   await loop.taken()
 })
 
-runtime('what `perform` dispatches waits its turn', () => {
+runtime('events that `perform` dispatches are queued', () => {
   const order: string[] = []
   const { timing } = testTiming()
   const loop = startLoop(loneCore(), {
@@ -148,7 +148,7 @@ runtime('what `perform` dispatches waits its turn', () => {
   loop.stop()
 })
 
-runtime('an exception ends the loop, once and loudly: nothing is done after it', () => {
+runtime('an exception stops the loop and is reported once', () => {
   const { timing, timers } = testTiming()
   const errors: unknown[] = []
   let performed = 0

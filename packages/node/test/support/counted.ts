@@ -1,4 +1,4 @@
-/** Nodes whose messages to other members are counted by type. */
+/** Nodes whose outgoing messages are counted by type. */
 import type { CairnNode } from '../../src/api/node.ts'
 import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith } from '../../src/node.ts'

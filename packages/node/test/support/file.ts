@@ -1,4 +1,4 @@
-/** Files of chance content, as blocks. */
+/** Files with random content, as blocks. */
 import { randomBytes } from 'node:crypto'
 import { type Block, CHUNK_BYTES, fileBlocks } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-/** Bits turned on the disk of a node, as a bad disk turns them. */
+/** Bit flips on a node's disk, to simulate corruption. */
 import { open, readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BlockKey, Random } from '@cairn/core'

@@ -1,4 +1,4 @@
-/** Temporary directories that go away with the test. */
+/** Temporary directories that are removed after the test. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A member of a network that writes every byte itself, as fast as it can, and reads none. */
+/** An admitted peer that writes raw bytes as fast as it can, and never reads. */
 import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Connection } from '@libp2p/interface'

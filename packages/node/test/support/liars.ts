@@ -1,4 +1,4 @@
-/** Whole nodes that lie: real members of the network, speaking its protocols, each in a way of its own. */
+/** Byzantine nodes: real nodes that each violate the protocols in a different way. */
 import { randomBytes } from 'node:crypto'
 import { type BlockKey, blockKey, type CoreAction, fromHex } from '@cairn/core'
 import { type ByteChannel, partsOf } from '../../src/channels/channel.ts'

@@ -1,4 +1,4 @@
-/** Whole nodes in this process, on loopback, with homes that go away with the test. */
+/** In-process nodes on loopback, with temporary data directories. */
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Real transports on loopback that write down what they are told. */
+/** Real transports on loopback that record their events. */
 import { createHash } from 'node:crypto'
 import type { BlockKey, CairnError, PeerId } from '@cairn/core'
 import { generateKeyPair } from '@libp2p/crypto/keys'

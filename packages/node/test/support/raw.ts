@@ -1,4 +1,4 @@
-/** A member in good standing whose every byte the test writes itself. */
+/** An admitted peer whose raw bytes the test writes. */
 import { CairnError, type PeerId } from '@cairn/core'
 import { noise } from '@chainsafe/libp2p-noise'
 import { generateKeyPair } from '@libp2p/crypto/keys'

@@ -1,4 +1,4 @@
-/** A member whose membership is real and whose bulk server is the test's own: it may lie, or keep silent. */
+/** A node with real membership and a test-supplied bulk server, which may lie or stay silent. */
 import { randomBytes } from 'node:crypto'
 import {
   type BlockKey,
