@@ -1,5 +1,5 @@
 /** S3 error codes, their HTTP statuses, and the mapping from Cairn's error codes. */
-import { CairnError, type ErrorCode } from '@cairn/core'
+import { CairnError, type ErrorCode, KEYS_BUCKET } from '@cairn/core'
 
 /** The HTTP status of each code that this server answers with. */
 const STATUS = {
@@ -115,11 +115,17 @@ export function toS3Error(error: unknown, onBug: (error: unknown) => void): S3Er
   const code = CairnError.is(error) ? OF_CAIRN[error.code] : undefined
   if (code !== undefined) {
     const { message, shellHint: hint } = error as CairnError
-    return new S3Error(code, hint === undefined ? message : `${message}: ${hint}`)
+    const text = hint === undefined ? message : `${message}: ${hint}`
+    return new S3Error(code, code === 'TooFewReplicas' ? inS3Terms(text) : text)
   }
   onBug(error)
   return new S3Error(
     'InternalError',
     "Something unexpected went wrong; the node's own output has the details."
   )
+}
+
+/** S3 users know neither refs nor the hidden bucket of the keys, and one command recovers all buckets. */
+function inS3Terms(noQuorum: string): string {
+  return noQuorum.replace(/cairn ref recover .*$/, 'cairn recover').replaceAll(KEYS_BUCKET, 'the S3 keys')
 }

@@ -67,6 +67,17 @@ test(
   })
 )
 
+test('CreateBucket with tags or another ownership is refused and creates nothing', () =>
+  withS3(async ({ serving, buckets }) => {
+    const client = clientAt('127.0.0.1', serving.url)
+    for (const more of [
+      { CreateBucketConfiguration: { Tags: [{ Key: 'team', Value: 'a' }] } },
+      { ObjectOwnership: 'ObjectWriter' as const }
+    ])
+      assert.is(await codeOf(client.createBucket({ Bucket: 'photos', ...more })), 'NotImplemented')
+    assert.equal(await buckets.list(), [])
+  }))
+
 /** Signs and sends any request. */
 function send(endpoint: string, method: string, url: string, headers = {}): Promise<unknown> {
   const client = clientAt('127.0.0.1', endpoint)
