@@ -20,7 +20,10 @@ const LOOK_MS = 250
 export type Turns = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
 
 export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turns {
-  const budget = createSemaphore(answersMax)
+  const slots = createSemaphore(answersMax, {
+    waitingMax: WAITING_MAX,
+    refusal: () => new HttpError(503, `${answersMax} transfers are in progress`, { 'retry-after': '5' })
+  })
   /** Bytes sent to each client when it last made progress. */
   const running = new Map<ServerResponse, { bytes: number; atMs: number }>()
 
@@ -32,10 +35,8 @@ export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turn
     }
   }
   return async (res, signal, work) => {
-    if (budget.waiting >= WAITING_MAX)
-      throw new HttpError(503, `${answersMax} answers are under way`, { 'retry-after': '5' })
     const looking = setInterval(cutIdle, LOOK_MS)
-    const leave = await budget.acquire(1, signal).finally(() => clearInterval(looking))
+    const leave = await slots.acquire(1, signal).finally(() => clearInterval(looking))
     running.set(res, { bytes: -1, atMs: nowMs() })
     res.once(SELF_LIMITED, () => {
       running.delete(res)

@@ -4,8 +4,9 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { sendBytes } from '../http/download.ts'
+import { SELF_LIMITED, sendBytes } from '../http/download.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
+import { createTurns } from './admission.ts'
 import { carBytes, carTag, carType, parseCarRequest } from './car.ts'
 import { type Content, isUnchanged, sendContent, sendUnchanged } from './content.ts'
 import { disposition, needsContent, SNIFFED_BYTES, typeByName, typeOfContent } from './content-type.ts'
@@ -23,6 +24,9 @@ import { zipOf } from './zip.ts'
 const FOREVER = 'public, max-age=29030400, immutable'
 /** For generated pages, whose layout may change. */
 const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
+
+/** An archive cannot release its memory while it is stalled, so archives queue apart from files. */
+const inArchiveTurn = createTurns(() => performance.now())
 
 export async function respond(asked: FileRequest, found: Found): Promise<void> {
   const { format } = asked.wanted
@@ -103,7 +107,10 @@ async function tellMade(
   const { req, res, signal } = asked
   const all = { 'accept-ranges': 'none', ...cached(asked), ...headers, etag: `W/"${etag}"` }
   if (isUnchanged(asked, { etag })) return sendUnchanged(asked, all)
-  if (req.method !== 'HEAD') return sendBytes(res, read(), { status: 200, headers: all, signal })
+  if (req.method !== 'HEAD') {
+    res.emit(SELF_LIMITED)
+    return inArchiveTurn(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
+  }
   res.writeHead(200, all)
   res.end()
 }

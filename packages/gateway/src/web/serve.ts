@@ -53,6 +53,8 @@ interface Parts {
   origins: ReadonlySet<string>
   checkToken: (asked: Bearer) => Principal
   inTurn: Turns
+  /** Separate from reads, so that stalled uploads delay no download. */
+  inWriteTurn: Turns
   late: Change['late']
 }
 
@@ -66,6 +68,7 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
     inTurn: createTurns(() => performance.now()),
+    inWriteTurn: createTurns(() => performance.now()),
     late: { patience: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   const server = createHttpServer({
@@ -124,7 +127,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     const holder = parts.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
     checkRight(holder, ['name'], address.root.name)
     const change = { req, res, nowMs: Date.now(), late: parts.late }
-    await parts.inTurn(res, signal, () => changeFile(parts.site, address, change))
+    await parts.inWriteTurn(res, signal, () => changeFile(parts.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })
