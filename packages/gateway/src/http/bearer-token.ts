@@ -1,6 +1,6 @@
 /** Bearer token authentication, with a rate limit on failed attempts per address. */
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { CairnError } from '@cairn/core'
+import { CairnError, createLru } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'
 import type { Principal } from './token-scopes.ts'
 
@@ -67,21 +67,15 @@ interface FailureCount {
 
 /** A leaky bucket for each address: what is in it drains with time. */
 function countFailures(nowMs: () => number): FailureCount {
-  const buckets = new Map<string, { level: number; atMs: number }>()
+  const buckets = createLru<string, { level: number; atMs: number }>({ max: ADDRESSES_MAX })
   const level = (address: string): number => {
-    const bucket = buckets.get(address)
+    const bucket = buckets.peek(address)
     if (bucket === undefined) return 0
     return Math.max(0, bucket.level - ((nowMs() - bucket.atMs) / 1_000) * FAILURES_REGAINED_PER_S)
   }
   return {
     allows: (address) => level(address) < FAILURES_MAX,
-    add(address) {
-      const now = level(address) + 1
-      buckets.delete(address)
-      const oldest = buckets.size >= ADDRESSES_MAX ? buckets.keys().next().value : undefined
-      if (oldest !== undefined) buckets.delete(oldest)
-      buckets.set(address, { level: now, atMs: nowMs() })
-    }
+    add: (address) => buckets.set(address, { level: level(address) + 1, atMs: nowMs() })
   }
 }
 

@@ -1,6 +1,6 @@
 /** Single-use sign-in codes for the web UI. A used code in a terminal's history grants nothing. */
 import { randomBytes } from 'node:crypto'
-import { CairnError } from '@cairn/core'
+import { CairnError, createLru } from '@cairn/core'
 
 /**
  * The address of the page with a code. What stands after # is sent to no server, and the page removes it at
@@ -23,19 +23,15 @@ export interface SignIns {
 }
 
 export function createSignIns(nowMs: () => number): SignIns {
-  const untilMs = new Map<string, number>()
+  const codes = createLru<string, true>({ max: CODES_MAX, ttl: { ms: SIGN_IN_MS, nowMs } })
   return {
     add() {
-      const oldest = untilMs.size >= CODES_MAX ? untilMs.keys().next().value : undefined
-      if (oldest !== undefined) untilMs.delete(oldest)
       const code = randomBytes(CODE_BYTES).toString('base64url')
-      untilMs.set(code, nowMs() + SIGN_IN_MS)
+      codes.set(code, true)
       return code
     },
     use(code) {
-      const isGood = (untilMs.get(code) ?? 0) > nowMs()
-      untilMs.delete(code)
-      if (isGood) return
+      if (codes.peek(code)) return codes.delete(code)
       throw new CairnError('UNAUTHORIZED', 'this link was used already, or is older than an hour', {
         hint: 'cairn open gives another'
       })
