@@ -18,7 +18,7 @@ import {
   sealFile,
   settle
 } from '@cairn/blocks'
-import { CairnError, fromRefName, type RefVersion } from '@cairn/core'
+import { CairnError, createGroupCommit, fromRefName, type RefVersion } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
@@ -114,42 +114,26 @@ async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBloc
   }
 }
 
-interface Waiting {
+interface Write {
   readonly change: Change
   readonly secret: Uint8Array
-  resolve(): void
-  reject(error: unknown): void
 }
 
 /** @param name the encoded ref name */
 export function createEncryptedBucket(means: EncryptedBucketDeps, name: string): EncryptedBucket {
-  const waiting: Waiting[] = []
-  let busy = false
-  const run = async (): Promise<void> => {
-    while (waiting.length > 0) {
-      const next = waiting.splice(0, TOGETHER_MAX)
-      try {
-        const changes = next.map(({ change }) => change)
-        const refused = await make(means, name, { changes, secret: (next[0] as Waiting).secret })
-        for (const [i, { resolve, reject }] of next.entries())
-          refused[i] === undefined ? resolve() : reject(refused[i])
-      } catch (error) {
-        for (const { reject } of next) reject(error)
-      }
-    }
-    busy = false
-  }
+  const queue = createGroupCommit({
+    fit: () => TOGETHER_MAX,
+    commit: (writes: readonly Write[]) =>
+      make(means, name, { changes: writes.map(({ change }) => change), secret: (writes[0] as Write).secret })
+  })
   return {
     kind: kindOf(means),
     file: sealedFile,
     create: (secret) => create(means, name, secret),
-    change(change, secret) {
-      if (waiting.length >= WAITING_MAX) throw tooMany()
-      const { promise, resolve, reject } = Promise.withResolvers<void>()
-      waiting.push({ change, secret, resolve, reject })
-      if (!busy) void run()
-      busy = true
-      return promise
+    async change(change, secret) {
+      if (queue.waiting() >= WAITING_MAX) throw tooMany()
+      const refused = await queue.add({ change, secret })
+      if (refused !== undefined) throw refused
     }
   }
 }

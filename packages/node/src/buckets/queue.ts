@@ -2,7 +2,7 @@
  * Group commit queues of a bucket. Writes accumulate while a commit is in flight: those of this node's
  * callers form a batch, and the batches of several nodes form a commit. A lone writer waits for nobody.
  */
-import { CairnError } from '@cairn/core'
+import { CairnError, createGroupCommit, type GroupCommit } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome, type Reply } from './batch.ts'
 
@@ -29,28 +29,20 @@ const COME_BACK_MS_MAX = 150
  */
 const IMPATIENT_VOTES = 16
 
-interface Waiting<T, R> {
-  readonly one: T
-  resolve(result: R): void
-  reject(error: unknown): void
-}
-
-/** Runs one batch at a time. `take` returns how many queued items fit into the next. */
+/** Group commit that waits briefly for the callers of the previous batch to return. */
 function gathering<T, R>(
-  take: (waiting: readonly T[]) => number,
-  act: (all: readonly T[]) => Promise<readonly R[]>
-): { add(one: T): Promise<R>; waiting(): number; isIdle(): boolean } {
-  const waiting: Waiting<T, R>[] = []
-  let busy = false
+  fit: (waiting: readonly T[]) => number,
+  commit: (batch: readonly T[]) => Promise<readonly R[]>
+): GroupCommit<T, R> {
   let added = (): void => {}
   /** Callers expected in the next batch: those just answered, and those already queued. */
   let expected = { count: 0, untilMs: 0 }
   let impatient = 0
   let wasInVain = false
   /** Waits until all expected callers are queued, the batch is full, or the time is up. */
-  const gathered = async (): Promise<void> => {
+  const gathered = async (waiting: readonly T[]): Promise<void> => {
     const { count, untilMs } = expected
-    const isFull = () => waiting.length >= count || take(waiting.map(({ one }) => one)) < waiting.length
+    const isFull = () => waiting.length >= count || fit(waiting) < waiting.length
     if (isFull() || impatient-- > 0) return
     const restMs = untilMs - performance.now()
     if (restMs > 0) {
@@ -67,34 +59,31 @@ function gathering<T, R>(
     impatient = wasInVain && !isFull() ? IMPATIENT_VOTES : 0
     wasInVain = !isFull()
   }
-  const run = async (): Promise<void> => {
-    while (waiting.length > 0) {
-      await gathered()
-      const next = waiting.splice(0, take(waiting.map(({ one }) => one)))
+  const queue: GroupCommit<T, R> = createGroupCommit<T, R>({
+    fit,
+    async linger(waiting, isFirst) {
+      // Items added in the same turn of the event loop share the batch.
+      if (isFirst) await new Promise((resolve) => setImmediate(resolve))
+      await gathered(waiting)
+    },
+    async commit(batch) {
       const startedMs = performance.now()
       try {
-        const results = await act(next.map(({ one }) => one))
-        for (const [i, { resolve }] of next.entries()) resolve(results[i] as R)
-      } catch (error) {
-        for (const { reject } of next) reject(error)
+        return await commit(batch)
+      } finally {
+        const nowMs = performance.now()
+        const restMs = Math.min(COME_BACK_MS_MAX, COME_BACK_VOTES * (nowMs - startedMs))
+        expected = { count: batch.length + queue.waiting(), untilMs: nowMs + restMs }
       }
-      const nowMs = performance.now()
-      const restMs = Math.min(COME_BACK_MS_MAX, COME_BACK_VOTES * (nowMs - startedMs))
-      expected = { count: next.length + waiting.length, untilMs: nowMs + restMs }
     }
-    busy = false
-  }
+  })
   return {
-    add: (one) =>
-      new Promise((resolve, reject) => {
-        waiting.push({ one, resolve, reject })
-        if (busy) return added()
-        busy = true
-        // Items added in the same turn of the event loop share the batch.
-        setImmediate(() => void run())
-      }),
-    waiting: () => waiting.length,
-    isIdle: () => !busy
+    ...queue,
+    add(item) {
+      const result = queue.add(item)
+      added()
+      return result
+    }
   }
 }
 

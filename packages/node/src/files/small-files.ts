@@ -3,75 +3,48 @@
  * regardless of the block count, so files that arrive during an upload share the next one.
  */
 import type { Block } from '@cairn/blocks'
+import { createGroupCommit, type GroupCommit, given } from '@cairn/core'
 import type { FileOptions } from '../api/files.ts'
 
-/** Blocks and bytes that one put takes. Above them the next one begins. */
+/** Limits of one shared upload. */
 const BLOCKS_MAX = 256
 const BYTES_MAX = 8 * 1024 * 1024
 
-/** Keeps blocks; resolves with what lets go of them again. */
-export type KeepBlocks = (blocks: readonly Block[], options: FileOptions) => Promise<() => Promise<void>>
+type Release = () => Promise<void>
 
-interface Waiting {
-  block: Block
-  resolve(release: () => Promise<void>): void
-  reject(error: unknown): void
-}
+/** Stores and claims blocks. Resolves with the function that releases the claim. */
+export type KeepBlocks = (blocks: readonly Block[], options: FileOptions) => Promise<Release>
 
-interface Group {
-  readonly options: FileOptions
-  readonly waiting: Waiting[]
-  busy: boolean
-}
-
-/** As `keep` of one block, for many callers at once. Those that want another number of copies wait apart. */
-export function grouped(
-  keep: KeepBlocks
-): (block: Block, options: FileOptions) => Promise<() => Promise<void>> {
-  const groups = new Map<string, Group>()
-
-  const run = async (key: string, group: Group): Promise<void> => {
-    group.busy = true
-    while (group.waiting.length > 0) {
-      const all = group.waiting.splice(0, fitting(group.waiting))
-      try {
-        const release = shared(
-          all.length,
-          await keep(
-            all.map(({ block }) => block),
-            group.options
-          )
-        )
-        for (const { resolve } of all) resolve(release())
-      } catch (error) {
-        for (const { reject } of all) reject(error)
-      }
-    }
-    groups.delete(key)
-  }
+/** Stores one block per call, with a separate queue for each combination of `replicas` and `ack`. */
+export function grouped(keep: KeepBlocks): (block: Block, options: FileOptions) => Promise<Release> {
+  const queues = new Map<string, GroupCommit<Block, Release>>()
   return (block, { replicas, ack }) => {
     const key = `${replicas} ${ack}`
-    const options = { ...(replicas === undefined ? {} : { replicas }), ...(ack === undefined ? {} : { ack }) }
-    const group: Group = groups.get(key) ?? { options, waiting: [], busy: false }
-    groups.set(key, group)
-    return new Promise((resolve, reject) => {
-      group.waiting.push({ block, resolve, reject })
-      if (!group.busy) void run(key, group)
-    })
+    const queue =
+      queues.get(key) ??
+      createGroupCommit<Block, Release>({
+        fit: fitting,
+        async commit(blocks) {
+          return blocks.map(shared(blocks.length, await keep(blocks, given({ replicas, ack }))))
+        },
+        onIdle: () => queues.delete(key)
+      })
+    queues.set(key, queue)
+    return queue.add(block)
   }
 }
 
-function fitting(waiting: readonly Waiting[]): number {
+function fitting(waiting: readonly Block[]): number {
   let bytes = 0
-  const over = waiting.findIndex(({ block }, i) => {
+  const over = waiting.findIndex((block, i) => {
     bytes += block.bytes.length
     return i === BLOCKS_MAX || (i > 0 && bytes > BYTES_MAX)
   })
   return over < 0 ? waiting.length : over
 }
 
-/** Each owner gets a release of its own; the last one that is called lets go of all. */
-function shared(owners: number, release: () => Promise<void>): () => () => Promise<void> {
+/** Reference count: each owner gets its own release, and the last one releases the claim. */
+function shared(owners: number, release: Release): () => Release {
   let left = owners
   return () => {
     let isHeld = true
