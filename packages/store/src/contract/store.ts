@@ -213,6 +213,6 @@ export interface StoreOptions {
   capacity: number
   /** Called when a corrupt copy has been deleted. */
   onLost?: (key: BlockKey, replicas: number | undefined) => void
-  /** The local wall clock, ms since 1970. */
+  /** The clock for tombstone ages, ms. A disk store saves its readings, so it needs the wall clock. */
   nowMs?: () => number
 }

@@ -33,7 +33,7 @@ interface Memory {
   full: boolean
 }
 
-export function memoryStore({ capacity, onLost, nowMs = Date.now }: StoreOptions): Store {
+export function memoryStore({ capacity, onLost, nowMs = () => performance.now() }: StoreOptions): Store {
   const memory: Memory = { ledger: new Ledger(nowMs), blocks: new Map(), used: 0, full: false }
   let closed = false
   const usable = (): Memory => {

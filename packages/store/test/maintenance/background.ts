@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { scrubBytesPerSecond } from '../../src/maintenance/background.ts'
+import { Background, type BackgroundContext, scrubBytesPerSecond } from '../../src/maintenance/background.ts'
 import { entry, inScratch, segmentNames, withStore } from '../scratch.ts'
 
 const background = suite('Background')
@@ -66,5 +66,40 @@ background('a close does not wait for a compaction that has begun', () =>
     await withStore({ directory }, async (store) => assert.is(store.usage().blocks, 8))
   })
 )
+
+/** Counts the index checks in the first round of maintenance, after the two clocks have advanced. */
+async function indexChecksAfter(advance: { wallMs: number; monotonicMs: number }): Promise<number> {
+  let checks = 0
+  let wallMs = 0
+  const context = {
+    nowMs: () => wallMs,
+    segments: new Map(),
+    writer: { look: async () => {}, fenced: true },
+    catalog: {
+      get directory() {
+        checks++
+        throw new Error('this store has no index')
+      }
+    },
+    onError() {}
+  }
+  const loops = new Background(context as unknown as BackgroundContext)
+  const { now } = performance
+  wallMs = advance.wallMs
+  performance.now = () => now.call(performance) + advance.monotonicMs
+  try {
+    loops.start()
+    await loops.stop()
+  } finally {
+    performance.now = now
+  }
+  return checks
+}
+
+background('the daily index check follows the monotonic clock, not the wall clock', async () => {
+  const twoDaysMs = 48 * 3_600_000
+  assert.is(await indexChecksAfter({ wallMs: twoDaysMs, monotonicMs: 0 }), 0)
+  assert.is(await indexChecksAfter({ wallMs: 0, monotonicMs: twoDaysMs }), 1)
+})
 
 background.run()
