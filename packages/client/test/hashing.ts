@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 
 const aside = suite('aside')
 
-/** So much that threads do the rest. */
+/** Enough blocks to exceed the inline hashing limit. */
 const GOOD = 20
 const TESTED = JSON.stringify(new URL('../src/nodes/hashing.node.ts', import.meta.url))
 const PROGRAM = `
@@ -21,7 +21,7 @@ const PROGRAM = `
 `
 
 aside('without SHA instructions, workers verify blocks and detect corruption', () => {
-  // where OpenSSL does not know the variable, this is what it would be anyway
+  // disables SHA instructions; on other architectures OpenSSL ignores it
   const env = { ...process.env, OPENSSL_ia32cap: ':~0x20000000' }
   const flags = [...process.execArgv, '--input-type=module', '--eval', PROGRAM]
   const { stdout, stderr } = spawnSync(process.execPath, flags, { cwd: import.meta.dirname, env })

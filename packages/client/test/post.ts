@@ -12,7 +12,7 @@ const posting = suite('post')
 const CHUNKED =
   'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\na;x=1\r\n0123456789\r\n0\r\nt: x\r\n\r\n'
 
-/** A server that answers the nth question as `answers` says, one piece after the other. */
+/** A server that answers the nth request with the pieces in `answers`. */
 async function serve(
   answers: (string[] | 'close')[],
   act: (url: string, sockets: Socket[]) => Promise<void>
@@ -142,7 +142,7 @@ posting('a request on a stale keep-alive socket is retried', async () => {
 })
 
 posting('a body arrives intact, and a body refused early never leaks into the next request', async () => {
-  const body = randomBytes(32 * 1024 * 1024) // more than the system keeps of what nobody reads
+  const body = randomBytes(32 * 1024 * 1024) // more than the socket buffers hold
   const answer = 'HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n!'
   const sockets: Socket[] = []
   const server = createServer((socket) => {

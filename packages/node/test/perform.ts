@@ -32,7 +32,7 @@ perform(
     assert.ok(liar.asked.length > 0, 'it was asked, and lied')
     const mine = new Set(elsewhere.map(({ cid }) => keyOf(cid)))
     const lies = new Set(liar.asked.filter((key) => mine.has(key)))
-    // those that a hedge did not wait for, or that came too late, are not heard
+    // responses that lost to a hedged request, or came too late, are not checked
     await until(() => liar.accused.some((key) => lies.has(key)), 'it is told of the lies that were heard')
     assert.ok(
       liar.accused.every((key) => liar.asked.includes(key)),
@@ -44,7 +44,7 @@ perform(
 perform(
   'a node notified of a corrupt replica verifies it, discards it and fetches a good one',
   scoped(async (use) => {
-    const net = use(await openNodes(2)) // N is 3: with the third member, all hold all
+    const net = use(await openNodes(2)) // N is 3, so with the third node every node holds every block
     const [one, two] = net.nodes as [CairnNode, CairnNode]
     const blocks = blocksOf(10, 50_000)
     await uploadOn(one).put(blocks)

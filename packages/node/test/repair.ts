@@ -22,7 +22,7 @@ const repaired = (told: readonly NodeEvent[]) =>
 repair(
   'the replicas of a lost node are restored, and the loss is reported',
   scoped(async (use) => {
-    // what a slow holder was stood in for with goes soon: with copies to spare nothing would be made up for
+    // trim hinted-handoff replicas quickly: with surplus replicas, nothing would need repair
     const config = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
     const net = use(await openNodes(5, { config }))
     const blocks = blocksOf(30)

@@ -15,7 +15,7 @@ hamt('hashes match the first half of the published murmur3-x64-128 vectors', () 
   assert.is(hex('The quick brown fox jumps over the lazy dog.'), 'cd99481f9ee902c9')
 })
 
-/** The same as the paper has it, with whole numbers of any size. */
+/** A reference implementation with BigInt. */
 function slowHash(bytes: Uint8Array): string {
   const u64 = (value: bigint) => BigInt.asUintN(64, value)
   const rotate = (value: bigint, by: bigint) => u64((value << by) | (value >> (64n - by)))

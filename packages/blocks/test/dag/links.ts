@@ -14,7 +14,7 @@ const links = suite('links')
 const ofCodec = (code: number): CID => CID.createV1(code, cidOf(noise(9)).multihash)
 const textOf = (cid: CID, bytes: Uint8Array): string[] => linksOf(cid, bytes).map((link) => `${link.cid}`)
 
-/** Whatever both formats can say, links among it. */
+/** Arbitrary values that both codecs can encode, including links. */
 const { value } = fc.letrec((tie) => ({
   cid: fc.uint8Array({ maxLength: 9 }).map((bytes) => cidOf(bytes)),
   leaf: fc.oneof(fc.string(), fc.integer(), fc.double({ noNaN: true }).filter(Number.isFinite), fc.boolean()),
@@ -41,7 +41,7 @@ links('exactly the links of any DAG-CBOR or DAG-JSON value are found', () => {
         try {
           bytes = codec.encode(whole)
         } catch {
-          continue // {"/": …} is no value of DAG-JSON
+          continue // {"/": …} is reserved in DAG-JSON
         }
         assert.equal(textOf(cid, bytes).sort(), cidsIn(codec.decode(bytes)).sort())
       }

@@ -24,7 +24,7 @@ const NAMES = [
   'it) = (s',
   '#hash'
 ]
-const ODD = ['a\rb'] // coreutils before 9 writes it as it is
+const ODD = ['a\rb'] // coreutils before version 9 does not escape it
 
 async function inFolder(use: (path: string, all: Sum[]) => Promise<void>): Promise<void> {
   const path = await mkdtemp(join(tmpdir(), 'cairn-sums-'))

@@ -15,7 +15,7 @@ import { hashing, hashNow } from '../../src/digests/hashing.node.ts'
 
 const digests = suite('digests')
 
-/** RFC 1321, FIPS 180-4: what everybody's tools say of "abc". */
+/** The digests of "abc" from RFC 1321 and FIPS 180-4. */
 const ABC = {
   md5: '900150983cd24fb0d6963f7d28e17f72',
   sha1: 'a9993e364706816aba3e25717850c26c9cd0d89d',
@@ -28,7 +28,7 @@ const ABC = {
 const nodeDigests = (bytes: Uint8Array) =>
   Object.fromEntries(DIGEST_NAMES.map((name) => [name, createHash(name).update(bytes).digest('hex')]))
 
-/** Bytes that no two places of have alike. */
+/** Non-repeating test bytes. */
 function noise(length: number): Uint8Array {
   const words = new Uint32Array(Math.ceil(length / 4))
   for (let i = 0; i < words.length; i++) words[i] = Math.imul(i + 1, 0x9e3779b1)
@@ -41,7 +41,7 @@ digests('match the standard test vectors, on Node and in browsers', async () => 
     await digester.update(new TextEncoder().encode('ab'))
     await digester.update(new TextEncoder().encode('c'))
     assert.equal(await digester.end(), ABC)
-    assert.equal(await digester.end(), nodeDigests(new Uint8Array())) // nothing is a content too
+    assert.equal(await digester.end(), nodeDigests(new Uint8Array())) // an empty file has digests too
     await digester.close()
   }
 })
@@ -58,7 +58,7 @@ digests('do not depend on the size or chunking of consecutive files', async () =
       expected.push(nodeDigests(bytes))
       const piece = [1024 * 1024, 700_001, 64 * 1024][i % 3] as number
       for (let at = 0; at < length; at += piece) await digester.update(bytes.subarray(at, at + piece))
-      promised.push(digester.end()) // the next one begins before it is there
+      promised.push(digester.end()) // the next file starts before this resolves
     }
     assert.equal(await Promise.all(promised), expected)
   } finally {

@@ -37,7 +37,7 @@ const TREE: TreeEntry[] = [
 ]
 const made = () => collect(treeBlocks(TREE, { chunkBytes: 10, linksPerNode: 4 }))
 
-/** What lies below, one line each. */
+/** A listing of the tree on disk, one line per entry. */
 async function picture(path: string, prefix = ''): Promise<string[]> {
   const lines: string[] = []
   for (const name of (await readdir(path)).sort()) {
@@ -51,7 +51,7 @@ async function picture(path: string, prefix = ''): Promise<string[]> {
   return lines
 }
 
-/** Small files are written in another way where that is asked for, to the same end. */
+/** Runs a test with and without synchronous writes of small files. */
 function bothWays(name: string, run: (writeTree: typeof plainly) => Promise<void>): void {
   write(name, () => run(plainly))
   write(`at once: ${name}`, () =>
@@ -133,7 +133,7 @@ bothWays('two concurrent extractions to the same place both succeed', (writeTree
     const { root, blocks } = await made()
     const target = join(dir.path, 'out')
     const first = Promise.withResolvers<void>()
-    /** Has the last five bytes of a file when the other is through. */
+    /** Delivers the file's last five bytes only after the other extraction has finished. */
     const late = async (cid: CID): Promise<Uint8Array> => {
       const bytes = await blocks.get(cid)
       if (bytes.length === 5) await first.promise
@@ -222,7 +222,7 @@ bothWays(
       )
       const { root, blocks } = await collect(treeBlocks(tree))
       const { cid } = root
-      // what a run that was broken off leaves, with rubbish in it
+      // leave a partial download, with garbage in it
       await rejects(() => plainly(cid, withoutLeaves(blocks), join(dir.path, 'out')), 'NO_PROVIDER')
       const parts = await readdir(join(dir.path, 'out'))
       assert.ok(parts.length > 0)

@@ -22,14 +22,14 @@ aside('input larger than a block is hashed too', async () => {
 
 aside('the event loop keeps running while a block is hashed', async () => {
   const bytes = randomBytes(2 * 1024 * 1024)
-  await hashAside('sha256', bytes) // the thread runs
+  await hashAside('sha256', bytes) // starts the thread
   let turns = 0
   const count = (): void => {
     turns++
     turning = setImmediate(count)
   }
   let turning = setImmediate(count)
-  // with one core for both threads, a hash may be over before the loop had its turn: not every time
+  // on a shared core a hash may finish before the event loop runs, so try repeatedly
   for (let i = 0; i < 50 && turns === 0; i++) await hashAside('sha256', bytes)
   clearImmediate(turning)
   assert.ok(turns > 0)
@@ -37,7 +37,7 @@ aside('the event loop keeps running while a block is hashed', async () => {
 
 aside('foreground reads do not queue behind puts and repairs', async () => {
   const bytes = randomBytes(2 * 1024 * 1024)
-  await hashAside('sha256', bytes, true) // the thread runs
+  await hashAside('sha256', bytes, true) // starts the thread
   const order: string[] = []
   const done = (what: string) => () => order.push(what)
   const put = Array.from({ length: 40 }, () => hashAside('sha256', bytes).then(done('put')))

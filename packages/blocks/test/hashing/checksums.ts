@@ -8,7 +8,7 @@ import { createSum, openSum, type SumName } from '../../src/hashing/checksums.ts
 const NAMES: readonly SumName[] = ['md5', 'sha1', 'sha256', 'crc32', 'crc32c', 'crc64nvme']
 const sums = suite('openSum')
 
-/** Bit by bit, as the definition has it. */
+/** A bitwise reference implementation. */
 function slowCrc(bytes: Uint8Array, polynomial: bigint, bits: number): string {
   const all = (1n << BigInt(bits)) - 1n
   let crc = all

@@ -16,7 +16,7 @@ for (const width of [4, 8] as const) {
     const length = fc.oneof(fc.nat(200), fc.nat(70_000))
     fc.assert(
       fc.property(length, fc.integer({ min: 1, max: width }), fc.nat(255), (length, count, seed) => {
-        // in shared memory, and each at another place within a word
+        // in shared memory, each at a different alignment
         const blocks = Array.from({ length: count }, (_, lane) => {
           const block = new Uint8Array(new SharedArrayBuffer(lane + length), lane)
           for (let i = 0; i < length; i++) block[i] = i * (seed + lane) + (i >> 8)
@@ -43,7 +43,7 @@ for (const width of [4, 8] as const) {
   })
 }
 
-/** Node's hash, as a processor would have it that takes a hundred times as long. */
+/** Node's hash, slowed down a hundredfold. */
 const slowly = ((name: string, bytes: Uint8Array) => {
   for (let i = 0; i < 100; i++) hash(name, bytes)
   return hash(name, bytes)

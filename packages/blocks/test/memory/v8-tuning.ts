@@ -10,7 +10,7 @@ import { noteGarbage as noteOnWeb } from '../../src/memory/v8-tuning.web.ts'
 const MIB = 1024 * 1024
 const young = suite('young')
 
-/** Young collections that were asked for while `act` ran. */
+/** The minor collections forced while `act` ran. */
 async function forcedBy(act: () => void): Promise<number> {
   let forced = 0
   const observer = new PerformanceObserver((list) => {
@@ -21,7 +21,7 @@ async function forcedBy(act: () => void): Promise<number> {
   })
   observer.observe({ entryTypes: ['gc'] })
   act()
-  await new Promise((resolve) => setImmediate(resolve)) // when entries are told
+  await new Promise((resolve) => setImmediate(resolve)) // wait for the observer's entries
   await new Promise((resolve) => setImmediate(resolve))
   observer.disconnect()
   return forced
@@ -29,7 +29,7 @@ async function forcedBy(act: () => void): Promise<number> {
 
 young('a minor collection is forced every 4 MiB, however small the pieces', async () => {
   enableV8Tuning()
-  noteGarbage(4 * MIB) // V8 may make a full one of the first, after all that was loaded
+  noteGarbage(4 * MIB) // after module loading, V8 may turn the first one into a full collection
   const forced = await forcedBy(() => {
     for (let i = 0; i < 128; i++) noteGarbage(MIB / 16)
   })

@@ -29,7 +29,7 @@ export class Blocks {
   }
 }
 
-/** Runs a generator of blocks to its end. Each block is checked, and linked to only after it was given. */
+/** Drains a block generator, checking that each block is valid and follows its children. */
 export async function collect(
   blocks: AsyncGenerator<Block, Root> | Generator<Block, Root>
 ): Promise<{ root: Root; blocks: Blocks; order: CID[] }> {
@@ -65,7 +65,7 @@ interface OracleEntry {
   content: Uint8Array
 }
 
-/** What ipfs-unixfs-importer makes of the same files, with the same profile. */
+/** The result of ipfs-unixfs-importer for the same files and profile. */
 export async function oracle(
   entries: OracleEntry[],
   options: { wrap?: boolean; chunkBytes?: number; linksPerNode?: number } = {}
@@ -99,7 +99,7 @@ export function randomBytes(random: Random, length: number): Uint8Array {
   return Uint8Array.from({ length }, () => pick(random, 256))
 }
 
-/** Bytes that differ from one place to the next, quickly. */
+/** Fast pseudo-random bytes. */
 export function noise(length: number, seed = 1): Uint8Array {
   const random = seeded(seed)
   const words = new Uint32Array(Math.ceil(length / 4))

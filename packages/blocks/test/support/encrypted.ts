@@ -13,7 +13,7 @@ async function* sealed(blocks: AsyncGenerator<Block, Root>, secret: Uint8Array):
   return yield* copied(sealer.end(next.value))
 }
 
-/** The bytes change once the next block is asked for. */
+/** Copies each block, because its buffer is reused for the next. */
 async function* copied<T>(blocks: AsyncGenerator<Block, T>): AsyncGenerator<Block, T> {
   let next = await blocks.next()
   for (; next.done !== true; next = await blocks.next())

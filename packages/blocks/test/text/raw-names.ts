@@ -22,7 +22,7 @@ names('any bytes round-trip, and no two names collide', () => {
     }),
     { seed: 18 }
   )
-  // a stranger's name that would be another one on disk keeps its own bytes
+  // a foreign name that would collide with another on disk keeps its own bytes
   assert.equal([...bytesOfName('\uefc3\uefa9')], [...Buffer.from('\uefc3\uefa9')])
 })
 

@@ -7,7 +7,7 @@ import { collect, listed } from '../support/dag.ts'
 
 const ahead = suite('node prefetch')
 
-/** Directories with so many in each, level by level, and a file of its own in each. */
+/** Nested directories with these counts per level, and a distinct file in each. */
 function* nested(counts: readonly number[], path: readonly string[] = []): Generator<TreeEntry> {
   const [count = 0, ...rest] = counts
   yield { type: 'directory', path }
@@ -15,7 +15,7 @@ function* nested(counts: readonly number[], path: readonly string[] = []): Gener
   for (let i = 0; i < count; i++) yield* nested(rest, [...path, `d${`${i}`.padStart(4, '0')}`])
 }
 
-/** A far node: it answers all that was asked, once the walk can do nothing more without. */
+/** A high-latency source: it answers all pending requests once the walk is blocked. */
 function far(get: GetBlock) {
   const seen = { roundTrips: 0, asked: [] as string[] }
   let trip: Promise<void> | undefined

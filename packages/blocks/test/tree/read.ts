@@ -97,7 +97,7 @@ read('blocks are prefetched, and delivered in order regardless of arrival', asyn
     if (cid.code === 0x55) {
       await new Promise<void>((resolve) => {
         waiting.push(resolve)
-        // The last asked for is answered first, once nobody asks any more.
+        // Answer in reverse order, once the requests have stopped.
         setImmediate(() => waiting.pop()?.())
       })
     }

@@ -22,7 +22,7 @@ import { Blocks, bytesOf, listed, noise, rejects } from '../support/dag.ts'
 const odd = suite('unusual directories')
 const TEXT = new TextEncoder().encode('carried by the CID')
 
-/** A file of one inlined leaf and a block, and beside it every kind of entry that is none. */
+/** A file of an inlined leaf and a block, beside every kind of invalid entry. */
 function oddDirectory(): { blocks: Blocks; root: CID } {
   const blocks = new Blocks()
   const node = (bytes: Uint8Array) => blocks.add({ cid: cidOf(bytes, { codec: 'dag-pb' }), bytes })

@@ -241,7 +241,7 @@ walks('a mutated DAG gives its content or a CairnError, in every reader', async 
     const bent = new Blocks()
     for (const [key, bytes] of blocks.all) bent.all.set(key, bytes)
     for (let changes = 0; changes < 3; changes++) {
-      // Of the many shards mostly the first few nodes, so that every kind is changed often.
+      // Prefer the first few nodes to the many shards, so that every kind is mutated often.
       const [key, bytes] = nodes[pick(random, i % 2 === 0 ? nodes.length : 8)] as [string, Uint8Array]
       const other = bytes.slice()
       other[pick(random, other.length)] = pick(random, 256)

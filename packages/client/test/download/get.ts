@@ -9,7 +9,7 @@ import { receiveBuffers } from '../../src/nodes/receive-buffers.ts'
 const getting = suite('treeFrom')
 const KIB = 1024
 
-/** Blocks in memory, given a turn later; `files` counts the leaves that were asked for. */
+/** In-memory blocks, delivered a turn later; `files` counts the requested leaves. */
 async function held(source: AsyncGenerator<Block, Root> | Generator<Block, Root>) {
   const blocks = new Map<string, Uint8Array>()
   let next = await source.next()
@@ -63,7 +63,7 @@ getting('a second range of a small file is correct after its buffer was reused',
   }
   const file = await getFile(fetchBlock, cidOf(bytes), { reuse: true })
   for await (const piece of file) assert.is(piece.length, bytes.length)
-  receiveBuffers.take(bytes.length).fill(2) // another answer
+  receiveBuffers.take(bytes.length).fill(2) // another response reuses the buffer
   assert.is(Buffer.compare(await file.range({ start: 0 }).bytes(), bytes), 0)
 })
 

@@ -5,7 +5,7 @@ import { askSecond } from '../../src/download/hedge.ts'
 
 const second = suite('askSecond')
 
-/** A hedge that has seen answers which took so long, now asked for so many blocks. */
+/** A hedge that has seen this latency, with this many blocks requested. */
 function hedgeAt(tookMs: number, asked: number) {
   const hedge = createHedge()
   answeredAfter(hedge, tookMs)

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { asWritten } from '../../src/download/unicode-paths.ts'
 
 const paths = suite('Unicode paths')
-const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // the same to whoever reads it
+const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // visually identical
 const file = (path: string[]) => ({ type: 'file', path, content: [new Uint8Array(3)] }) as const
 
 async function treeOf(...files: string[][]) {

@@ -6,13 +6,13 @@ import { takeVerified } from '../../src/download/verified.ts'
 
 const verified = suite('verified')
 
-/** Long ones, which threads hash since they lie in shared memory, and short ones between them. */
+/** Long blocks in shared memory, which workers hash, mixed with short ones. */
 const BLOCKS: Block[] = Array.from({ length: 20 }, (_, i) => {
   const bytes = new Uint8Array(i % 5 === 4 ? 100 : 300_000).fill(i)
   return { cid: cidOf(bytes), bytes }
 })
 
-/** What is taken of an answer whose last `lost` bytes never come, and why no more. */
+/** The blocks delivered from a response that lacks its last `lost` bytes, and the error. */
 async function takenOf(blocks: readonly Block[], lost = 0) {
   const parts: Uint8Array[] = []
   for await (const part of carOf([], blocks)) parts.push(part.slice())

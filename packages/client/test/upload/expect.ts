@@ -12,7 +12,7 @@ async function fileOf(path: string): Promise<Digested> {
   return { path, cid: CID, size: 1, digests: await digestsOf([Buffer.from(path)], DIGEST_NAMES) }
 }
 
-/** What is wrong with these files, by such a list; nothing when all is well. */
+/** The error from checking these files against the list, if any. */
 async function check(
   sums: string,
   paths: readonly string[],

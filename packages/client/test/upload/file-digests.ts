@@ -14,7 +14,7 @@ const NAMES: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'sha512']
 digested('each file gets its own digests, however it is read and batched', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'digested-'))
   try {
-    // more than is hashed without threads, and more than the threads are given at once
+    // more than the inline limit, and more than one piece of the ring
     const lengths = [0, 1, 65_536, 65_537, 3_000_000, ...new Array<number>(900).fill(12_345), 0, 2_000_000]
     const sums = new Map<string, object>()
     for (const [i, length] of lengths.entries()) {

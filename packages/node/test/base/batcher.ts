@@ -4,7 +4,7 @@ import { gathered, together } from '../../src/base/batcher.ts'
 
 const gather = suite('gathered')
 
-/** Work that waits until it is told to run. */
+/** A batcher that the test flushes. */
 function waiting(most = 100) {
   const runs: (() => void)[] = []
   const done: number[][] = []

@@ -8,7 +8,7 @@ const room = suite('withRoom')
 const HOME = '/some/home'
 const failure = (code: string): Error => Object.assign(new Error(code), { code, syscall: 'write' })
 
-/** A disk on which nothing has room before `make`. */
+/** A disk that is full until `make` is called. */
 function fullDisk() {
   let made = 0
   let isFull = true

@@ -215,7 +215,7 @@ frame(
 frame(
   'a fetch from a misbehaving server fails with BAD_MESSAGE',
   scoped(async (use) => {
-    // The asker checks what comes as the server does: seen from here by asking one that sends another block.
+    // The client validates frames too: fetch from a server that sends a different block.
     const { server, client } = use(await openPair())
     const entry = entries[0] as OutEntry
     server.blocks.set(key, { ...entry, proofs: Array(9).fill(new Uint8Array(1)) })

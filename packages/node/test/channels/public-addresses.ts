@@ -4,7 +4,7 @@ import { isPublicAddress, isPublicIp } from '../../src/channels/public-addresses
 
 const PEER = '12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ'
 
-/** Nothing here is dialled: the function is asked, and nobody else. */
+/** These addresses are only classified, never dialled. */
 const INSIDE: readonly (readonly [string, readonly string[]])[] = [
   ['this machine', ['127.0.0.1', '127.255.0.9', '::1', '0.0.0.0', '0.1.2.3', '::']],
   [

@@ -25,7 +25,7 @@ import { scoped } from '../support/scope.ts'
 const block = new Uint8Array(100_000).fill(3)
 const key = keyOf(block)
 
-/** Asks for a ticket as any peer can; what came, or undefined when the stream was reset. */
+/** Requests a ticket. Returns the response, or undefined if the stream was reset. */
 async function askOn(connection: Connection) {
   try {
     const stream = await connection.newStream(TICKET_PROTOCOL)
@@ -36,7 +36,7 @@ async function askOn(connection: Connection) {
   }
 }
 
-/** Asks to be dialled, as any peer can; whether that was done. */
+/** Requests a reverse dial. Returns whether it happened. */
 async function callOn(connection: Connection, port: number): Promise<boolean> {
   try {
     const stream = await connection.newStream(CALL_PROTOCOL)
@@ -48,7 +48,7 @@ async function callOn(connection: Connection, port: number): Promise<boolean> {
   }
 }
 
-/** A member whose tickets name a port that is closed: a firewall, or a NAT, is before it. */
+/** A node whose tickets name a closed port, as behind a firewall or NAT. */
 async function openBehindWall(network: Network, port: number, called?: (stream: Stream) => void) {
   const node = await createLibp2p({
     privateKey: await generateKeyPair('Ed25519'),

@@ -45,12 +45,12 @@ async function openListener(options: { say?: Uint8Array; handshakeMs?: number; s
 async function answerTo(socket: Socket): Promise<Buffer> {
   const pieces: Buffer[] = []
   socket.on('data', (piece: Buffer) => pieces.push(piece))
-  socket.on('error', () => undefined) // a refusal may come as one; what counts is what was said before
+  socket.on('error', () => undefined) // a refusal may arrive as a reset; only the preceding bytes matter
   if (!socket.closed) await new Promise((resolve) => socket.once('close', resolve))
   return Buffer.concat(pieces)
 }
 
-/** Passes bytes on and keeps those of the listener. */
+/** A proxy that records the listener's bytes. */
 async function openTap(port: number) {
   const heard: Buffer[] = []
   const server = createServer((near) => {

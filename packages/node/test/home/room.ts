@@ -11,7 +11,7 @@ const MiB = 1024 * 1024
 
 const room = suite('a disk filled by other programs')
 
-/** Takes all that is left, to the last block. */
+/** Fills the disk completely. */
 async function fill(path: string): Promise<void> {
   for (let left = 1; left > 0; ) {
     const { bavail, bsize } = await statfs(path)

@@ -18,7 +18,7 @@ import { BULK_PROTOCOL } from '../../src/net/transport.ts'
 import { codeOf, openPeer, type TestPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-/** A stranger: plain libp2p that knows Cairn's protocols by name only. */
+/** An outsider: plain libp2p that knows only the names of Cairn's protocols. */
 async function openStranger(keyType: 'Ed25519' | 'secp256k1' = 'Ed25519') {
   const privateKey =
     keyType === 'Ed25519' ? await generateKeyPair('Ed25519') : await generateKeyPair('secp256k1')
@@ -34,7 +34,7 @@ async function openStranger(keyType: 'Ed25519' | 'secp256k1' = 'Ed25519') {
 
 const addressOf = (peer: TestPeer) => multiaddr(peer.transport.addresses()[0])
 
-/** Nothing on a connection that was closed before: a slow machine's strangers are late. */
+/** Returns undefined if the connection has already timed out, as on a slow machine. */
 async function openOn(connection: Connection, protocol: string): Promise<Stream | undefined> {
   try {
     return await connection.newStream(protocol)
@@ -44,7 +44,7 @@ async function openOn(connection: Connection, protocol: string): Promise<Stream 
   }
 }
 
-/** Resolves once the other side reset or closed the stream, with the bytes that it said before. */
+/** Resolves with the number of bytes received before the peer reset or closed the stream. */
 async function silence(stream: Stream | undefined): Promise<number> {
   if (stream === undefined) return 0
   let heard = 0

@@ -212,7 +212,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
         }
       })
       await until(() => read >= WANT_CREDIT_BYTES / MIB && got === 1, 'the credit is read')
-      // Another request passes meanwhile: the slow one blocks nobody, and all it caused was read by then.
+      // Another request completes meanwhile: the slow one blocks nothing, and its reads are done by then.
       await pair.client.transport.fetchBlocks(pair.server.id, keys.slice(0, 10), { onBlock: () => {} })
       assert.is(got, 1)
       assert.ok(read - 10 <= WANT_CREDIT_BYTES / MIB, `${read - 10} blocks read for a reader that took none`)

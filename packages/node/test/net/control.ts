@@ -9,7 +9,7 @@ import { scoped } from '../support/scope.ts'
 
 const PEER = 'peer' as PeerId
 
-/** A channel that takes what it is sent when told to, and not before. */
+/** A channel that accepts writes only when the test allows it. */
 function slowChannel() {
   const sent: Uint8Array[] = []
   const waiting: (() => void)[] = []

@@ -41,7 +41,7 @@ reach(
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const other = createServer((socket) => {
-      socket.on('error', () => {}) // whoever asked has gone
+      socket.on('error', () => {}) // the prober has disconnected
       socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')
     })
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve))

@@ -65,7 +65,7 @@ strangers(
   scoped(async (use) => {
     const network = newPublic()
     const member = use(await openPeer(network, { local: true }))
-    // `open` without a genesis makes a node say the hello of private and open networks, as older ones do
+    // `open` without a genesis selects the handshake of private and open networks, as in older nodes
     const old = use(await openPeer({ id: network.id, open: true, replicas: 2 }))
     await old.transport.dial(member.transport.addresses()).then(
       () => assert.unreachable(),
@@ -95,7 +95,7 @@ strangers(
   })
 )
 
-/** Links over a dialler that writes down what it is asked to dial, and dials nothing. */
+/** Links over a dialler that records addresses instead of dialling them. */
 function recording(isStrict: boolean): { links: Links; dialled: string[] } {
   const dialled: string[] = []
   const libp2p = {

@@ -19,7 +19,7 @@ function loneCore() {
   return createCore({ id: 'node-0' as PeerId, ...options }, 0)
 }
 
-/** A clock that only the test moves; each look at it may cost time. */
+/** A manual clock. Each reading may advance it. */
 function testTiming(costMs = 0) {
   const soon: (() => void)[] = []
   const timers = new Set<{ atMs: number; run: () => void }>()
@@ -43,7 +43,7 @@ const fails = (error: unknown): never => {
   throw error
 }
 
-/** A hundred events, 99 of them dispatched by the first; the numbers of those that were taken. */
+/** A hundred events, 99 of them dispatched by the first, and the numbers of those processed. */
 function crowded(timing: Timing) {
   const done: number[] = []
   const loop = startLoop(loneCore(), {

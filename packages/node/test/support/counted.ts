@@ -4,7 +4,7 @@ import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith } from '../../src/node.ts'
 import { perform } from '../../src/perform.ts'
 
-/** @param sent is added to with each message */
+/** @param sent incremented for each message */
 export function createCounted(options: NodeOptions, sent: Map<string, number>): Promise<CairnNode> {
   return createNodeWith(options, {
     perform(shell, action) {

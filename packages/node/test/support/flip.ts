@@ -21,7 +21,7 @@ async function segmentsOf(home: string): Promise<string[]> {
   return names.filter((name) => name.endsWith('.car')).map((name) => join(directory, name))
 }
 
-/** One bit of a block's bytes, whether or not the node runs. False when it does not lie there. */
+/** Flips one bit of a block, whether or not the node runs. Returns false if the block is not there. */
 export async function flipBlock(home: string, key: BlockKey): Promise<boolean> {
   const cid = Buffer.from(`0155${key}`, 'hex')
   for (const path of await segmentsOf(home)) {
@@ -33,7 +33,7 @@ export async function flipBlock(home: string, key: BlockKey): Promise<boolean> {
   return false
 }
 
-/** So many bits, anywhere in the segments and the index of a stopped node. */
+/** Flips random bits in the segments and the index of a stopped node. */
 export async function flipAnywhere(home: string, flips: number, random: Random): Promise<void> {
   const index = join(home, 'store', 'index')
   const names = (await readdir(index)).filter((name) => /\.(ldb|log|sst)$/.test(name))

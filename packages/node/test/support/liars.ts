@@ -7,7 +7,7 @@ import type { Ways } from '../../src/node.ts'
 import { perform } from '../../src/perform.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
-/** What a liar did. */
+/** The faults that a Byzantine node has committed. */
 export interface Deeds {
   lies: number
 }
@@ -55,7 +55,7 @@ async function proveAnything(
   shell.dispatch({ type: 'proved', token: action.token, digests })
 }
 
-/** Takes part in all, and while it is mute tells nobody what it holds. */
+/** Takes part normally, but reports none of its blocks while it is mute. */
 export function mute(deeds: Deeds, isMute: () => boolean): Ways {
   return {
     perform(shell, action) {
@@ -78,7 +78,7 @@ export function neverEnds(deeds: Deeds): Ways {
 
 type Send = (channel: ByteChannel, parts: readonly Uint8Array[], deeds: Deeds) => Promise<void>
 
-/** A channel of which only sending is another. */
+/** A channel with a replaced `send`. */
 function sending(channel: ByteChannel, deeds: Deeds, send: Send): ByteChannel {
   return {
     get sentBytes() {

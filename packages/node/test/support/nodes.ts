@@ -10,7 +10,7 @@ import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith, type Ways } from '../../src/node.ts'
 import { until } from './peers.ts'
 
-/** Seconds become fractions of one; still above what a loaded machine takes to answer. */
+/** Shortened timeouts, still above the response time of a loaded machine. */
 export const FAST = {
   ...{ probeIntervalMs: 500, probeTimeoutMs: 200, suspicionMinMs: 1_200, suspicionMaxFactor: 2 },
   ...{ repairDelayMs: 500, settleMs: 300, compareIntervalMs: 50, compareChangedMs: 200, compareIdleMs: 500 },
@@ -26,11 +26,11 @@ export interface Nodes extends AsyncDisposable {
   home(i: number): string
   /** Joins through the first node, or makes the network; waits for nothing. */
   add(options?: Partial<NodeOptions>): Promise<CairnNode>
-  /** Joins one that does otherwise than it should. */
+  /** Adds a Byzantine node. */
   addLiar(ways: Ways, options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Starts node i again, in the same home. */
   restart(i: number, options?: Partial<NodeOptions>): Promise<CairnNode>
-  /** Until all that run see each other. */
+  /** Waits until all running nodes see each other. */
   gathered(): Promise<void>
   stopAll(): Promise<void>
 }
@@ -107,7 +107,7 @@ export async function copiesIn({ nodes }: Nodes): Promise<number> {
 export const sameBytes = (a: Uint8Array, b: Uint8Array) => Buffer.compare(a, b) === 0
 export const uploadOn = (node: CairnNode) => node.upload(UPLOAD)
 
-/** What a stopped node's disk says of these blocks. */
+/** The state of these blocks on a stopped node's disk. */
 export async function onDisk(home: string, blocks: readonly Block[]): Promise<(BlockStat | undefined)[]> {
   const store = await openStore({ directory: join(home, 'store'), capacity: CAPACITY_BYTES })
   try {
@@ -124,7 +124,7 @@ export async function onDisk(home: string, blocks: readonly Block[]): Promise<(B
   }
 }
 
-/** All that a node tells, from now on. */
+/** Collects a node's events from now on. */
 export function eventsOf(node: CairnNode): NodeEvent[] {
   const told: NodeEvent[] = []
   void (async () => {
@@ -133,7 +133,7 @@ export function eventsOf(node: CairnNode): NodeEvent[] {
   return told
 }
 
-/** Asks again until it holds. */
+/** Polls until the condition holds. */
 export async function eventually(
   holds: () => Promise<boolean>,
   what: string | (() => string),

@@ -17,7 +17,7 @@ export interface TestPeer extends AsyncDisposable {
   transport: Transport
   id: PeerId
   messages: { from: PeerId; text: string }[]
-  /** "connected", "disconnected" and error codes with the last four characters of who, in order. */
+  /** "connected", "disconnected" and error codes, each with the end of the peer id, in order. */
   log: string[]
   rejections: { who: string; error: CairnError }[]
   found: PeerId[]

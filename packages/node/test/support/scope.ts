@@ -1,4 +1,6 @@
-/** `await using` for Node 22, which lacks it: what a test uses is closed when it ends, the last first. */
+/**
+ * A substitute for `await using`, which Node 22 lacks: resources are closed in reverse order after the test.
+ */
 type Use = <T extends AsyncDisposable>(resource: T) => T
 
 export function scoped(test: (use: Use) => Promise<void>): () => Promise<void> {

@@ -23,12 +23,12 @@ export interface Stub extends AsyncDisposable {
   readonly id: PeerId
   /** Keys that it was asked for, in order. */
   readonly asked: BlockKey[]
-  /** The blocks of which it was told that its copies are bad. */
+  /** The blocks that were reported to it as corrupt. */
   readonly accused: BlockKey[]
   send(to: PeerId, message: Message): void
 }
 
-/** Joins the network of `node`. It refuses what it is sent, unless told otherwise. */
+/** Joins the network of `node`. By default it refuses all pushes. */
 export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Promise<Stub> {
   const privateKey = await generateKeyPair('Ed25519')
   const id = peerIdFromPrivateKey(privateKey).toString() as PeerId
