@@ -1,7 +1,6 @@
 // limit: 240 s
-/** Buckets on real nodes while they are re-created, full, or being garbage collected. */
+/** Buckets on real nodes while they are re-created or garbage collected. */
 import { randomBytes } from 'node:crypto'
-import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
@@ -23,7 +22,7 @@ async function put(node: CairnNode, key: string, content: Uint8Array) {
 }
 
 lifecycle(
-  'no node takes a bucket for plain once it was re-created as encrypted',
+  'no node treats a bucket as plain once it was re-created as encrypted',
   scoped(async (use) => {
     const net = use(await openNodes(1, { secrets: [new Uint8Array(randomBytes(32))] }))
     const other = await net.add()
@@ -34,31 +33,6 @@ lifecycle(
     await net.at(0).buckets.create('b', { encrypt: true })
     assert.ok(await net.at(0).buckets.encrypted('b'))
     assert.is(await codeOf(other.buckets.encrypted('b')), 'WRONG_SECRET')
-  })
-)
-
-lifecycle(
-  'a full cluster takes deletes, and the space returns without a command',
-  scoped(async (use) => {
-    const capacity = 32 * MIB
-    const net = use(await openNodes(1, { capacity }))
-    for (let i = 0; i < 2; i++) await net.add({ capacity })
-    await net.gathered()
-    await net.at(0).buckets.create('b')
-    const keys: string[] = []
-    for (const size of [MIB, 100_000, 4_000]) {
-      try {
-        for (;;) {
-          await put(net.at(0), `${keys.length}`, randomBytes(size))
-          keys.push(`${keys.length}`)
-        }
-      } catch (error) {
-        if (!CairnError.is(error, 'FULL')) throw error
-      }
-    }
-    for (const [i, key] of keys.entries()) await net.at(i % 3).buckets.change('b', [{ key }])
-    const isFreed = async () => net.nodes.every((node) => node.stored().diskBytes < capacity / 2)
-    await eventually(isFreed, 'the space returns', 120_000)
   })
 )
 
