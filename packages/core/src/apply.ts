@@ -4,7 +4,7 @@
  */
 
 import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
-import { invalidateCoverage, onSummaries, onTaken, reconcileRestart } from './anti-entropy/reconciler.ts'
+import { invalidateCoverage, onRepaired, onSummaries, reconcileRestart } from './anti-entropy/reconciler.ts'
 import { onAuditListed } from './audits/auditor.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
 import { noteGone, noteStored } from './audits/prover.ts'
@@ -157,7 +157,7 @@ function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' 
 function fetched(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: number): CoreAction[] {
   const transfer = core.fetches.transfers.get(event.transfer)
   if (transfer?.purpose === 'repair' && event.outcome === 'held') {
-    onTaken(core.reconciler, transfer.from, event.key)
+    onRepaired(core.reconciler, event.key)
   }
   const actions = onFetched(core.fetches, event, dataMs)
   if (transfer === undefined || event.outcome !== 'corrupt') return actions

@@ -20,6 +20,16 @@ import { peerOf, type Reconciler } from './state.ts'
  */
 export type TakeOutcome = 'taken' | 'partly' | 'revived' | 'failed'
 
+export interface TakeResult {
+  outcome: TakeOutcome
+  replicas: number
+  /**
+   * With `partly`: the digest of the claims that were merged from several responses. They are complete if
+   * the peer listed the block under this digest.
+   */
+  merged?: string
+}
+
 /** Placeholder for an unknown claims digest. */
 export const UNKNOWN_CLAIMS = ''
 
@@ -115,7 +125,7 @@ interface Context {
 export function onClaimsTaken(
   state: ClaimSync,
   { reconciler, holders, fetches }: Context,
-  done: { transfer: number; outcomes: ReadonlyMap<BlockKey, { outcome: TakeOutcome; replicas: number }> },
+  done: { transfer: number; outcomes: ReadonlyMap<BlockKey, TakeResult> },
   nowMs: number
 ): void {
   const taking = state.taking.get(done.transfer)
@@ -124,10 +134,11 @@ export function onClaimsTaken(
   const { from, blocks } = taking
   for (const key of blocks.keys()) state.pending.delete(key)
   const { claims } = peerOf(reconciler, from)
-  for (const [key, { outcome, replicas }] of done.outcomes) {
+  for (const [key, { outcome, replicas, merged }] of done.outcomes) {
     const digest = blocks.get(key)
     if (digest === undefined) continue
     if (outcome === 'taken' && digest !== UNKNOWN_CLAIMS) claims.set(key, { digest, taken: true })
+    if (outcome === 'partly' && merged === digest) claims.set(key, { digest, taken: true })
     if (outcome !== 'revived' || !mayFetch(holders, reconciler.self, slotOf(key), replicas)) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }

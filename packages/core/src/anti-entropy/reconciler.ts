@@ -109,10 +109,9 @@ export function invalidateCoverage(state: Reconciler, place: Place): void {
   }
 }
 
-/** Records that a block was fetched from a member and stored with that member's claims. */
-export function onTaken(state: Reconciler, from: PeerId, key: BlockKey): void {
-  const known = state.peers.get(from)?.claims.get(key)
-  if (known !== undefined) known.taken = true
+/** A repaired block may arrive with only some of its claims, so those merged earlier no longer count. */
+export function onRepaired(state: Reconciler, key: BlockKey): void {
+  for (const peer of state.peers.values()) peer.claims.delete(key)
 }
 
 /** Records a change, so that the next round starts as soon as the interval allows. */

@@ -15,7 +15,7 @@ import {
   onClaimsTaken,
   onMoreClaims,
   onNoticeLookedUp,
-  type TakeOutcome
+  type TakeResult
 } from '../anti-entropy/claim-sync.ts'
 import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
@@ -69,7 +69,7 @@ export type GcEvent =
   | {
       type: 'claims-taken'
       transfer: number
-      outcomes: ReadonlyMap<BlockKey, { outcome: TakeOutcome; replicas: number }>
+      outcomes: ReadonlyMap<BlockKey, TakeResult>
     }
   | { type: 'claims-known'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
   | {

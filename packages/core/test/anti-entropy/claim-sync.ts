@@ -12,7 +12,7 @@ import {
   type TakeOutcome
 } from '../../src/anti-entropy/claim-sync.ts'
 import type { Claimed } from '../../src/anti-entropy/messages.ts'
-import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
+import { createReconciler, onRepaired } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf } from '../../src/anti-entropy/state.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import type { Register } from '../../src/claims/claim.ts'
@@ -80,6 +80,20 @@ claiming('records claims as merged only after a complete transfer', () => {
     assert.is(peerOf(around.reconciler, peer(1)).claims.get(keyIn(1))?.taken, taken, said)
     assert.is(around.fetches.wants.byKey.size, 0)
   }
+})
+
+claiming('claims from several responses count as merged if their digest matches, until a repair', () => {
+  const { state, around } = scene()
+  const { claims } = peerOf(around.reconciler, peer(1))
+  for (const [i, merged] of ['ee'.repeat(8), DIGEST].entries()) {
+    claimsDiffer(state, peer(1), [claimed(1)])
+    claimSyncTick(state)
+    const outcomes = new Map([[keyIn(1), { outcome: 'partly' as const, replicas: 3, merged }]])
+    onClaimsTaken(state, around, { transfer: i + 1, outcomes }, 0)
+    assert.is(claims.get(keyIn(1))?.taken === true, merged === DIGEST)
+  }
+  onRepaired(around.reconciler, keyIn(1))
+  assert.is(claims.size, 0)
 })
 
 claiming('fetches a collected block that has a live claim again', () => {

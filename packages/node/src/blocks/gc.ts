@@ -6,6 +6,7 @@
 import {
   type BlockKey,
   type CoreAction,
+  claimsDigest,
   type EndedCopy,
   isEnded,
   type KnownClaims,
@@ -24,21 +25,24 @@ import { checkedClaims } from './reads.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
-type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number }>
+type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
 
 /** Every request gets an answer, because the core waits for it. */
 export async function takeClaims(shell: Shell, action: ActionOf<'take-claims'>): Promise<void> {
   const { transfer, from, keys, endedForMs } = action
   const told: Got[] = []
+  const exhausted = new Set<BlockKey>()
   try {
     await shell.transport.fetchBlocks(from, keys, { claimsOnly: true, onBlock: (got) => void told.push(got) })
     for (const [i, got] of told.entries()) {
-      if (got.proofs.length === PROOFS_MAX) told[i] = await withAllProofs(shell, from, got)
+      if (got.proofs.length < PROOFS_MAX) continue
+      told[i] = await withAllProofs(shell, from, got)
+      exhausted.add(got.key)
     }
   } catch (error) {
     shell.log('warn', `cannot fetch claims from ${shell.nameOf(from)}: ${asCairnError(error).message}`)
   }
-  const outcomes = await keepClaims(shell, told, { from, endedForMs })
+  const outcomes = await keepClaims(shell, told, { from, endedForMs, exhausted })
   shell.changed()
   shell.dispatch({ type: 'claims-taken', transfer, outcomes })
 }
@@ -64,11 +68,16 @@ async function withAllProofs(shell: Shell, from: PeerId, first: Got): Promise<Go
   return { ...first, proofs: [...proofs.values()] }
 }
 
+interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'> {
+  /** Blocks whose claims were requested until the peer sent no new ones. */
+  exhausted: ReadonlySet<BlockKey>
+}
+
 /** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
 async function keepClaims(
   shell: Shell,
   told: readonly Got[],
-  { from, endedForMs }: Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'>
+  { from, endedForMs, exhausted }: Source
 ): Promise<Outcomes> {
   const outcomes: Outcomes = new Map()
   const fresh: Entry[] = []
@@ -84,7 +93,8 @@ async function keepClaims(
       if (mayKeep && kept.length > 0) fresh.push({ key, claims: kept, endedForMs: endedForMs.get(key) ?? 0 })
       const some = got.proofs.length < PROOFS_MAX ? 'taken' : 'partly'
       const outcome = mayKeep ? some : claims.length === 0 || known === undefined ? 'failed' : 'revived'
-      outcomes.set(key, { outcome, replicas: replicasOf(merged) })
+      const digest = exhausted.has(key) ? { merged: claimsDigest(claims, shell.crypto.sha256) } : {}
+      outcomes.set(key, { outcome, replicas: replicasOf(merged), ...digest })
     }
     if (fresh.length > 0) await shell.store.put(fresh)
   } catch (error) {
