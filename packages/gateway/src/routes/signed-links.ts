@@ -25,6 +25,8 @@ const POLICY =
 const PREFIX = 'v2.'
 const IV_BYTES = 12
 const TAG_BYTES = 16
+/** CIDv1 in base32, CIDv0, and a block key in hex. */
+const CID_PATTERN = /\b(b[a-z2-7]{50,}|Qm\w{44}|[0-9a-f]{64,})\b/g
 
 export const LINK_QUERY = z.object({
   path: z
@@ -79,7 +81,8 @@ export function createContentLinks(
       res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
       await inTurn(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
-        throw error instanceof HttpError ? error.error : error
+        const cause = error instanceof HttpError ? error.error : error
+        throw grant.path.length > 0 && CairnError.is(cause) ? withoutCids(cause) : cause
       })
     }
   }
@@ -129,6 +132,11 @@ function badLink(): CairnError {
   return new CairnError('NOT_FOUND', 'this link has expired or is not valid', {
     hint: 'ask the sender for a new link'
   })
+}
+
+/** An error may name a parent of the linked path, whose CID would open more than the link does. */
+function withoutCids({ code, message }: CairnError): CairnError {
+  return new CairnError(code, message.replace(CID_PATTERN, 'the shared content'))
 }
 
 interface LinkRequest {

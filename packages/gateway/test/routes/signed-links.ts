@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto'
-import { directoryBlocks, fileBlocks, keyOf } from '@cairn/blocks'
+import { applyChanges, cidOf, directoryBlocks, emptyBucket, fileBlocks, keyOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -81,6 +81,34 @@ links('a link to one file opens nothing else, and a link of 0.1.0 opens no folde
     for (const wrong of [...edits, old, `${old}/secret.txt`])
       assert.is((await fetch(serving.url + wrong)).status, 404, wrong)
     assert.is((await fetch(`${serving.url}${path}?format=car`)).status, 400)
+  } finally {
+    await serving.close()
+  }
+})
+
+links('no response to a link with a path reveals the root CID', async () => {
+  const node = loneNode()
+  const serving = await serveNode(node, { onStop: () => {} })
+  try {
+    const bytes = Buffer.from('hi')
+    const empty = emptyBucket()
+    const object = { cid: cidOf(bytes), size: bytes.length, etag: '0'.repeat(32), modifiedMs: 0 }
+    const changes = ['photos/a.txt', 'secret.txt'].map((key) => ({ key, object }))
+    const bucket = await applyChanges(empty.cid, changes, async () => empty.bytes)
+    for (const block of [...bucket.blocks, { cid: object.cid, bytes }])
+      node.blocks.set(keyOf(block.cid), block.bytes)
+    const folder = await keepFolder(node, { 'secret.txt': 'no' })
+    const statusOf = async (root: CID, below: string, init: RequestInit = {}): Promise<number> => {
+      const made = await fetch(`${serving.url}/v1/content/${root}?path=${below}`, { method: 'POST' })
+      const answer = await fetch(serving.url + ((await made.json()) as { path: string }).path, init)
+      assert.not.match(JSON.stringify([...answer.headers]) + (await answer.text()), `${root}`)
+      return answer.status
+    }
+    assert.is(await statusOf(bucket.root, 'photos'), 200)
+    assert.is(await statusOf(bucket.root, 'photos', { headers: { 'if-match': '"other"' } }), 412)
+    assert.is(await statusOf(folder, 'absent.txt'), 404)
+    node.blocks.delete(keyOf(bucket.root))
+    assert.ok((await statusOf(bucket.root, 'photos')) >= 400)
   } finally {
     await serving.close()
   }
