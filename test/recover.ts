@@ -24,6 +24,18 @@ recovery(
     await eventually('both are reported dead', 60_000, async () => (await dead()) === 2 || undefined)
     const unknown = await run('ref', 'get', 'three')
     assert.match(unknown.stderr, '(1 of 3 voters online, 2 needed): cannot tell whether it exists')
+    const problem = /! one: no quorum \(1 of 3 voters online\)\. Start .+ run: cairn recover$/m
+    const [status, doctor] = await Promise.all([run('status'), run('doctor')])
+    assert.equal([status.exit, doctor.exit], [6, 1])
+    for (const { stdout } of [status, doctor]) assert.match(stdout, problem)
+    const headers = { authorization: `Bearer ${survivor.token}` }
+    const metrics = await (await fetch(`${survivor.url}/metrics`, { headers })).text()
+    assert.ok(Number(/^cairn_names_without_quorum (\d+)$/m.exec(metrics)?.[1]) >= 2, metrics)
+    assert.match(metrics, /^cairn_names_forked 0$/m)
+    assert.match(
+      metrics,
+      /^cairn_name_problem\{.*name="one".*problem="no-quorum",command="cairn recover"\} 1$/m
+    )
     const shown = await run('recover')
     assert.is.not(shown.exit, 0)
     assert.match(shown.stdout, /one[\s\S]*two/)

@@ -103,7 +103,7 @@ function describe(shell: Shell, found: RefProblem): NameProblem {
   const { owner, name, problem, voters } = found
   const offline = found.offline.map(shell.nameOf)
   const title = titleOf(name)
-  const command = remedy(found)
+  const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'
       ? `${title}: conflicting versions exist, and all are stored. To keep the current one, run`
@@ -117,9 +117,11 @@ export function titleOf(name: string): string {
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 
-function remedy({ name, problem }: RefProblem): string {
+/** `cairn recover` covers all names of a private network, and first shows what may be lost. */
+function remedy({ name, problem }: RefProblem, isPrivate: boolean): string {
   const argument = refNameArgument(name)
-  return problem === 'fork' ? `cairn ref resolve ${argument}` : `cairn ref recover ${argument} --yes`
+  if (problem === 'fork') return `cairn ref resolve ${argument}`
+  return isPrivate ? 'cairn recover' : `cairn ref recover ${argument} --yes`
 }
 
 /** `no quorum for photos, the S3 keys; unresolved fork in backups` */

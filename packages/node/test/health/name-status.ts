@@ -26,7 +26,10 @@ names(
     assert.ok((await titles()).includes('the S3 keys'))
     const { verdict, nameProblems = [] } = await survivor.status()
     assert.is(verdict, 'at-risk')
-    assert.match(nameProblems.find(({ name }) => name === 'photos')?.message ?? '', /1 of 3 voters.*recover/)
+    assert.match(
+      nameProblems.find(({ name }) => name === 'photos')?.message ?? '',
+      /1 of 3 voters.*: cairn recover$/
+    )
   })
 )
 
