@@ -35,10 +35,11 @@ export const mayPut = computed(() => isOwner.value || rights.value.may.includes(
 /** Delay before under-replication is logged, ms. New writes look under-replicated until anti-entropy runs. */
 const NEWS_MS = 3_000
 
-/** Since when blocks are short, and what was told last. */
+/** Start of the current under-replication, on the monotonic clock. */
 let short: { sinceMs: number } | undefined
+/** The last status that was logged. */
 let told: NodeStatus | undefined
-/** When a member died, until it was told that nothing is missing. */
+/** When a node died, on the monotonic clock. Cleared once the log shows that nothing is missing. */
 let diedMs: number | undefined
 
 export function logActivity(line: Activity | undefined): void {
@@ -47,29 +48,31 @@ export function logActivity(line: Activity | undefined): void {
 
 export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
   const known = new Map(peers.value.map(({ id, state }) => [id, state]))
-  if (members.some(({ id, state }) => state === 'dead' && isLiving(known.get(id)))) diedMs = atMs
+  if (members.some(({ id, state }) => state === 'dead' && isLiving(known.get(id)))) diedMs = performance.now()
   if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) logActivity(line)
   peers.value = members
 }
 
-/** Applies the result of a status poll. */
+/** Applies the result of a status poll. `atMs` is the wall-clock time for the activity log. */
 export function updateStatus(next: NodeStatus, atMs: number): void {
+  const nowMs = performance.now()
   status.value = next
   const isSafe = next.verdict === 'healthy'
-  if (!isSafe) short ??= { sinceMs: atMs }
+  if (!isSafe) short ??= { sinceMs: nowMs }
   // A silent node with no known shortage is logged by its name instead.
   const isUnsure = next.verdict === 'under-replicated' && next.repairing.blocks === 0
-  const isLasting = peers.value.some(isAway) || atMs - (short?.sinceMs ?? atMs) >= NEWS_MS
+  const tookMs = short && nowMs - short.sinceMs
+  const isLasting = peers.value.some(isAway) || (tookMs ?? 0) >= NEWS_MS
   if (isSafe || (isLasting && !isUnsure)) {
     repairHistory.value = followed(repairHistory.value, {
-      atMs,
+      atMs: nowMs,
       ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing)
     })
-    const turn = told && turnOf(told, next, { atMs, sinceMs: short?.sinceMs })
+    const turn = told && turnOf(told, next, { atMs, tookMs })
     logActivity(turn)
     told = next
-    // A loss that was repaired between two looks is told, too, once that is sure.
-    const isOver = isSafe && diedMs !== undefined && (turn !== undefined || atMs - diedMs >= NEWS_MS)
+    // A loss that was repaired between two polls is also logged, once the repair is confirmed.
+    const isOver = isSafe && diedMs !== undefined && (turn !== undefined || nowMs - diedMs >= NEWS_MS)
     if (isOver && turn === undefined) logActivity(wholeLine(next, atMs))
     if (isOver) diedMs = undefined
   }

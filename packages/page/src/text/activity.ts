@@ -77,16 +77,16 @@ export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: n
 
 type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted' | 'nameProblems'>
 
-/** What changed between two looks. `sinceMs`: when blocks began to be short, where they were. */
+/** The log line for a change of verdict between two polls. `tookMs`: duration of the under-replication. */
 export function turnOf(
   before: Seen,
   now: Seen,
-  { atMs, sinceMs }: { atMs: number; sinceMs?: number | undefined }
+  { atMs, tookMs }: { atMs: number; tookMs?: number | undefined }
 ): Activity | undefined {
   if (before.verdict === now.verdict) return undefined
   const copies = counted(now.wanted, 'copy', 'copies')
   if (now.verdict === 'healthy') {
-    const took = sinceMs === undefined ? '' : `, ${duration(atMs - sinceMs)} later`
+    const took = tookMs === undefined ? '' : `, ${duration(tookMs)} later`
     return { atMs, tone: 'good', text: `Everything has ${copies} again${took}.` }
   }
   const what = `${counted(now.repairing.blocks, 'block')} (${sized(now.repairing.bytes)})`
