@@ -1,7 +1,7 @@
 // beside others
 /**
- * The test runner on files that are broken on purpose (fixtures/): each must be reported as failed, for
- * its own reason. Without this, a runner that passes everything would pass here too.
+ * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner
+ * that passes everything cannot pass here.
  */
 import { readdirSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
@@ -18,7 +18,7 @@ import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const fixtures = fileURLToPath(new URL('fixtures', import.meta.url))
 
-/** Long enough for Node to end by itself once its last test is done, and for what never does. */
+/** How long a fixture may run after its last test: generous by default, short for those that never exit. */
 const LINGER_MS = 30_000
 const STAYS_MS = 1_500
 const STAYS = ['leaked-port']
@@ -29,7 +29,7 @@ function run(fixture: string): Promise<Outcome> {
   return runFile(file, { root, node: process.execPath, lingerMs })
 }
 
-/** A fixture, and what the report must say of it. */
+/** Each broken fixture and the problem that must be reported for it. */
 const BROKEN: Record<string, RegExp> = {
   failing: /^1 of 2 tests failed$/m,
   hanging: /not done after 1 s/,
@@ -55,7 +55,7 @@ const FORMAT = 'packages/cli/test/output/format.ts'
 
 const runner = suite('runner')
 
-runner('a file below test/ runs alone, unless it says that it minds nothing', () => {
+runner('a file in test/ runs alone unless it declares otherwise', () => {
   assert.is(describe(root, 'test/detection.ts').exclusive, true)
   assert.is(describe(root, 'test/packaging.ts').exclusive, false)
   assert.is(describe(root, 'packages/core/test/core.ts').exclusive, false)
@@ -78,7 +78,7 @@ runner('a good file passes', async () => {
   assert.match(lineOf(outcome), /^ok .*good\.ts {2}2\/2/)
 })
 
-runner('a skipped test is counted apart, with its reason', async () => {
+runner('a skipped test is counted separately, with its reason', async () => {
   const outcome = await run('skips')
   assert.equal(outcome.problems, [], report(outcome))
   assert.equal([outcome.passed, outcome.failed, outcome.skipped], [1, 0, ['needs root']])
@@ -93,7 +93,7 @@ runner('in CI a skip is a failure, unless the kind of machine explains it', asyn
   assert.equal(withSkipsAsFailures(expected), expected)
 })
 
-runner('a quick run leaves out what declares a limit, and the rest is exactly that', () => {
+runner('a quick run omits exactly the files that declare a limit', () => {
   const files = findTests(root)
   const [quick, rest] = [choose(files, 'quick'), choose(files, 'rest')]
   assert.is(quick.length + rest.length, files.length)
@@ -102,7 +102,7 @@ runner('a quick run leaves out what declares a limit, and the rest is exactly th
   assert.equal(run.sort(), quick.map(({ path }) => path).sort(), 'a batch loses none')
 })
 
-runner('a changed file is seen by tests that import it by way of its package, and not by others', () => {
+runner('a changed file selects only the tests that import it, also through its package', () => {
   const seen = seers(['packages/cli/src/output/format.ts'])
   assert.ok(seen.has(FORMAT))
   assert.not(seen.has('packages/core/test/base/codec.ts'))
@@ -112,12 +112,12 @@ runner('a changed file is seen by tests that import it by way of its package, an
   )
 })
 
-runner('every fixture is tried', () => {
+runner('every fixture is tested', () => {
   const names = readdirSync(fixtures).map((file) => basename(file, '.ts'))
   assert.equal(names.sort(), [...Object.keys(BROKEN), ...GOOD].sort())
 })
 
-runner('no fixture is part of the real run, and this file is', () => {
+runner('test discovery skips the fixtures and finds this file', () => {
   const paths = findTests(root).map(({ path }) => path)
   assert.not(paths.some((path) => dirname(path).endsWith('fixtures')))
   assert.ok(paths.includes('test/runner/runner.ts'))

@@ -1,12 +1,12 @@
 // beside others
-/** Imports and manifests follow the arrows between packages, and name what they use: no more, no less. */
+/** Package dependency graph: imports and manifests follow ARROWS, and manifests list exactly what is used. */
 import { dirname, relative, resolve } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Import, importsOf, packageOf, read } from './source.ts'
 import { ARROWS, filesBelow, manifestOf, none, PACKAGES, ROOT, textOf } from './tree.ts'
 
-/** Used by its command or by the compiler, never imported. */
+/** Packages that are run as commands or used by the compiler, and never imported. */
 const TOOLS = new Set([
   '@biomejs/biome',
   'postject',
@@ -30,7 +30,7 @@ function at({ path, line, from }: Use): string {
   return `${path}:${line} imports ${from ?? 'something computed'}`
 }
 
-/** What is declared and never imported. */
+/** Dependencies that are declared but never imported. */
 function unused(where: string, declared: readonly string[], uses: readonly Use[]): string[] {
   const imported = new Set(uses.map(({ from }) => (from === undefined ? undefined : packageOf(from))))
   const idle = declared.filter((name) => !imported.has(name) && !TOOLS.has(name))
@@ -48,7 +48,7 @@ function undeclared(declared: readonly string[], uses: readonly Use[]): string[]
 
 const arrows = suite('arrows')
 
-arrows('the reader finds each form of import, and none in comments or texts', () => {
+arrows('the scanner finds every form of import and ignores comments and strings', () => {
   const source = [
     "import { a } from './a.ts'",
     "import type B from 'b'",
@@ -79,13 +79,10 @@ arrows('packages import each other only along the arrows', () => {
       return other !== undefined && other !== name && !(ARROWS[name] as string[]).includes(other)
     })
   )
-  none(
-    found.map(at),
-    'against the arrows (ARCHITECTURE.md): move it down to where both may import it, or the test to test/'
-  )
+  none(found.map(at), 'forbidden by ARCHITECTURE.md: move the code to a lower package, or the test to test/')
 })
 
-arrows('a package is entered only through its exports', () => {
+arrows('a package is imported only through its exports', () => {
   const found = [...PACKAGES.map((name) => `packages/${name}`), 'scripts', 'test'].flatMap((directory) =>
     usesBelow(directory).filter(({ from }) => {
       const [, name, subpath] = /^@cairn\/([^/]+)(\/.+)?$/.exec(from ?? '') ?? []
@@ -105,7 +102,10 @@ arrows('relative imports stay within their package, and sources do not import te
       return !target.startsWith(home)
     })
   )
-  none(found.map(at), 'a path into another package avoids the arrows: import @cairn/NAME instead')
+  none(
+    found.map(at),
+    'a relative path into another package bypasses the dependency check: import @cairn/NAME'
+  )
 })
 
 arrows('tests and scripts that cross packages import them by name', () => {
@@ -119,7 +119,7 @@ arrows('no import is computed', () => {
   const found = PACKAGES.flatMap((name) => usesBelow(`packages/${name}/src`)).filter(
     ({ from }) => from === undefined
   )
-  none(found.map(at), 'this test cannot follow it: name each module in a literal')
+  none(found.map(at), 'computed imports cannot be checked: use a string literal')
 })
 
 arrows('manifests and project references follow the arrows', () => {
@@ -151,11 +151,11 @@ arrows('every package that a source imports is among its dependencies', () => {
   )
   none(
     found,
-    'it works here by luck of hoisting: add it to "dependencies" in that package.json, exact version'
+    'it only works because of hoisting: add it to "dependencies" in that package.json, exact version'
   )
 })
 
-arrows('every package that a test or script imports is declared where it lies', () => {
+arrows('every package that a test or script imports is declared in the nearest manifest', () => {
   const inPackages = PACKAGES.flatMap((name) => {
     const { dependencies, devDependencies } = manifestOf(`packages/${name}`)
     const declared = [`@cairn/${name}`, ...Object.keys({ ...dependencies, ...devDependencies })]
@@ -179,7 +179,7 @@ arrows('every declared dependency is imported', () => {
   // @cairn/*: any test may cross packages
   const external = Object.keys(devDependencies).filter((name) => !name.startsWith('@cairn/'))
   const atRoot = unused('scripts/package.json', external, [...usesBelow('scripts'), ...usesBelow('test')])
-  none([...inPackages, ...atRoot], 'each is code that we ship and must watch: remove it')
+  none([...inPackages, ...atRoot], 'unused dependencies still have to be shipped and audited: remove them')
 })
 
 arrows.run()

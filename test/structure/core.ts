@@ -1,7 +1,7 @@
 // beside others
 /**
- * Core is a function of what is passed in. Its tsconfig (no types, ES2023 alone) lets no I/O compile;
- * what ES2023 itself brings along, and whatever a `declare` could smuggle in, is forbidden here by name.
+ * Purity of core: it depends only on its inputs. Its tsconfig (ES2023, no ambient types) keeps I/O from
+ * compiling. This test forbids the impure parts of ES2023 itself, and globals that a `declare` could add.
  */
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import { importsOf, lineAt, read } from './source.ts'
 import { filesBelow, manifestOf, none, textOf } from './tree.ts'
 
-/** What core may not use, and what it does instead. */
+/** Forbidden globals, each with its alternative. */
 const AMBIENT: readonly (readonly [pattern: RegExp, instead: string])[] = [
   [/\bDate\b/, '`now` is passed in'],
   [/\bMath\s*\.\s*random\b/, 'a `Random` is passed in'],
@@ -25,7 +25,7 @@ const AMBIENT: readonly (readonly [pattern: RegExp, instead: string])[] = [
   [/\bimport\s*\.\s*meta\b|\brequire\s*\(/, 'core reads nothing']
 ]
 
-/** ECMA-262 leaves the last bits of these to the engine, and every engine must place alike. */
+/** ECMA-262 lets engines differ in the last bits of these, but placement must be identical everywhere. */
 const INEXACT = /\bMath\s*\.\s*(?:a?(?:sin|cos|tan)h?|atan2|cbrt|expm?1?|hypot|log(?:10|1p|2)?|pow|sqrt)\b/
 
 function findings(path: string, text: string): string[] {
@@ -43,7 +43,7 @@ function findings(path: string, text: string): string[] {
   return [...ambient, ...imports]
 }
 
-/** A file and all that it imports, directly or not. */
+/** A file and its transitive imports. */
 function closure(path: string, seen: Set<string>): string[] {
   if (seen.has(path)) return []
   seen.add(path)
@@ -53,7 +53,7 @@ function closure(path: string, seen: Set<string>): string[] {
 
 const core = suite('core')
 
-core('is found out by each thing that it may not use, and by nothing in a comment or a text', () => {
+core('the check finds each forbidden global and ignores comments and strings', () => {
   const bad = [
     'new Date()',
     'Math.random()',
@@ -79,12 +79,12 @@ core('is found out by each thing that it may not use, and by nothing in a commen
   )
 })
 
-core('has no ambient clock, chance, timer, promise or I/O', () => {
+core('uses no global clock, randomness, timer, promise or I/O', () => {
   const paths = filesBelow('packages/core/src', '.ts')
   assert.ok(paths.length > 5, 'core was not found')
   none(
     paths.flatMap((path) => findings(path, textOf(path))),
-    'core decides from what is passed in alone, or the simulator tests something else (ARCHITECTURE.md)'
+    'core must depend only on its inputs, or the simulator cannot reproduce it (ARCHITECTURE.md)'
   )
 })
 
@@ -107,7 +107,7 @@ core('compiles with ES2023 and no types', () => {
   )
 })
 
-core('places with integers alone', () => {
+core('placement uses only exact arithmetic', () => {
   const paths = closure('packages/core/src/placement/placement.ts', new Set())
   assert.ok(
     paths.includes('packages/core/src/base/random.ts') || paths.length > 5,

@@ -1,5 +1,5 @@
 // beside others
-/** What every file must have, and must not: an opening, honest names, no traces. */
+/** Conventions for all files: header comments, descriptive names, no machine-specific paths. */
 import { basename, dirname } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -7,21 +7,21 @@ import { filesBelowTests, importsUvu } from '../../scripts/test/find.ts'
 import { importsOf, lineAt, read } from './source.ts'
 import { filesBelow, none, ROOMS, ROOT, textOf } from './tree.ts'
 
-/** Rooms that have none of their own, and what tests them. */
+/** Modules without tests of their own, and where they are tested instead. */
 const UNTESTED: Record<string, string> = {
-  'packages/node/test/api/': 'has types alone',
+  'packages/node/test/api/': 'contains only types',
   'packages/client/test/nodes/': 'needs nodes: see test/client',
   'packages/client/test/names/': 'needs nodes: see test/client and test/refs',
   'packages/page/test/state/': 'needs a browser: see test/page',
   'packages/page/test/views/': 'needs a browser: see test/page',
-  'packages/cli/test/commands/': 'is tried by packages/cli/test/program and test/cluster-*'
+  'packages/cli/test/commands/': 'is tested by packages/cli/test/program and test/cluster-*'
 }
 
 const LINE_CHARS_MAX = 110
-/** Words that name nothing; say what it does. */
+/** Words that do not say what a thing does. */
 const EMPTY_WORDS = /Manager|Service|Handler|Util|Helper/
 const EMPTY_FILE = /(?:^|[-/.])(?:manager|service|handler|util|helper)s?(?=[-/.]|$)/i
-/** Home and work directories of one machine, and hosts from which packages come. */
+/** Machine-specific home and work directories, and package registry hosts. */
 const TRACES = [
   /(?:^|[\s"'`(=:])\/(?:work|home|root|Users|tmp\/brief)\/[\w.-]+/,
   /https?:\/\/[\w.-]*(?:registry|npmjs|artifactory|nexus|verdaccio|pypi)[\w.-]*/i,
@@ -43,7 +43,7 @@ function tests(): string[] {
   return filesBelowTests(ROOT).filter((path) => importsUvu(textOf(path)))
 }
 
-/** `path:line` of each match in the code, comments and texts left out. */
+/** `path:line` of each match in the code, ignoring comments and strings. */
 function matches(path: string, pattern: RegExp): string[] {
   const { code } = read(textOf(path))
   return [...code.matchAll(new RegExp(pattern, 'g'))].map(
@@ -83,7 +83,7 @@ files('every test file runs all of its suites, without hooks', () => {
   assert.is(suiteFaults('x', "const a = suite('a')\na.before(() => {})\na.run()").length, 1)
   none(
     tests().flatMap((path) => suiteFaults(path, textOf(path))),
-    'uvu exits with 0 all the same: end the file with NAME.run() for each suite'
+    'uvu would still exit with 0: end the file with NAME.run() for each suite'
   )
 })
 
@@ -101,18 +101,18 @@ files('every file among the tests is a test, or is imported by one', () => {
   none(idle, "never runs: a test imports 'uvu' itself; a program that a test starts is named in that test")
 })
 
-/** Some files are programs that a test, or the runner, starts by name. */
+/** Whether the file is a program that a test or the runner starts by name. */
 function isStarted(path: string, all: readonly string[]): boolean {
   return [...all, RUNNER].some((other) => other !== path && textOf(other).includes(basename(path)))
 }
 
-files('every room has tests', () => {
+files('every module has tests', () => {
   const found = Object.entries(ROOMS).flatMap(([name, rooms]) =>
     rooms
       .map((room) => `packages/${name}/test/${room}/`)
       .filter((room) => !tests().some((path) => path.startsWith(room)) && UNTESTED[room] === undefined)
   )
-  none(found, 'a room without a test is a promise without proof: test it at its door')
+  none(found, 'this module has no tests: test it through its entry point')
 })
 
 files('nothing is declared with `using`', () => {
@@ -120,7 +120,7 @@ files('nothing is declared with `using`', () => {
   none(found, 'Node 22 cannot parse it, and sources run as they are: use try and finally')
 })
 
-files('no test is singled out or left out', () => {
+files('no test uses .only or .skip', () => {
   const found = tests().flatMap((path) => matches(path, /\.\s*(?:only|skip)\s*\(/))
   none(found, 'run all: a test that cannot run here prints `SKIPPED: why` and returns')
 })
@@ -132,37 +132,37 @@ files('names say what a thing does', () => {
   const paths = code().filter((path) => EMPTY_FILE.test(path))
   none(
     [...exported, ...paths],
-    'Manager, Service, Handler, Util and Helper name nothing: use the word of the field'
+    'Manager, Service, Handler, Util and Helper say nothing: use the standard term'
   )
 })
 
-/** What the language, Node and browsers bring along: each realm has its own. */
+/** Built-in classes, of which each realm has its own copy. */
 const BUILT_IN =
   /\binstanceof\s+(?:(?:Range|Syntax|Type|Aggregate)?Error|\w*Array|\w*Buffer|DataView|Blob|File|Date)\b/
 
-files('nothing is told by `instanceof` from what another realm makes too', () => {
+files('`instanceof` is not used on built-in classes', () => {
   const found = sources()
     .filter((path) => !/^packages\/(?:simulator|core\/src\/base)\//.test(path))
     .flatMap((path) => matches(path, BUILT_IN))
   none(
     found,
-    'in Jest, an iframe or jsdom it says no: isError(value, name) and bytesIn(value) of @cairn/core'
+    'it fails in Jest, iframes and jsdom: use isError(value, name) or bytesIn(value) of @cairn/core'
   )
 })
 
 files('nothing is exported by default', () => {
   const found = code().flatMap((path) => matches(path, /\bexport\s+default\b|\bas\s+default\b/))
-  none(found, 'a default export has as many names as importers: export it by name')
+  none(found, 'every importer can give a default export a different name: use a named export')
 })
 
-files('every source opens by saying what it decides', () => {
+files('every source file starts with a header comment', () => {
   const found = [...sources(), ...filesBelow('scripts', '.ts'), ...filesBelow('scripts', '.mjs')].filter(
     (path) => {
       const text = textOf(path).replace(/^#!.*\n/, '')
       return basename(path) !== 'index.ts' && !/^(?:\/\*\*|\/\/)/.test(text)
     }
   )
-  none(found, 'begin the file with two to six lines: what it decides, on what paper if any')
+  none(found, 'start the file with two to six lines that name its purpose, algorithm and invariant')
 })
 
 const LATE_IMPORT = [
@@ -175,7 +175,7 @@ files('imports come first, and no comment stands between them', () => {
   assert.ok(LATE_IMPORT[1]?.test("import { a } from './a.ts'\n/** Of c. */\nimport { b } from './b.ts'\n"))
   none(
     sources().filter((path) => LATE_IMPORT.some((pattern) => pattern.test(textOf(path)))),
-    'a comment stays with what it is about: put it there, and all imports at the top'
+    'put all imports at the top, and each comment next to the code it describes'
   )
 })
 
@@ -184,17 +184,17 @@ files(`no line is longer than ${LINE_CHARS_MAX} characters`, () => {
   const found = code().flatMap((path) => linesMatching(path, long))
   none(
     found.map((line) => line.split(' ')[0] as string),
-    'break it: two panes fit beside each other'
+    'break the line, so that two files fit side by side'
   )
 })
 
-files('nothing tells of one machine, or of where packages came from', () => {
+files('no file contains machine-specific paths or registry hosts', () => {
   assert.ok(TRACES[0]?.test(`const a = '${['', 'home', 'ann', 'cairn'].join('/')}'`))
   assert.ok(TRACES[1]?.test(`https://${['registry', 'example', 'org'].join('.')}/x`))
   const found = filesBelow('')
     .filter((path) => TEXT.test(path) && dirname(path) !== 'node_modules')
     .flatMap((path) => TRACES.flatMap((pattern) => linesMatching(path, pattern)))
-  none(found, 'it means nothing elsewhere: tests use os.tmpdir(), documents use ~ or a made-up name')
+  none(found, 'use os.tmpdir() in tests, and ~ or an example name in documents')
 })
 
 files.run()

@@ -1,4 +1,4 @@
-/** Libraries are called by programs: none of their hints may leave one with a command to type. */
+/** Error hints in libraries are read by programmers, so each CLI command in one must translate to a call. */
 import { hintAsCall } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,7 +10,7 @@ const COMMAND = /\bcairn (?!that\b|on\b)[a-z]+|--[a-z]/
 
 const hints = suite('hints')
 
-hints('each command in a hint of a library has a call that does the same', () => {
+hints('each command in a library hint has an equivalent API call', () => {
   let commands = 0
   const found = LIBRARIES.flatMap((name) =>
     filesBelow(`packages/${name}/src`, '.ts').flatMap((path) =>

@@ -1,19 +1,19 @@
 // beside others
-/** Manifests, lockfile and workspace: exact versions, no surprise builds, no version with a known flaw. */
+/** Manifests, lockfile and workspace: exact versions, no install scripts, no known vulnerabilities. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { filesBelow, manifestOf, none, PACKAGES, textOf } from './tree.ts'
 
-/** Packages with an install script, and whether it may run. Look at a new one before naming it here. */
+/** Packages with an install script, and whether it may run. Review a script before adding it here. */
 const BUILDS = { 'classic-level': false, esbuild: false }
 
 interface Floor {
-  /** The first version without the flaw; absent when no version is without it. */
+  /** The first fixed version; absent if there is no fix. */
   least?: string
   flaw: string
 }
 
-/** `a` before `b`, by major, minor and patch; a prerelease counts as its release's predecessor. */
+/** Whether version `a` is lower than `b`. A prerelease is lower than its release. */
 function isBelow(a: string, b: string): boolean {
   const parts = (version: string) => version.split(/[-+]/)[0]?.split('.').map(Number) ?? []
   const [left, right] = [parts(a), parts(b)]
@@ -57,10 +57,10 @@ packages('versions are exact', () => {
       .filter(([, version]) => version !== 'workspace:*' && !/^\d+\.\d+\.\d+(?:-[\w.]+)?$/.test(version))
       .map(([name, version]) => `${path}: ${name} ${version}`)
   })
-  none(found, 'a range is another program tomorrow: write the one version that was tested')
+  none(found, 'a range can resolve to untested code: pin the version that was tested')
 })
 
-packages('the root, which git URLs install, has the versions that its packages have', () => {
+packages('the root manifest, which git URLs install, has the same versions as the packages', () => {
   const { dependencies = {}, optionalDependencies = {}, version } = manifestOf('')
   const own = PACKAGES.map((name) => manifestOf(`packages/${name}`))
   for (const [name, wanted] of Object.entries({ ...dependencies, ...optionalDependencies })) {
@@ -70,7 +70,7 @@ packages('the root, which git URLs install, has the versions that its packages h
   assert.equal([...new Set(own.map((about) => about.version))], [version], 'version in package.json')
 })
 
-packages('what scripts and tests use is at the root of the clone, too', () => {
+packages('dependencies of scripts and tests are hoisted to the root', () => {
   const workspace = textOf('pnpm-workspace.yaml')
   const { devDependencies = {} } = manifestOf('scripts')
   const missing = Object.keys(devDependencies).filter(
@@ -94,11 +94,11 @@ packages('no package compiles or fetches anything when it is installed', () => {
   assert.equal(
     builds,
     BUILDS,
-    'an install script runs with all of our rights: look at it, then name it in both places'
+    'an install script runs with full privileges: review it, then list it in both places'
   )
 })
 
-packages('a version below its floor is found', () => {
+packages('a version below its minimum is detected', () => {
   const lockfile =
     "x: 1\npackages:\n\n  '@a/b@1.9.0':\n    r: {}\n\n  c@2.0.0-rc.1:\n    r: {}\n\n" +
     '  d@3.10.0:\n    r: {}\nsnapshots:\n'
@@ -113,11 +113,14 @@ packages('a version below its floor is found', () => {
   )
 })
 
-packages('no locked version has a flaw that was published', () => {
+packages('no locked version has a known vulnerability', () => {
   const lockfile = textOf('pnpm-lock.yaml')
   assert.ok(locked(lockfile).length > 100, 'the lockfile could not be read')
   const floors = JSON.parse(textOf('scripts/floors.json')) as Record<string, Floor>
-  none(flawed(lockfile, floors), 'scripts/floors.json: raise the version, or whatever brings it along')
+  none(
+    flawed(lockfile, floors),
+    'see scripts/floors.json: upgrade the package, or the one that depends on it'
+  )
 })
 
 packages.run()

@@ -1,5 +1,5 @@
 // beside others
-/** Inside a package, too, imports run one way: from a room to the rooms below it, and never in a circle. */
+/** Module layering within a package: a module imports only lower modules, and there are no import cycles. */
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -20,7 +20,7 @@ function importsBelow(directory: string): Imports {
   )
 }
 
-/** `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a file beside the rooms. */
+/** `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file. */
 function roomOf(path: string): string {
   return path.split('/').slice(3, -1).join('/')
 }
@@ -30,7 +30,7 @@ function againstOrder(imports: Imports, rooms: readonly string[]): string[] {
     const own = roomOf(path)
     if (own === '') return []
     const at = rooms.indexOf(own)
-    if (at < 0) return [`${path}: its room is not in ROOMS`]
+    if (at < 0) return [`${path}: its module is not in ROOMS`]
     return targets
       .filter((target) => roomOf(target) !== own)
       .filter((target) => roomOf(target) === '' || rooms.indexOf(roomOf(target)) > at)
@@ -38,7 +38,7 @@ function againstOrder(imports: Imports, rooms: readonly string[]): string[] {
   })
 }
 
-/** Each circle once, as the files that it runs through. */
+/** Each import cycle once, as a list of files. */
 function circles(imports: Imports): string[] {
   const found: string[] = []
   const done = new Set<string>()
@@ -53,9 +53,9 @@ function circles(imports: Imports): string[] {
   return found
 }
 
-const rooms = suite('rooms')
+const rooms = suite('modules')
 
-rooms('an import of a higher room, of an unknown room, and a circle are found', () => {
+rooms('the check finds upward imports, unknown modules and cycles', () => {
   const [low, high, top] = ['packages/x/src/low/a.ts', 'packages/x/src/high/b.ts', 'packages/x/src/c.ts']
   const order = ['low', 'high']
   assert.equal(
@@ -92,17 +92,17 @@ rooms('an import of a higher room, of an unknown room, and a circle are found', 
   )
 })
 
-rooms('each room imports only from rooms below it', () => {
+rooms('each module imports only from lower modules', () => {
   const found = PACKAGES.flatMap((name) =>
     againstOrder(importsBelow(`packages/${name}/src`), ROOMS[name] ?? [])
   )
-  none(found, 'move what both need into the lower room, or pass it in (the order is ROOMS in tree.ts)')
+  none(found, 'move shared code to the lower module, or pass it in (see ROOMS in tree.ts)')
 })
 
-rooms('no file imports another in a circle', () => {
+rooms('there are no import cycles', () => {
   none(
     PACKAGES.flatMap((name) => circles(importsBelow(`packages/${name}/src`))),
-    'neither can be read, or tested, without the other: put what both need into a third file'
+    'files in a cycle cannot be read or tested separately: move the shared code to a third file'
   )
 })
 

@@ -1,7 +1,7 @@
 /**
- * Reads TypeScript well enough to judge it: comments gone, strings told from code, imports listed.
- * Our own, because TypeScript 7 has no parser to call. `code` keeps every line break and replaces the
- * content of each string by its number, so a rule about code never fires on a word in a text.
+ * Minimal TypeScript scanner that strips comments, separates strings from code and lists imports. TypeScript
+ * 7 has no parser API. `code` keeps every line break and replaces each string with its index, so rules about
+ * code never match text in a string.
  */
 
 export interface Source {
@@ -15,7 +15,7 @@ export interface Import {
   line: number
 }
 
-/** After these a slash opens a regular expression; after anything else it divides. */
+/** After these tokens a slash starts a regular expression; otherwise it is a division. */
 const BEFORE_REGEX =
   /(?:^|[(,=:[!&|?{};+\-*%<>~^]|\b(?:return|typeof|case|of|in|do|else|yield|await|void))\s*$/
 
@@ -61,7 +61,7 @@ function readNext(cursor: Cursor, strings: string[], before: string): string {
   return char
 }
 
-/** The text of a template is left out; what it computes is code. */
+/** Drops the text of a template literal and keeps its expressions as code. */
 function readTemplate(cursor: Cursor, strings: string[]): string {
   let code = '`'
   cursor.at++
@@ -91,7 +91,7 @@ function skip(cursor: Cursor, pattern: RegExp): string {
 const STATIC = /\b(?:import|export)\b[^"'`;()]*?\bfrom\s*"#(\d+)"|\bimport\s*"#(\d+)"/g
 const DYNAMIC = /(?<![.\w$])(?:import|require)\s*\(\s*(?:"#(\d+)"\s*[,)])?/g
 
-/** Every module that a source names: `import`, `export … from`, `import()`, `require()`. */
+/** Every module that a source imports: `import`, `export … from`, `import()`, `require()`. */
 export function importsOf({ code, strings }: Source): Import[] {
   return [...code.matchAll(STATIC), ...code.matchAll(DYNAMIC)].map((found) => {
     const index = found[1] ?? found[2]
@@ -106,7 +106,7 @@ export function lineAt(text: string, index: number): number {
   return text.slice(0, index).split('\n').length
 }
 
-/** The package of an import (`@cairn/blocks/fs` -> `@cairn/blocks`); undefined for files and Node's own. */
+/** The package of an import (`@cairn/blocks/fs` -> `@cairn/blocks`); undefined for files and built-ins. */
 export function packageOf(from: string): string | undefined {
   if (/^(?:\.|\/|#|node:)/.test(from)) return undefined
   return from

@@ -1,11 +1,11 @@
-/** The project's files as the structure tests read them, and how those tests fail: what, why, what to do. */
+/** The allowed dependencies between packages and modules, and file access for the structure tests. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-/** What each package may import of the others. A change here is a change of design. */
+/** The packages that each package may import. Changing this changes the architecture. */
 export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   blocks: ['core'],
@@ -20,8 +20,8 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
 export const PACKAGES = Object.keys(ARROWS)
 
 /**
- * The rooms of each package: folders below its src, from the ground up. A room imports only from those before
- * it. Files beside the rooms may import from all of them, and no room imports such a file.
+ * The modules of each package: the directories in its src, lowest layer first. A module may import only
+ * earlier modules. Top-level files in src may import any module, but no module may import them.
  */
 export const ROOMS: Readonly<Record<string, readonly string[]>> = {
   core: [
@@ -84,7 +84,7 @@ export function manifestOf(directory: string): Manifest {
   return JSON.parse(textOf(join(directory, 'package.json'))) as Manifest
 }
 
-/** Files below a directory, relative to the root, sorted; none when there is none. With `.ts`, `.tsx` too. */
+/** Files below a directory, relative to the root and sorted. The ending `.ts` also matches `.tsx`. */
 export function filesBelow(directory: string, ending = ''): string[] {
   return walk(directory)
     .filter((path) => path.endsWith(ending) || (ending === '.ts' && path.endsWith('.tsx')))
@@ -111,10 +111,10 @@ function list(directory: string) {
   return readdirSync(join(ROOT, directory), { withFileTypes: true })
 }
 
-/** Passes when nothing was found; else lists all of it, and says why it matters and what to do. */
+/** Asserts that nothing was found. Otherwise lists the findings with the reason and the fix. */
 export function none(found: readonly string[], why: string): void {
   if (found.length === 0) return
   const error = new Error(`${why}\n      ${found.join('\n      ')}`)
-  error.stack = why // where this was thrown is no help, and uvu would print the list twice
+  error.stack = why // the stack is useless here, and uvu would print the list twice
   throw error
 }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 
-/** The path of a browser that tests can drive; undefined where there is none. */
+/** The path of an installed browser that tests can drive, or undefined. */
 export function browserHere(): string | undefined {
   try {
     return execFileSync('sh', ['-c', 'command -v chromium || command -v google-chrome'], {

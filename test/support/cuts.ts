@@ -1,14 +1,14 @@
-/** Ways in which a network between machines fails: cut in two, one way, by way of one, on and off, lossy. */
+/** Network faults: symmetric, one-way and bridged partitions, flapping links and packet loss. */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Hub } from './hub.ts'
 
 export type Cut = 'halves' | 'one-way' | 'bridge' | 'flapping' | 'lossy'
 
-/** How long a cable is out before it is put back. */
+/** How long a flapping link stays down or up. */
 const FLAP_MS = 1_000
 const LOSSY_PERCENT = 30
 
-/** What one group sends to another. */
+/** All directed links from one group to another. */
 export const between = (here: readonly number[], there: readonly number[]) =>
   here.flatMap((from) => there.map((to) => ({ from, to })))
 
@@ -17,7 +17,7 @@ const apart = (here: readonly number[], there: readonly number[]) => [
   ...between(there, here)
 ]
 
-/** Cuts machines off from each other, the first of them from the rest; returns what ends it. */
+/** Separates the first one or two machines from the rest. Returns a function that heals the fault. */
 export function cut(net: Hub, kind: Cut, machines: readonly number[]): () => Promise<void> {
   const [few, rest] = [machines.slice(0, 2), machines.slice(2)]
   const [one, others] = [machines.slice(0, 1), machines.slice(1)]

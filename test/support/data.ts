@@ -1,4 +1,4 @@
-/** Data for tests: directories whose every block is another, their blocks, and who holds those on disk. */
+/** Test data: directories of unique blocks, their keys, and replica counts read from the nodes' disks. */
 import { mkdir, open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { keyOf, treeBlocks, verifyBlock } from '@cairn/blocks'
@@ -10,11 +10,11 @@ import type { CID } from 'multiformats/cid'
 
 const MIB = 1024 * 1024
 const PAGE_BYTES = 4_096
-/** Above everything that a test keeps: looking at a store must not fill it. */
+/** Larger than any test's data, so that a store opened for inspection is not full. */
 const CAPACITY = 64 * 1024 * MIB
 const HOME_STORE = 'store'
 
-/** Bytes that differ from page to page, so that every block is another one, and quick. */
+/** Cheap pseudo-random bytes that differ in every page, so that no two blocks are equal. */
 export function someBytes(length: number, seed: number): Uint8Array {
   const random = seeded(seed)
   const page = Uint8Array.from({ length: PAGE_BYTES }, () => random() * 256)
@@ -27,7 +27,7 @@ export function someBytes(length: number, seed: number): Uint8Array {
   return bytes
 }
 
-/** One file of so many MiB, written a MiB at a time. */
+/** Writes a file of the given size, one MiB at a time. */
 export async function makeFile(path: string, mebibytes: number, seed: number): Promise<string> {
   const file = await open(path, 'w')
   try {
@@ -38,7 +38,7 @@ export async function makeFile(path: string, mebibytes: number, seed: number): P
   return path
 }
 
-/** A directory of one large file, and small ones in directories below it. */
+/** Creates a directory with one large file, and small files in subdirectories. */
 export async function makeTree(
   path: string,
   { mebibytes, small, seed = 1 }: { mebibytes: number; small: number; seed?: number }
@@ -56,11 +56,11 @@ export async function makeTree(
 export interface Tree {
   path: string
   root: CID
-  /** All of its blocks, each once. */
+  /** The keys of all its blocks, without duplicates. */
   keys: BlockKey[]
 }
 
-/** What a directory becomes, worked out here and not by any node. */
+/** Computes a directory's root and block keys locally, independently of any node. */
 export async function treeOf(path: string): Promise<Tree> {
   const keys = new Set<BlockKey>()
   const blocks = treeBlocks(walkPath(path))
@@ -74,7 +74,7 @@ export function putTree(client: Client, path: string, signal?: AbortSignal): Put
   return client.putDir(walkPath(path), signal === undefined ? {} : { signal })
 }
 
-/** Reads all files below a root, every block verified by the client; the number of bytes. */
+/** Reads and verifies all files below a root. Returns the number of bytes. */
 export async function readAll(client: Client, root: CID): Promise<number> {
   let bytes = 0
   for await (const entry of client.getTree(root)) {
@@ -84,7 +84,7 @@ export async function readAll(client: Client, root: CID): Promise<number> {
   return bytes
 }
 
-/** Those that a member must hold, as placement says of the living: a suspect is one of them. */
+/** The keys that placement assigns to a node. Suspect nodes count as alive. */
 export function keysToHold(
   peers: readonly PeerInfo[],
   id: string,
@@ -96,7 +96,7 @@ export function keysToHold(
   return keys.filter((key) => holders(slotOf(key), placed, n).some((holder) => holder === id))
 }
 
-/** Opens the store of a node that has stopped and asks it for each block, which it verifies. */
+/** Opens the store of a stopped node and returns the keys of the blocks that it holds intact. */
 export async function heldIn(home: string, keys: readonly BlockKey[]): Promise<Set<BlockKey>> {
   const store = await openStore({ directory: join(home, HOME_STORE), capacity: CAPACITY })
   const held = new Set<BlockKey>()
@@ -104,7 +104,7 @@ export async function heldIn(home: string, keys: readonly BlockKey[]): Promise<S
     for (const key of keys) {
       const bytes = await store.get(key)
       if (bytes === undefined) continue
-      verifyBlock(key, bytes) // the store did; this does not take its word for it
+      verifyBlock(key, bytes) // independent of the store's own check
       held.add(key)
     }
   } finally {
@@ -113,7 +113,7 @@ export async function heldIn(home: string, keys: readonly BlockKey[]): Promise<S
   return held
 }
 
-/** Verified copies of each block in the homes of stopped nodes: the least, and which have no more. */
+/** Counts the verified replicas of each block in the data directories of stopped nodes, and the minimum. */
 export async function countCopies(
   homes: readonly string[],
   keys: readonly BlockKey[]
@@ -125,7 +125,7 @@ export async function countCopies(
   return { least: Math.min(...counts.values()), counts }
 }
 
-/** @throws Error that says how many blocks have how many copies, if any has fewer than `n` */
+/** @throws Error with a histogram of replica counts if any block has fewer than `n` */
 export async function expectCopies(
   homes: readonly string[],
   keys: readonly BlockKey[],

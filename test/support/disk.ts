@@ -1,6 +1,6 @@
 /**
- * A disk whose power can fail: ext4 on a loop device, shut down without flushing its log, mounted again.
- * What had not reached the disk by then never does.
+ * Power failure simulation: ext4 on a loop device is shut down without flushing its journal, then mounted
+ * again. Unsynced data is lost.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -9,15 +9,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The size of the file system: the store's capacity, its journal, and room. */
+/** File system size: the store's capacity, the journal and some headroom. */
 const DISK_BYTES = 128 * 1024 * 1024
-/** EXT4_IOC_SHUTDOWN, and EXT4_GOING_FLAGS_NOLOGFLUSH: what is not on the disk yet never gets there. */
+/** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, which discards everything not yet on disk. */
 const SHUTDOWN = 'my $f = pack("L", 2); open(F, "<", $ARGV[0]) or die; ioctl(F, 0x8004587d, $f) or die "$!"'
 
-/** Set in the process that has its mounts to itself. */
+/** Set in the process that has a private mount namespace. */
 const OWN_MOUNTS = 'CAIRN_TEST_OWN_MOUNTS'
 
-/** A file system of its own, whose power can fail. */
+/** A private file system whose power can be cut. */
 export class Disk {
   readonly path: string
   readonly #image: string
@@ -32,7 +32,7 @@ export class Disk {
   }
 
   mount(): void {
-    // its own commit every five seconds would save what nobody synced
+    // The default commit every five seconds would persist unsynced data.
     run('mount', '-o', 'loop,commit=600', this.#image, this.path)
   }
 
@@ -44,12 +44,12 @@ export class Disk {
     run('umount', this.path)
   }
 
-  /** Unmounts however many times and files it takes; for the end of a test. */
+  /** Unmounts lazily, even with open files. For cleanup after a test. */
   drop(): void {
     try {
       run('umount', '-l', this.path)
     } catch {
-      // not mounted: the test failed between two mounts
+      // Not mounted: the test failed between two mounts.
     }
   }
 }
@@ -58,7 +58,7 @@ export function run(command: string, ...args: string[]): void {
   execFileSync(command, args, { stdio: ['ignore', 'ignore', 'pipe'] })
 }
 
-/** Does the work on a disk, nothing of which is left. */
+/** Runs `work` on a temporary disk. */
 export async function onDisk(work: (disk: Disk) => Promise<void>, bytes = DISK_BYTES): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-power-'))
   const disk = new Disk(directory, bytes)
@@ -86,8 +86,8 @@ export function canMount(): boolean {
 }
 
 /**
- * Runs the test's file again with mounts of its own, and ends this process with how that ended: where mounts
- * are shared, another process's namespace may keep the file system that was shut down.
+ * Re-executes the test file in a private mount namespace and exits with its result. With shared mounts,
+ * another process's namespace could keep the shut-down file system alive.
  */
 export function ownMounts(testUrl: string): void {
   if (!canMount() || process.env[OWN_MOUNTS] !== undefined) return

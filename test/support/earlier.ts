@@ -1,4 +1,4 @@
-/** An earlier version of Cairn from the history of this repository, with what its own lockfile names. */
+/** Checkout of an earlier Cairn version from git history, with its own locked dependencies. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { ROOT } from '../structure/tree.ts'
 
 const ARCHIVE_BYTES_MAX = 256 * 1024 * 1024
 
-/** Makes it in a folder. Gives the source of its command, or why there is none here. */
+/** Checks out and installs a commit. Returns its CLI entry point, or the reason why it is unavailable. */
 export function checkOut(commit: string, folder: string): { main: string } | { missing: string } {
   const archive = attempt('git', ['-C', ROOT, 'archive', '--format=tar', commit])
   if (archive === undefined)

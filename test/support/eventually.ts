@@ -1,12 +1,12 @@
-/** Waiting in tests: for a condition, with a limit, and with what was last seen in the error. */
+/** Polling for a condition, with a deadline and the last observation in the error. */
 import { setTimeout as wait } from 'node:timers/promises'
 
-/** How often to look at a condition. */
+/** Polling interval. */
 const LOOK_MS = 50
 
 /**
- * Looks again and again until `look` gives a value. What `look` tells is part of the error.
- * @throws Error when the limit comes first, or what `look` throws
+ * Polls until `look` returns a value. The last text passed to `tell` appears in the timeout error.
+ * @throws Error on timeout, or whatever `look` throws
  */
 export async function eventually<T>(
   what: string,

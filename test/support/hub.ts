@@ -1,39 +1,39 @@
 /**
- * Machines as network namespaces, each with a cable to one router, where packets between any two of them are
- * dropped, delayed by a slow cable, or let through. Whoever makes them has a cable to the router, too, that
- * none of it touches. Needs root, iproute2 and nftables.
+ * Star network of namespaces around one router, which can drop packets between any two machines or limit a
+ * link's bandwidth. The test process has its own link to the router, which faults do not affect. Needs root,
+ * iproute2 and nftables.
  */
 import { run, sweepSpaces } from './netns.ts'
 
 export interface Hub {
   /** The namespace of each machine, for `ip netns exec`, and its address. */
   readonly machines: readonly { name: string; address: string }[]
-  /** From now on packets from `from` to `to` are lost, so many of a hundred; nothing else is. */
+  /** Replaces the drop rules: the given percentage of packets from `from` to `to` is lost. */
   drop(rules: readonly { from: number; to: number; percent?: number }[]): void
-  /** A machine's cable carries so many kbit/s each way; undefined: as many as can be. */
+  /** Limits a machine's link to this many kbit/s in each direction. Undefined removes the limit. */
   slow(machine: number, kbit: number | undefined): void
 }
 
-/** A full queue may hold so much before packets are lost, ms of the slow cable. */
+/** Queue length of a limited link, in ms. Packets beyond it are dropped. */
 const QUEUE_MS = 400
 /**
- * What a cable makes up for when the kernel looks at it late, ms: with both cores at work it does, and a
- * cable that may make up for less than that carries less than it is said to.
+ * Token bucket burst, in ms. The kernel services the link late when the CPUs are busy, and a smaller burst
+ * would keep the link below its nominal rate.
  */
 const BURST_MS = 10
 const BURST_BYTES_MIN = 16 * 1024
 
 let made = 0
 
-/** Each has four addresses of the 256 that a process has, as the router has. */
+/** Each machine and the router use four of the process's 256 addresses. */
 const MACHINES_MAX = 63
 
-/** So many machines, gone at the end with all that is in them. */
+/** Creates `count` machines for the duration of `use`. */
 export async function hub(count: number, use: (hub: Hub) => Promise<void>): Promise<void> {
   if (count > MACHINES_MAX) throw new RangeError(`${count} machines: ${MACHINES_MAX} at most`)
   const tag = `cairn-${process.pid}-h${++made}`
   const router = `${tag}r`
-  // 198.18.0.0/15 is set aside for tests of networks (RFC 2544); each process has a part for itself
+  // 198.18.0.0/15 is reserved for network tests (RFC 2544). Each process uses its own subnet.
   const net = `198.19.${process.pid % 256}`
   const [here, there] = [`${net}.253`, `${net}.254`]
   const machines = Array.from({ length: count }, (_, i) => {
@@ -89,14 +89,14 @@ export async function hub(count: number, use: (hub: Hub) => Promise<void>): Prom
       }
     })
   } finally {
-    // the router's namespace takes its time to go; whoever makes the next machines needs this route at once
+    // Namespace deletion is slow, and the next hub needs this route at once, so delete the link first.
     const commands = [['link', 'del', outside]]
     for (const { name } of [...machines, { name: router }]) commands.push(['netns', 'del', name])
     for (const command of commands) {
       try {
         run('ip', ...command)
       } catch {
-        // it was never made
+        // It was never created.
       }
     }
   }

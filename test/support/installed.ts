@@ -1,4 +1,4 @@
-/** The published package as a person has it: installed by npm in a folder of its own, far from the clone. */
+/** The published package as users get it: installed by npm in a directory outside the clone. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ export interface Ended {
   stderr: string
 }
 
-/** Runs a program to its end; what it says there is no error of the test. */
+/** Runs a program and returns its exit code and output. A non-zero code does not throw. */
 export async function ended(
   program: string,
   args: readonly string[],
@@ -29,13 +29,13 @@ export async function ended(
   return { code, ...said }
 }
 
-/** Nothing of the tester's home, and no Node but the one that runs this, unless `path` says otherwise. */
+/** An environment with the home and cache directories inside `folder`, and optionally another PATH. */
 export function envOf(folder: string, path = process.env.PATH): NodeJS.ProcessEnv {
   const home = { HOME: folder, CAIRN_HOME: join(folder, 'home'), CAIRN_CACHE: join(folder, 'cache') }
   return cleanEnv({ ...home, PATH: path ?? '' })
 }
 
-/** Installs a tarball with npm, whose traces stay in the folder; gives the path of the command. */
+/** Installs a tarball with npm, keeping its cache in the folder. Returns the path of the CLI. */
 export async function installWithNpm(folder: string, tarball: string): Promise<string> {
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--cache', join(folder, 'npm')]
@@ -47,7 +47,7 @@ export async function installWithNpm(folder: string, tarball: string): Promise<s
   return join(folder, 'node_modules', '.bin', 'cairn')
 }
 
-/** Runs a node with the command given, until `use` is done; gives its address. */
+/** Runs a node with the given CLI and passes its URL to `use`, then stops it. */
 export async function whileNodeRuns(
   command: string,
   { cwd, env }: { cwd: string; env: NodeJS.ProcessEnv },
@@ -69,7 +69,7 @@ async function readyUrl(child: ChildProcess): Promise<string> {
   for await (const line of createInterface({ input: child.stdout })) {
     const { event, url } = JSON.parse(line) as { event?: string; url?: string }
     if (event === 'ready' && url !== undefined) {
-      child.stdout.resume() // what else it says is nobody's, and must not stop it
+      child.stdout.resume() // drain the remaining output, or the node would block
       return url
     }
   }

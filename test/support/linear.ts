@@ -1,27 +1,27 @@
 /**
- * Whether what callers were told about one object can be true: some order of their operations, each at one
- * moment between its begin and its end, explains every answer. A lost write and a second winner leave none.
+ * Linearizability checker for one object. Searches for an order of the operations, each taking effect between
+ * its start and end, that explains every response. A lost write or two winners make that impossible.
  */
 
 export interface Operation {
   kind: 'read' | 'put' | 'delete'
   startedMs: number
   endedMs: number
-  /** The etag that a write asked for, or that a read found; empty for no object. */
+  /** The ETag that a write required or a read returned; empty for no object. */
   expected: string
-  /** The ETag that a write leaves; empty for no object. */
+  /** The ETag after a write; empty for no object. */
   left: string
-  /** `open`: nobody was told; it may happen at any time after its begin, or never. */
+  /** `open`: no response arrived, so it may take effect at any time after its start, or never. */
   outcome: 'done' | 'refused' | 'open'
 }
 
-/** How far an order has come: the operations in it, a bit each, and the etag that they leave. */
+/** A partial order in the search: a bit set of the placed operations, and the resulting ETag. */
 interface Order {
   placed: bigint
   etag: string
 }
 
-/** The operation that no order has a place for; undefined when all are explained. */
+/** Returns an operation that fits in no order, or undefined if the history is linearizable. */
 export function unexplained(told: readonly Operation[]): Operation | undefined {
   const all = told.toSorted((a, b) => a.startedMs - b.startedMs)
   const known = new Set<string>()
@@ -35,7 +35,7 @@ export function unexplained(told: readonly Operation[]): Operation | undefined {
     const next = due.reduce((first, each) => (each.one.endedMs < first.one.endedMs ? each : first)).one
     if (due.length < furthest.missing) furthest = { missing: due.length, next }
     const possible = left.filter(({ one }) => one.startedMs <= next.endedMs && after(one, etag) !== undefined)
-    // what changes nothing can be placed at once: no order is lost by that
+    // An operation that changes nothing can be placed greedily without losing a solution.
     const still = possible.find(({ one }) => one.kind === 'read' || one.outcome === 'refused')
     for (const { one, bit } of still === undefined ? possible : [still]) {
       const longer = { placed: placed | bit, etag: after(one, etag) as string }
@@ -47,11 +47,11 @@ export function unexplained(told: readonly Operation[]): Operation | undefined {
   return furthest.next
 }
 
-/** The etag after it; undefined when it can't have ended as it did with this one before it. */
+/** The ETag after the operation, or undefined if its outcome is impossible in this state. */
 function after({ kind, expected, left, outcome }: Operation, etag: string): string | undefined {
   const isExpected = etag === expected
   if (kind === 'read') return isExpected ? etag : undefined
   if (outcome === 'refused') return isExpected ? undefined : etag
-  // S3 has removed what is not there
+  // In S3, deleting a missing object succeeds.
   return isExpected || (kind === 'delete' && etag === '') ? left : undefined
 }

@@ -1,6 +1,6 @@
 /**
- * A network namespace beside this one, with a veth pair between them, and ways to cut it: what two machines
- * and a cable would be. Needs root, iproute2 and nftables.
+ * A second machine for tests: a network namespace behind a veth pair whose traffic can be blocked. Needs
+ * root, iproute2 and nftables.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
@@ -9,21 +9,21 @@ import type { Node, World } from './nodes.ts'
 export interface Space {
   /** The namespace, for `ip netns exec`. */
   name: string
-  /** This side's address, and the other's. */
+  /** The addresses outside and inside the namespace. */
   outer: string
   inner: string
   /** The interface in the namespace. */
   device: string
 }
 
-/** The folder where `ip netns` keeps namespaces that have a name. */
+/** The directory in which `ip netns` keeps named namespaces. */
 const NAMED = '/run/netns'
 
 export function run(program: string, ...args: string[]): void {
   execFileSync(program, args, { stdio: ['ignore', 'ignore', 'pipe'] })
 }
 
-/** Why there can be none here; undefined where there can. */
+/** The reason why namespaces are unavailable, or undefined if they are available. */
 export const WHY_NO_SPACES: string | undefined = whyNot()
 
 function whyNot(): string | undefined {
@@ -50,7 +50,7 @@ function nameOf(k: number): string {
   return `cairn-${process.pid}-${k}`
 }
 
-/** Deletes what tests that were killed have left here: cables and routes go with their namespaces. */
+/** Deletes namespaces left by killed tests, and with them their links and routes. */
 export function sweepSpaces(): void {
   for (const name of existsSync(NAMED) ? readdirSync(NAMED) : []) {
     const [, pid] = /^cairn-(\d+)-/.exec(name) ?? []
@@ -58,18 +58,18 @@ export function sweepSpaces(): void {
     try {
       run('ip', 'netns', 'del', name)
     } catch {
-      // another test was faster
+      // Another test deleted it first.
     }
   }
 }
 
 let made = 0
 
-/** Gives a namespace that is gone at the end, with its interfaces and rules. */
+/** Creates a namespace for the duration of `use`. */
 export async function spaces(use: (space: Space) => Promise<void>): Promise<void> {
   const k = ++made
   const name = nameOf(k)
-  // 198.18.0.0/15 is set aside for tests of networks (RFC 2544), so that nobody's own is in the way
+  // 198.18.0.0/15 is reserved for network tests (RFC 2544), so it conflicts with no real network.
   const prefix = `198.18.${process.pid % 256}`
   const space = { name, outer: `${prefix}.${4 * k + 1}`, inner: `${prefix}.${4 * k + 2}`, device: 'eth0' }
   const outside = `cv${process.pid}-${k}`
@@ -84,7 +84,7 @@ export async function spaces(use: (space: Space) => Promise<void>): Promise<void
     inside(space, 'ip', 'link', 'set', 'lo', 'up')
     await use(space)
   } finally {
-    run('ip', 'netns', 'del', name) // the pair goes with it
+    run('ip', 'netns', 'del', name) // also deletes the veth pair
   }
 }
 
@@ -92,7 +92,7 @@ export function inside(space: Space, ...command: string[]): void {
   run('ip', 'netns', 'exec', space.name, ...command)
 }
 
-/** Drops what comes in, or also what goes out; sockets stay open. Returns what heals it. */
+/** Drops incoming packets, or both directions, while sockets stay open. Returns a function that undoes it. */
 export function cutOff(space: Space, way: 'in' | 'both'): () => void {
   const rule = (hook: string, match: string): string[] => [
     `chain ${hook} {`,
@@ -105,7 +105,7 @@ export function cutOff(space: Space, way: 'in' | 'both'): () => void {
   return () => inside(space, 'nft', 'delete', 'table', 'inet', 'cut')
 }
 
-/** A node in the namespace that the others outside can reach. */
+/** Starts a node in the namespace that is reachable from outside. */
 export function joined(world: World, space: Space, invite: string, name = 'far'): Promise<Node> {
   return world.start(name, { join: invite, netns: space.name, flags: ['--listen', `${space.inner}:0`] })
 }

@@ -1,6 +1,7 @@
 /**
- * Real nodes for tests: `cairn start` in a process and a home of its own each, told what they say, ended
- * whatever the test does. A node's port is kept over a restart, so that a client's urls stay true.
+ * Real nodes for tests. Each runs `cairn start` with its own process and data directory, has its output
+ * captured, and is killed when the test ends. A node keeps its port across restarts, so client URLs stay
+ * valid.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,13 +13,13 @@ import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { ROOT } from '../structure/tree.ts'
 import { eventually } from './eventually.ts'
 
-/** A node answers in 1 s on an idle machine; a joiner gives up after 10 s. */
+/** A node starts in 1 s on an idle machine. A joining node gives up after 10 s. */
 export const READY_MS = 90_000
-/** A node's own clean stop has 15 s. */
+/** A node allows itself 15 s for a clean shutdown. */
 const STOP_MS = 30_000
-/** For members to have met, and for a change to reach all. A second or two on an idle machine. */
+/** Deadline for membership to converge. It takes a second or two on an idle machine. */
 export const MEET_MS = 60_000
-/** How many lines of a node's output are kept for the message of a test that fails. */
+/** Lines of a node's output that are kept for failure messages. */
 const SAID_LINES = 400
 const SHOWN_LINES = 15
 
@@ -28,15 +29,15 @@ const MAIN = join(ROOT, 'packages', 'cli', 'src', 'main.ts')
 export type Said = Record<string, unknown>
 
 export interface StartOptions {
-  /** An invite or an address; without it, the node makes a network or returns to its own. */
+  /** An invite or an address. Without one, the node creates a network or rejoins its own. */
   join?: string
   /** Further flags of `cairn start`. */
   flags?: readonly string[]
   /** The network namespace to run in. */
   netns?: string
-  /** Before the command: `faketime …`. */
+  /** Command prefix, such as `faketime …`. */
   before?: readonly string[]
-  /** The command's source in another checkout: `earlier.ts` makes one. */
+  /** The CLI entry point of another checkout; see `earlier.ts`. */
   main?: string
 }
 
@@ -49,7 +50,7 @@ export interface Node {
   readonly addresses: readonly string[]
   readonly pid: number
   readonly options: StartOptions
-  /** What it told since its start, oldest first. */
+  /** Its events since startup, oldest first. */
   readonly said: Said[]
   /** Resolves with the exit code, or the signal, once the process is gone. */
   readonly ended: Promise<number | NodeJS.Signals>
@@ -62,7 +63,7 @@ export interface Ended {
   stderr: string
 }
 
-/** How to run the command: from its source, by the Node that runs the test. */
+/** The command line that runs the CLI from source with the test's Node binary. */
 function command(args: readonly string[], { netns, before = [], main = MAIN }: StartOptions): string[] {
   const node = [process.execPath, ...process.execArgv]
   const plain = [...before, ...node, main, ...args]
@@ -74,7 +75,7 @@ function cleanEnv(extra: Record<string, string>): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(kept), ...extra }
 }
 
-/** Runs a command to its end, with nothing of the tester's own settings. */
+/** Runs a CLI command to completion, without the user's `CAIRN_` settings. */
 export async function cairn(
   args: readonly string[],
   options: Pick<StartOptions, 'netns' | 'main'> & {
@@ -88,14 +89,14 @@ export async function cairn(
   const stderr: Buffer[] = []
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))
   child.stderr.on('data', (chunk: Buffer) => stderr.push(chunk))
-  child.stdin.on('error', () => {}) // a command that refuses its arguments never reads it
+  child.stdin.on('error', () => {}) // a command that rejects its arguments never reads stdin
   child.stdin.end(options.stdin)
   const [code, signal] = (await once(child, 'close')) as [number | null, NodeJS.Signals | null]
   const text = (chunks: Buffer[]): string => Buffer.concat(chunks).toString()
   return { exit: code ?? signal ?? 'SIGKILL', stdout: text(stdout), stderr: text(stderr) }
 }
 
-/** The last line of `--json` output, which tells the result or the error. */
+/** The last line of `--json` output, which holds the result or the error. */
 export function lastJson(text: string): Said {
   const line = text.trimEnd().split('\n').at(-1) ?? ''
   try {
@@ -107,7 +108,7 @@ export function lastJson(text: string): Said {
 
 type Child = ChildProcessByStdio<null, Readable, Readable>
 
-/** Starts a node and waits until it answers. @throws Error with what it said when it does not */
+/** Starts a node and waits until it is ready. @throws Error with its output if it fails to start */
 async function start(home: string, options: StartOptions, started: (child: Child) => void): Promise<Node> {
   const flags = ['--home', home, '--json', '--while-pid', String(process.pid), ...(options.flags ?? [])]
   if (!flags.includes('--port')) flags.push('--port', '0')
@@ -139,7 +140,7 @@ async function start(home: string, options: StartOptions, started: (child: Child
   return { home, id, name, url, token, addresses, pid, options, said, ended, alive: () => end === undefined }
 }
 
-/** Gathers what a node says: its events as JSON, and every line as it is. */
+/** Collects a node's output, as parsed events and as raw lines. */
 function hear({ stdout, stderr }: Child, said: Said[]): string[] {
   const lines: string[] = []
   const take = (line: string, isJson: boolean): void => {
@@ -160,20 +161,20 @@ function hear({ stdout, stderr }: Child, said: Said[]): string[] {
 
 const lastOf = (lines: readonly string[]): string => lines.slice(-SHOWN_LINES).join('\n')
 
-/** The nodes of one test, in a directory of its own. */
+/** The nodes of one test, in a temporary directory. */
 export interface World {
   readonly folder: string
-  /** All that run. */
+  /** The running nodes. */
   nodes(): Node[]
   /** Starts a node in `folder/NAME`. */
   start(name: string, options?: StartOptions): Promise<Node>
-  /** Starts it again where it was: the same home and, for its interface, the same port. */
+  /** Restarts a node with the same data directory and HTTP port. */
   restart(node: Node, options?: StartOptions): Promise<Node>
-  /** A private network of n nodes that have all met. */
+  /** Starts a private network of n nodes and waits until they all see each other. */
   network(n: number, options?: StartOptions): Promise<Node[]>
 }
 
-/** Runs a test's body with nodes; none of them, and nothing of the directory, is left. */
+/** Wraps a test body, and afterwards kills its nodes and deletes their directory. */
 export function withNodes(body: (world: World) => Promise<void>): () => Promise<void> {
   return async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cairn-nodes-'))
@@ -219,13 +220,13 @@ async function killChild(child: Child): Promise<void> {
   await gone
 }
 
-/** A client of these nodes, in this order, and of no other: what they can't give it does not get. */
+/** A client that uses only these nodes, in this order, and never contacts holders directly. */
 export function clientOf(nodes: readonly Node[], options: ClientOptions = {}): Client {
   const urls = nodes.map(({ url, token }) => ({ url, token }))
   return createClient({ urls, direct: false, ...options })
 }
 
-/** Until each of the nodes sees all of them alive, and nobody else. */
+/** Waits until each node sees exactly this many nodes alive. */
 export async function met(nodes: readonly Node[], limitMs = MEET_MS): Promise<void> {
   await eventually(`all ${nodes.length} nodes see ${nodes.length} alive`, limitMs, async (tell) => {
     const seen = await Promise.all(nodes.map(async (node) => (await clientOf([node]).status()).alive))
@@ -234,7 +235,7 @@ export async function met(nodes: readonly Node[], limitMs = MEET_MS): Promise<vo
   })
 }
 
-/** Until no node knows of a block with fewer than N copies: so only once each has heard all others. */
+/** Waits until every node reports a healthy network with no under-replicated block. */
 export async function healed(nodes: readonly Node[], limitMs: number): Promise<void> {
   await eventually('no block is below N copies', limitMs, async (tell) => {
     const seen = await Promise.all(nodes.map((node) => clientOf([node]).status()))
@@ -244,7 +245,7 @@ export async function healed(nodes: readonly Node[], limitMs: number): Promise<v
   })
 }
 
-/** Until a node counts so many blocks in its store. */
+/** Waits until a node stores at least this many blocks. */
 export async function hasBlocks(node: Node, least: number, limitMs: number): Promise<void> {
   await eventually(`${node.name} holds its share`, limitMs, async (tell) => {
     const { usage } = await clientOf([node]).status()
@@ -253,7 +254,7 @@ export async function hasBlocks(node: Node, least: number, limitMs: number): Pro
   })
 }
 
-/** Says which nodes were told to be dead, and by which, since the start or since each had told so much. */
+/** Lists which observer declared which node dead, optionally from an index in each observer's events. */
 export function buried(observers: readonly Node[], since: readonly number[] = []): string[] {
   return observers.flatMap(({ name, said }, i) =>
     said
@@ -266,13 +267,13 @@ export function signal(nodes: readonly Node[], name: NodeJS.Signals): void {
   for (const { pid } of nodes) process.kill(pid, name)
 }
 
-/** Ends nodes as a crash would, all at once. */
+/** Kills the nodes simultaneously, as in a crash. */
 export async function kill(nodes: readonly Node[]): Promise<void> {
   signal(nodes, 'SIGKILL')
   await Promise.all(nodes.map(({ ended }) => ended))
 }
 
-/** Ends nodes cleanly, all at once. @throws Error when one does not end with 0, in time */
+/** Stops the nodes cleanly. @throws Error if one fails to exit cleanly in time */
 export async function stop(nodes: readonly Node[]): Promise<void> {
   signal(nodes, 'SIGTERM')
   await eventually('the nodes stop', STOP_MS, () => (nodes.some((node) => node.alive()) ? undefined : true))

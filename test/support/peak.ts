@@ -1,7 +1,7 @@
-/** The most memory that a process ever had, as Linux counts it. */
+/** Peak resident memory of a process (VmHWM in /proc). */
 import { readFile } from 'node:fs/promises'
 
-/** What a node may take, however much passes through it. MB, as VmHWM in /proc tells it, in KiB. */
+/** Memory limit of a node, regardless of how much data passes through it. */
 export const PEAK_BYTES_MAX = 300e6
 
 export async function peakBytes(pid: number | 'self'): Promise<number> {

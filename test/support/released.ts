@@ -1,4 +1,4 @@
-/** The clusters that releases made (`test/fixtures/released`), and the manifests of their contents. */
+/** Clusters created by earlier releases (`test/fixtures/released`), and manifests of their contents. */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'

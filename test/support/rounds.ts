@@ -1,16 +1,16 @@
 /**
- * Something done over and over beside a test, with what went wrong: reads and writes under faults. Half of
- * the time, so that it is the faults that are hard, not the lack of a processor.
+ * Background load for fault tests: repeats an operation and collects its errors. Runs at a 50% duty cycle, so
+ * that failures come from the faults and not from CPU starvation.
  */
 import { setTimeout as rest } from 'node:timers/promises'
 
 export interface Rounds {
-  /** Ended well. */
+  /** Number of successful rounds. */
   done: number
   errors: string[]
 }
 
-/** Begins at once; `end` waits for the round under way and tells. */
+/** Starts immediately. `end` waits for the current round and returns the results. */
 export function overAndOver(round: (i: number) => Promise<void>): { rounds: Rounds; end(): Promise<Rounds> } {
   const rounds: Rounds = { done: 0, errors: [] }
   let over = false

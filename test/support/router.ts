@@ -1,19 +1,17 @@
-/**
- * A home behind a router that masquerades, in network namespaces of the test's own. No packet leaves them.
- */
+/** A home network behind a NAT router, built from network namespaces that no packet leaves. */
 import { execFileSync } from 'node:child_process'
 import { run, sweepSpaces } from './netns.ts'
 
 export interface Places {
-  /** The network in which members can dial each other. Nothing else is there. */
+  /** The isolated outside network, in which nodes can dial each other. */
   outside: string
   router: string
   home: string
 }
 
 /**
- * Two namespaces with a router between, which lets nobody in. `net`: the first three numbers of the addresses
- * outside, where .1 is a member's and .2 the router's. At home they are 192.168.77.2 and .1.
+ * Creates two namespaces joined by a NAT router. `net` is the /24 prefix of the outside network, where .1 is
+ * a node and .2 the router. At home they are 192.168.77.2 and .1.
  */
 export async function withRouter(use: (places: Places) => Promise<void>, net = '198.18.0'): Promise<void> {
   const name = (what: string) => `cairn-${process.pid}-${what}`
@@ -48,7 +46,7 @@ export async function withRouter(use: (places: Places) => Promise<void>, net = '
       try {
         execFileSync('ip', ['netns', 'del', one], { stdio: 'ignore' })
       } catch {
-        // it was not made
+        // It was never created.
       }
     }
   }

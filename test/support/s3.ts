@@ -1,10 +1,10 @@
-/** S3 of real nodes, for tests: where each serves it, and clients of it. */
+/** S3 endpoints and clients for tests with real nodes. */
 import { S3Client } from '@aws-sdk/client-s3'
 import type { S3Key } from '@cairn/client'
 import { eventually } from './eventually.ts'
 import { type Node, READY_MS } from './nodes.ts'
 
-/** For `cairn start`: at any free port. */
+/** Flags that make `cairn start` serve S3 on a free port. */
 export const WITH_S3 = ['--s3', '--s3-port', '0']
 
 export async function s3Of(node: Node): Promise<string> {
@@ -13,7 +13,7 @@ export async function s3Of(node: Node): Promise<string> {
   })
 }
 
-/** A client of this node alone. It repeats no request: repeats would hide how a request ended. */
+/** A client for this node only. It never retries, because retries would hide a request's outcome. */
 export async function s3ClientOf(node: Node, { id, secret }: S3Key): Promise<S3Client> {
   return new S3Client({
     endpoint: await s3Of(node),

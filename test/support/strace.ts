@@ -1,4 +1,4 @@
-/** Faults of system calls are injected by strace: whether it is here, and may trace. */
+/** Availability check for strace, which tests use to inject system call faults. */
 import { execFileSync } from 'node:child_process'
 
 export function hasStrace(): boolean {

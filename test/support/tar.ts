@@ -1,13 +1,13 @@
-/** Unpacks a gzipped tar archive with Node alone: directories and plain files, as fixtures have them. */
+/** Minimal .tar.gz extractor for fixtures. Supports only directories and regular files. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 
-/** Tar lays everything out in blocks of so many bytes. */
+/** Tar's block size. */
 const BLOCK_BYTES = 512
 
-/** @throws Error for a link, a device, or a name that leads out of `folder` */
+/** @throws Error for a link, a device, or a path that escapes `folder` */
 export async function unpack(archive: string, folder: string): Promise<void> {
   const bytes = await promisify(gunzip)(await readFile(archive))
   for (let at = 0; at < bytes.length && bytes[at] !== 0; ) {

@@ -15,7 +15,7 @@ async function all<T>(source: AsyncIterable<T>): Promise<T[]> {
   return items
 }
 
-blockstore('blocks put one way come back every way, whatever their codec', () =>
+blockstore('blocks of any codec are readable through every method', () =>
   inScratch((directory) =>
     withStore({ directory }, async (disk) => {
       for (const store of [disk, memoryStore({ capacity: 1e6 })]) {

@@ -33,7 +33,7 @@ const facts = storeContract(async (options) => {
 })
 for (const [fact, check] of facts) disk(fact, check)
 
-disk('every segment is a CAR file that other readers take, blocks and all', () =>
+disk('every segment is a CAR file whose blocks other readers can read', () =>
   inScratch(async (directory) => {
     const entries = [0, 1, 100, 32 * 1024 - 1, 32 * 1024, 100_000, 2 * 1024 * 1024].map((size, i) =>
       entry(i, size)
@@ -56,7 +56,7 @@ disk('every segment is a CAR file that other readers take, blocks and all', () =
   })
 )
 
-disk('random puts, claims, deletes, compactions and rebuilds leave what a map would hold', () =>
+disk('random puts, claims, deletes, compactions and rebuilds match a model', () =>
   inScratch(async (directory) => {
     const random = seeded(7)
     const model = new Map<BlockKey, Map<string, number>>()
@@ -125,7 +125,7 @@ async function compare(store: DiskStore, model: ReadonlyMap<BlockKey, Map<string
   }
 }
 
-disk('many claims of one block are kept, though no record may hold them all', () =>
+disk('a block keeps more claims than fit in one record', () =>
   inScratch(async (directory) => {
     const claims = Array.from({ length: 1000 }, (_, i) =>
       sampleClaim(i.toString(16).padStart(4, '0'), { proof: new Uint8Array(4000).fill(i) })
@@ -167,7 +167,7 @@ disk('disk usage, including the index, never exceeds the capacity', () =>
 disk('a store full of small blocks accepts tombstones until all are collected', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
-      const proof = (seed: number) => Buffer.alloc(650, `${seed} `) // as of a whole change
+      const proof = (seed: number) => Buffer.alloc(650, `${seed} `) // the proof size of a whole change
       const claim = (seed: number, said = {}) => [sampleClaim('01', { proof: proof(seed), ...said })]
       let held: BlockKey[] = []
       for (let seed = 0; held.length === seed; seed += 100) {
@@ -209,7 +209,7 @@ async function bytesBelow(directory: string): Promise<number> {
   return bytes
 }
 
-disk('getMany answers in the order asked, absent ones too', () =>
+disk('getMany returns results in request order, including missing blocks', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const entries = Array.from({ length: 40 }, (_, i) => entry(i, 3000))

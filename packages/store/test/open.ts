@@ -9,7 +9,7 @@ import { CAPACITY_BYTES, entry, inScratch, withStore } from './scratch.ts'
 
 const open = suite('openStore')
 
-open('a directory has one user at a time', () =>
+open('only one store can open a directory at a time', () =>
   inScratch((directory) =>
     withStore({ directory }, async () => {
       const error = await openStore({ directory, capacity: CAPACITY_BYTES }).catch((cause) => cause)
@@ -18,7 +18,7 @@ open('a directory has one user at a time', () =>
   )
 )
 
-open('a copied directory is noticed until it is adopted', () =>
+open('a copied directory is flagged until it is adopted', () =>
   inScratch(async (directory) => {
     const copy = join(directory, 'copy')
     const original = join(directory, 'original')
@@ -45,7 +45,7 @@ open('a copied directory is noticed until it is adopted', () =>
   })
 )
 
-open('a copy taken while the store runs holds what was acknowledged before', () =>
+open('a copy of a running store contains all previously acknowledged data', () =>
   inScratch(async (directory) => {
     const [original, copy] = [join(directory, 'original'), join(directory, 'copy')]
     const before = Array.from({ length: 50 }, (_, i) => entry(i, 20_000))

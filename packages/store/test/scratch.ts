@@ -1,4 +1,4 @@
-/** Directories and stores that a test needs for its length, and nothing of them afterwards. */
+/** Temporary directories and stores for tests, removed afterwards. */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ export async function inScratch(work: (directory: string) => Promise<void>): Pro
   }
 }
 
-/** Opens a store for the length of `work`. */
+/** Opens a store for the duration of `work`. */
 export async function withStore<T>(
   options: Partial<OpenOptions> & { directory: string },
   work: (store: DiskStore) => Promise<T>
@@ -56,7 +56,7 @@ export async function flip(path: string, at: number): Promise<void> {
   await writeFile(path, bytes)
 }
 
-/** The places where the block's bytes begin, in every segment that has them. */
+/** The offsets of the block's bytes in every segment that contains them. */
 export async function placesOf(directory: string, key: BlockKey): Promise<{ path: string; at: number }[]> {
   const places: { path: string; at: number }[] = []
   for (const name of await segmentNames(directory)) {
@@ -69,19 +69,19 @@ export async function placesOf(directory: string, key: BlockKey): Promise<{ path
   return places
 }
 
-/** Flips the first bit of the block's bytes wherever they are. */
+/** Flips the first bit of every copy of the block. */
 export async function damage(directory: string, key: BlockKey): Promise<void> {
   for (const { path, at } of await placesOf(directory, key)) await flip(path, at)
 }
 
-/** Within which a call is answered, or refused, at the latest. */
+/** Deadline for a call to succeed or fail. */
 const ANSWER_MS = 30_000
 
 interface Parts extends Omit<IndexUpdaterContext, 'totals' | 'changes' | 'position'> {
   writer: Writer
 }
 
-/** A writer whose files and index the test may hold back or make fail: what a dying disk does. */
+/** A writer whose file and index operations the test can delay or fail, to simulate a failing disk. */
 export async function withWriter(work: (parts: Parts) => Promise<void>): Promise<void> {
   const limit = new AbortController()
   const late = wait(ANSWER_MS, undefined, { signal: limit.signal }).then(() => {
@@ -116,7 +116,10 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
   })
 }
 
-/** Holds the next call of a method: `reached` once it came; `end` says how it ends, and later ones go. */
+/**
+ * Intercepts the next call of a method. `reached` resolves when it arrives, and `end` sets its outcome. Later
+ * calls pass through.
+ */
 export function hold<K extends string>(
   on: Record<K, (...args: never[]) => Promise<unknown>>,
   name: K

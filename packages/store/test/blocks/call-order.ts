@@ -32,7 +32,7 @@ order('with nothing to wait for, a call is submitted at once', () => {
   assert.equal(done, ['first', 'second'])
 })
 
-order('calls on one key keep their order, others pass', async () => {
+order('calls on one key keep their order, and calls on other keys overtake them', async () => {
   const { done, call } = recorded()
   const [slow, slower] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const calls = [

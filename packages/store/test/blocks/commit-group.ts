@@ -73,7 +73,7 @@ groups('a deletion and what it deletes never share a group', () => {
   assert.ok(second.fits(putOf(2, 10)))
 })
 
-groups('a group ends before it is too large, but takes any one effect', () => {
+groups('a group stays within its size limit, but always accepts one effect', () => {
   const group = new CommitGroup()
   assert.ok(group.fits(putOf(1, 2 * 1024 * 1024)))
   group.add(putOf(1, 2 * 1024 * 1024))

@@ -63,7 +63,7 @@ plan('deleting an absent block has no effect', () => {
   assert.is(effectOf({ type: 'delete', key }, HELD)?.after, undefined)
 })
 
-plan('only the copy that was found damaged is lost', () => {
+plan('a loss applies only to the copy that was found corrupt', () => {
   assert.is(effectOf({ type: 'lose', key, at: { segment: 1, offset: 4096 } }, HELD), undefined)
   assert.ok(effectOf({ type: 'lose', key, at: { segment: 2, offset: 4096 } }, HELD))
 })
@@ -86,7 +86,7 @@ plan('a relocated deletion covers only its original range', () => {
   assert.is(effectOf({ type: 'bury', key, before: { segment: 3, offset: 0 } }, HELD)?.after, undefined)
 })
 
-plan('an effect with many proofs becomes several that end in the same row', () => {
+plan('an effect with many proofs is split into several with the same final row', () => {
   const claims = Array.from({ length: 700 }, (_, i) =>
     sampleClaim(i.toString(16).padStart(4, '0'), { proof: new Uint8Array(4096) })
   )

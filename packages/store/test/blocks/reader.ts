@@ -29,7 +29,7 @@ reader('concurrent reads of a corrupt copy report its loss once', () =>
   })
 )
 
-reader('a block that is put again is written again, though its damaged copy could not be deleted', () =>
+reader('a repeated put rewrites a block whose corrupt copy could not be deleted', () =>
   inScratch(async (directory) => {
     const block = entry(1, 50_000)
     await withStore({ directory }, async (store) => {
@@ -66,7 +66,7 @@ reader('a block with a corrupt proof counts as lost', () =>
   })
 )
 
-reader("what it returns is the reader's own", () =>
+reader('the caller owns the returned bytes', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put([entry(1, 1000)])

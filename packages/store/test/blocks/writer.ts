@@ -24,7 +24,7 @@ writer('of concurrent puts and deletes of one block, the last wins', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       for (let round = 0; round < 20; round++) {
-        const block = entry(1, round % 4 < 2 ? 500 : 100_000) // a long one is hashed aside meanwhile
+        const block = entry(1, round % 4 < 2 ? 500 : 100_000) // large blocks are hashed in a worker
         const calls = [store.put([block]), store.delete([block.key]), store.put([block])]
         if (round % 2 === 0) calls.push(store.delete([block.key]))
         await Promise.all(calls)
@@ -38,7 +38,7 @@ writer('of concurrent puts and deletes of one block, the last wins', () =>
 writer('of concurrent calls, only those with corrupt bytes are rejected', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
-      // more than is hashed in one turn of the event loop
+      // More than can be hashed in one turn of the event loop.
       const calls = Array.from({ length: 50 }, (_, i) => {
         const block = entry(i, 30_000)
         return i % 7 === 3 ? { ...block, bytes: block.bytes.toReversed() } : block
@@ -60,7 +60,7 @@ writer('of concurrent calls, only those with corrupt bytes are rejected', () =>
   )
 )
 
-writer('claims that come while their block is being written join it', () =>
+writer('claims that arrive while their block is being written are attached to it', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       for (const block of [entry(1, 500), entry(2, 100_000)]) {
@@ -78,7 +78,7 @@ writer('claims that come while their block is being written join it', () =>
   )
 )
 
-writer('one call with more than a segment holds fills several, all kept', () =>
+writer('a call larger than one segment fills several, and all of it is stored', () =>
   inScratch(async (directory) => {
     const entries = Array.from({ length: 70 }, (_, i) => entry(i, 200_000))
     await withStore({ directory }, (store) => store.put(entries))
@@ -89,7 +89,7 @@ writer('one call with more than a segment holds fills several, all kept', () =>
   })
 )
 
-writer('a close lets what was submitted finish', () =>
+writer('close waits for submitted calls', () =>
   inScratch(async (directory) => {
     let puts: Promise<unknown> = Promise.resolve()
     await withStore({ directory }, async (store) => {
@@ -179,7 +179,7 @@ writer('a rejected group is truncated before its segment is sealed', () =>
   })
 )
 
-writer('is read-only while the file system is, and not once a write was taken', () =>
+writer('is read-only while the file system is, until a write succeeds', () =>
   withWriter(async ({ writer, files }) => {
     for (const takenBy of ['write', 'look']) {
       const [append, put] = [hold(files, 'append'), putOf(writer, 1)]
@@ -202,7 +202,7 @@ writer('a probe recreates the missing ballast', () =>
   })
 )
 
-writer('an index on a file system that is read-only makes the store so until it can be written', () =>
+writer('the store is read-only until its index is writable again', () =>
   withWriter(async ({ writer, catalog }) => {
     const [apply, put] = [hold(catalog, 'apply'), putOf(writer, 1)]
     await apply.reached

@@ -33,7 +33,7 @@ async function withCatalog(work: (catalog: Catalog) => Promise<void>): Promise<v
   })
 }
 
-catalogs('rows, segments and state are what was last applied', () =>
+catalogs('rows, segments and state reflect the last applied change', () =>
   withCatalog(async (catalog) => {
     const keys = [sampleBlock(1).key, sampleBlock(2).key]
     const segment = { size: 9, live: 5, sealed: true, scrubbedAtMs: 0 }
@@ -49,7 +49,7 @@ catalogs('rows, segments and state are what was last applied', () =>
   })
 )
 
-catalogs('many slots are read as one by one, dense or far apart, until no more of one is wanted', () =>
+catalogs('a multi-slot read equals single reads, dense or sparse, and can stop early per slot', () =>
   withCatalog(async (catalog) => {
     const about = {
       sequence: 1,
@@ -61,12 +61,12 @@ catalogs('many slots are read as one by one, dense or far apart, until no more o
       crc: 4,
       weight: 5
     }
-    // so large that LevelDB gives fewer at once than it is asked for
+    // Rows so large that LevelDB returns fewer per batch than requested.
     const claims = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => ({ claimant: `0${i}`.repeat(33), ...about }))
     const row: Row = { ...ROW, claims }
     const rows: [BlockKey, Row][] = []
     for (let i = 0; i < 6_000; i++) {
-      // half of them crowded into 40 slots, the rest spread over all
+      // Half of the keys are in 40 slots, and the rest are spread over all slots.
       const slot = i % 2 === 0 ? 500 + (i % 40) : (i * 7_919) % SLOTS
       const hash = i % 10 === 0 ? '1340' : i % 7 === 0 ? '1e20' : '1220'
       const rest = i.toString(16).padStart(hash === '1340' ? 124 : 60, '0')
@@ -98,7 +98,7 @@ catalogs('many slots are read as one by one, dense or far apart, until no more o
   })
 )
 
-catalogs('a slot is read in order of key over all hashes', () =>
+catalogs('a slot is read in key order across all hash functions', () =>
   withCatalog(async (catalog) => {
     await catalog.apply(batch(KEYS.toReversed()), false)
     const inFive = KEYS.filter((key) => slotOf(key as BlockKey) === 5)
@@ -116,7 +116,7 @@ async function keysOf(rows: AsyncIterable<[BlockKey, Row]>): Promise<string[]> {
   return keys
 }
 
-catalogs('runs of slots give every row once, in order, however full a slot is', () =>
+catalogs('slot ranges return every row once, in order, however full a slot is', () =>
   withCatalog(async (catalog) => {
     const full = Array.from({ length: 2500 }, (_, i) => `12200006${i.toString(16).padStart(60, '0')}`)
     const keys = [...KEYS, ...full]
@@ -138,7 +138,7 @@ catalogs('runs of slots give every row once, in order, however full a slot is', 
   })
 )
 
-catalogs('what is applied survives opening again', () =>
+catalogs('applied changes survive reopening', () =>
   withCatalog(async (catalog) => {
     await catalog.apply(batch([KEYS[0] as string]), true)
     await catalog.setScrubbed({ segment: 3, offset: 4 })

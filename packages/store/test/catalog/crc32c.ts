@@ -4,7 +4,7 @@ import { maskedCrc32c } from '../../src/catalog/crc32c.ts'
 
 const crc = suite('crc32c')
 
-/** From RFC 3720, B.4, and the check value of the catalogues, as LevelDB masks them. */
+/** Vectors from RFC 3720, B.4, and the standard check value, masked as LevelDB does. */
 const VECTORS: readonly (readonly [Uint8Array, number])[] = [
   [new Uint8Array(32), 0x8a9136aa],
   [new Uint8Array(32).fill(0xff), 0x62a8ab43],

@@ -11,7 +11,7 @@ import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
 const logs = suite('index-log')
 
-/** An index in use whose log has more than two of its blocks, records across their borders. */
+/** An open index whose log spans more than two log blocks, with records that cross their boundaries. */
 async function withLog(work: (index: string, log: string) => Promise<void>): Promise<void> {
   await inScratch(async (directory) => {
     const index = join(directory, 'index')
@@ -32,7 +32,7 @@ async function withLog(work: (index: string, log: string) => Promise<void>): Pro
   })
 }
 
-logs('a log is whole wherever it ends, and not past a flipped bit', () =>
+logs('a log is valid when truncated anywhere, but not past a flipped bit', () =>
   withLog(async (_, path) => {
     const log = await readFile(path)
     assert.ok(log.length > 40_000)
@@ -72,7 +72,7 @@ logs('an index in use by another process is not truncated', () =>
   })
 )
 
-logs('an index that lost more than a part of its log is still made anew', () =>
+logs('an index that lost more than part of its log is still rebuilt', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, (store) => store.put([entry(1)]))
     const index = indexDirectory(directory)
@@ -82,7 +82,7 @@ logs('an index that lost more than a part of its log is still made anew', () =>
   })
 )
 
-logs('where there is no index there is nothing to cut', () =>
+logs('truncation does nothing if there is no index', () =>
   inScratch(async (directory) => assert.equal(await cutsOf(join(directory, 'none')), []))
 )
 

@@ -11,18 +11,18 @@ const tables = suite('index-tables')
 
 const ENTRIES = Array.from({ length: 500 }, (_, i) => entry(i))
 
-/** A store that was closed, and a table of its index. */
+/** Provides a closed store and one table file of its index. */
 async function withTable(work: (directory: string, table: string) => Promise<void>): Promise<void> {
   await inScratch(async (directory) => {
     await withStore({ directory }, (store) => store.put(ENTRIES))
-    await withStore({ directory }, async () => undefined) // opening makes a table of the log
+    await withStore({ directory }, async () => undefined) // opening converts the log to a table
     const index = indexDirectory(directory)
     const names = (await readdir(index)).filter((name) => name.endsWith('.ldb')).sort()
     await work(directory, join(index, names[0] as string))
   })
 }
 
-tables('no byte of a table may differ', () =>
+tables('a corrupt byte anywhere in a table is detected', () =>
   withTable(async (directory, path) => {
     assert.ok(await areTablesWhole(indexDirectory(directory)))
     const table = await readFile(path)
@@ -47,22 +47,20 @@ tables('corruption that crashed the process does not crash the next open', () =>
   })
 )
 
-tables(
-  'rows that damage hides are found missing by a scrub, and are there again after the next opening',
-  () =>
-    withTable(async (directory, path) => {
-      const { key, bytes } = ENTRIES[7] as (typeof ENTRIES)[0]
-      await flip(path, (await readFile(path)).indexOf(Buffer.from(key, 'hex').subarray(-6)))
-      await withStore({ directory }, async (store) => {
-        assert.is(await store.get(key), undefined)
-        const error = await store.scrubNow().catch((cause) => cause)
-        assert.ok(CairnError.is(error, 'STORE_DAMAGED'), String(error))
-      })
-      await withStore({ directory }, async (store) => {
-        assert.equal(await store.get(key), bytes)
-        await store.scrubNow()
-      })
+tables('a scrub detects rows hidden by corruption, and the next open restores them', () =>
+  withTable(async (directory, path) => {
+    const { key, bytes } = ENTRIES[7] as (typeof ENTRIES)[0]
+    await flip(path, (await readFile(path)).indexOf(Buffer.from(key, 'hex').subarray(-6)))
+    await withStore({ directory }, async (store) => {
+      assert.is(await store.get(key), undefined)
+      const error = await store.scrubNow().catch((cause) => cause)
+      assert.ok(CairnError.is(error, 'STORE_DAMAGED'), String(error))
     })
+    await withStore({ directory }, async (store) => {
+      assert.equal(await store.get(key), bytes)
+      await store.scrubNow()
+    })
+  })
 )
 
 tables.run()

@@ -32,7 +32,7 @@ function groupOf(op: Op, row: Row | undefined, at: Position): ScannedGroup {
   return { record, section }
 }
 
-/** What the index holds of the block once the groups were taken in, and what is in use of each segment. */
+/** The block's index row and the live bytes of each segment after replaying the groups. */
 async function after(
   groups: readonly ScannedGroup[],
   later: readonly ScannedGroup[] = []
@@ -63,7 +63,7 @@ async function after(
   return { row, live: [...segments.values()].map(({ live }) => live), blocks: totals.blocks }
 }
 
-intake('a put is there, a deletion takes it, and what is put afterwards stays', async () => {
+intake('a put, a delete and a second put replay in order', async () => {
   const put = groupOf(PUT, undefined, { segment: 1, offset: 4096 })
   const gone = groupOf({ type: 'delete', key }, HELD, { segment: 1, offset: 8192 })
   const again = groupOf(PUT, undefined, { segment: 2, offset: 4096 })
@@ -86,7 +86,7 @@ intake('a relocated deletion covers only its original range', async () => {
   assert.is((await after([put, again, moved])).row?.block?.segment, 2)
 })
 
-intake('a copy that was moved counts where it is now, claims too', async () => {
+intake('a relocated block and its claims count at their new position', async () => {
   const put = groupOf(PUT, undefined, { segment: 1, offset: 4096 })
   const moved = groupOf(PUT, undefined, { segment: 3, offset: 4096 })
   const { row, live, blocks } = await after([put, moved])

@@ -47,7 +47,7 @@ row('the age of a tombstone is stored, if known', () => {
   assert.equal(decodeRow(encodeRow(dated)), dated)
 })
 
-row('a row of software that does not date its claims is read, and passes over the dates of ours', () => {
+row('rows without claim dates are readable, and older versions can ignore the dates', () => {
   const ours = encodeRow({ ...ROW, claims: [LIVE, { ...OVER, endedAtS: 1_000 }] })
   const theirs = Buffer.from(ours.subarray(0, ours.length - 4))
   theirs.writeUInt32BE(crc32(theirs.subarray(5)), 1)
@@ -55,7 +55,7 @@ row('a row of software that does not date its claims is read, and passes over th
   assert.equal(ours.subarray(5, theirs.length), theirs.subarray(5), 'theirs is ours, but for what follows')
 })
 
-row('any flipped bit is noticed', () => {
+row('any flipped bit is detected', () => {
   const good = encodeRow(ROW)
   for (let bit = 0; bit < 8 * good.length; bit++) {
     const bad = Buffer.from(good)
@@ -74,7 +74,7 @@ row('a row without a block is not held', () => {
   assert.is(rowStat(key, ROW)?.replicas, 3)
 })
 
-row('a deletion takes what lies before its position, and the rest stays', () => {
+row('a deletion removes only data written before its position', () => {
   assert.equal(without(ROW, { segment: 3, offset: 5000 }), { block: undefined, claims: [ROW.claims[1]] })
   assert.is(without(ROW, { segment: 9, offset: 0 }), undefined)
   assert.is(without(ROW, { segment: 1, offset: 0 }), ROW)

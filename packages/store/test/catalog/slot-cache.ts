@@ -17,14 +17,14 @@ const CLAIMS = [
 
 const oneOf = <T>(random: () => number, items: readonly T[]): T => items[pick(random, items.length)] as T
 
-/** A key of one of a few slots. Some are longer than most. */
+/** A key in one of a few slots. Some keys are longer than usual. */
 function someKey(random: () => number): BlockKey {
   const isLong = random() < 0.02
   const rest = Uint8Array.from({ length: isLong ? 62 : 30 }, () => Math.floor(256 * random()))
   return `${isLong ? '1340' : '1220'}000${Math.floor(SLOTS_USED * random())}${toHex(rest)}` as BlockKey
 }
 
-/** What a disk holds, as it was when a read of it began. */
+/** A source that returns the disk's contents as of the start of each read. */
 function diskOf(held: ReadonlyMap<BlockKey, Fingerprinted>, meanwhile: () => void): SlotSource {
   const inOrder = (): Fingerprinted[] => [...held.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
   return {
@@ -46,7 +46,7 @@ function diskOf(held: ReadonlyMap<BlockKey, Fingerprinted>, meanwhile: () => voi
   }
 }
 
-/** The sum of a slot for N = 3, without anything that was remembered. */
+/** A slot's summary for N = 3, computed without the cache. */
 function sumOf(held: ReadonlyMap<BlockKey, Fingerprinted>, slot: number) {
   const sum = new Sum(slot, 1 << 2)
   const blocks = [...held.values()].filter(({ key }) => slotOf(key) === slot)

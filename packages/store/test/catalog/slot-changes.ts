@@ -6,7 +6,7 @@ import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 
 const changes = suite('Changes')
 
-/** Blocks by slot; `slot` need not be the key's own here. */
+/** Blocks by slot. Here a key may be listed under any slot. */
 function sourceOf(slots: Map<number, Fingerprinted[]>): SlotSource {
   return {
     async slots(wanted, take) {
@@ -24,7 +24,7 @@ function block(seed: number, replicas = 3): Fingerprinted {
   return { key: sampleBlock(seed).key, size: 100, replicas, claims: [sampleClaim('01')] }
 }
 
-changes('a sweep returns what is there, slot by slot, once', async () => {
+changes('a sweep returns each slot once', async () => {
   const source = sourceOf(
     new Map([
       [9, [block(1), block(2, 32)]],
@@ -45,7 +45,7 @@ changes('a sweep returns what is there, slot by slot, once', async () => {
   ])
 })
 
-changes('a change that lands while it is read is returned again', async () => {
+changes('a slot that changes during a read is returned again', async () => {
   const slots = new Map([[5, [block(1)]]])
   const all = new SlotChanges({ sweep: false })
   const source = sourceOf(slots)
@@ -62,7 +62,7 @@ changes('a change that lands while it is read is returned again', async () => {
   assert.is((await all.take(10, source))[0]?.blocks, 2)
 })
 
-changes('a change to what was read ahead is not hidden by it', async () => {
+changes('read-ahead does not hide a later change', async () => {
   const slots = new Map([
     [5, [block(1)]],
     [7, [block(2)]]
@@ -89,7 +89,7 @@ changes('a change to what was read ahead is not hidden by it', async () => {
   assert.equal(await all.take(10, racing), [])
 })
 
-changes('a failure to read loses no change', async () => {
+changes('a failed read loses no change', async () => {
   const all = new SlotChanges({ sweep: false })
   all.mark(5, 32)
   const broken: SlotSource = {
@@ -107,7 +107,7 @@ changes('a failure to read loses no change', async () => {
 })
 
 changes(
-  'what ended together is listed from memory; of thousands of removals the first are read',
+  'tombstones written together are listed from memory; of thousands, the first are read from disk',
   async () => {
     for (const isTogether of [true, false]) {
       const all = new SlotChanges({ sweep: true })
@@ -132,7 +132,7 @@ changes(
   }
 )
 
-changes('what is collected while other slots are read need not be summed up again', async () => {
+changes('blocks collected while other slots are read need no new summary', async () => {
   const claims = [sampleClaim('01', { live: false })]
   const ended = (seed: number): Fingerprinted => ({ ...block(seed), claims })
   const [one, two, three] = [ended(1), ended(2), ended(3)]

@@ -30,7 +30,7 @@ claims('merging is commutative, associative and idempotent', () => {
 const claimants = (count: number, live = true) =>
   Array.from({ length: count }, (_, i) => sampleClaim(i.toString(16).padStart(4, '0'), { live }))
 
-claims('a block takes no more live claims than its limit', () => {
+claims('the number of live claims on a block is limited', () => {
   const many = claimants(CLAIMS_PER_BLOCK_MAX + 1)
   assert.is(mergeClaims([], many.slice(1)).length, CLAIMS_PER_BLOCK_MAX)
   assert.throws(
@@ -50,7 +50,7 @@ claims('the oldest tombstones are evicted first, identically on all holders', ()
   assert.equal(mergeClaims(mergeClaims(others, more), others), mergeClaims(others, more))
 })
 
-claims('no claims want one replica', () => {
+claims('a block without claims has a replication factor of one', () => {
   assert.is(replicasOf([]), 1)
 })
 
@@ -60,7 +60,7 @@ claims('encoding round-trips', () => {
   )
 })
 
-claims('the digest tells sequences and ends apart, not proofs', () => {
+claims('the digest covers sequences and tombstones, but not proofs', () => {
   const digest = (change: object): string =>
     Buffer.from(claimsDigest([sampleClaim('01', change)])).toString('hex')
   assert.is(digest({ proof: new Uint8Array(3) }), digest({}))

@@ -7,7 +7,7 @@ import { memoryStore } from '../../src/memory/memory.ts'
 
 const limits = suite('limits')
 
-limits('the largest claim that core makes fits, and as many as one block may have', async () => {
+limits('the largest claim fits, and so does the maximum number of claims per block', async () => {
   assert.is(PROOF_BYTES_MAX, PART_BYTES_MAX)
   const store = memoryStore({ capacity: 2 ** 30 })
   const claims = Array.from({ length: CLAIMS_PER_BLOCK_MAX }, (_, i) =>

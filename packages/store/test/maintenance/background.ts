@@ -26,7 +26,7 @@ background('the scrub rate covers any store in seven days, with one day offline'
   }
 })
 
-background('the scrub goes round by itself, and what it has verified survives a restart', () =>
+background('the scrub runs automatically, and its progress survives a restart', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, (store) => store.put([entry(1, 1000)]))
     await withStore({ directory }, async (store) => {
@@ -55,7 +55,7 @@ background('an aborted scrub does not count as complete', () =>
   )
 )
 
-background('a close does not wait for a compaction that has begun', () =>
+background('close does not wait for a running compaction', () =>
   inScratch(async (directory) => {
     const entries = Array.from({ length: 40 }, (_, i) => entry(i, 300_000))
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {

@@ -24,7 +24,7 @@ import {
 
 const compact = suite('compactOne')
 
-/** What a reader needs of a node that signs nothing. */
+/** Reader dependencies for a node that signs nothing. */
 const alone = { onLost: () => {}, memory: Buffer.allocUnsafeSlow, prove: undefined }
 
 const MANY = Array.from({ length: 60 }, (_, i) => entry(i, 300_000))
@@ -84,7 +84,7 @@ compact('freeing a byte writes at most one while space is ample', () =>
   )
 )
 
-/** A sealed segment of twenty blocks, five of them in use. */
+/** A sealed segment of twenty blocks, five of them live. */
 function withVictim(work: (context: CompactContext) => Promise<void>): Promise<void> {
   return withWriter(async (parts) => {
     const { writer, files, catalog } = parts
@@ -104,7 +104,7 @@ function withVictim(work: (context: CompactContext) => Promise<void>): Promise<v
   })
 }
 
-compact('one bad read of a block or of a proof costs nothing', () =>
+compact('a single bad read of a block or proof loses nothing', () =>
   withVictim(async (context) => {
     const { files, catalog, reader } = context
     const readInto = files.readInto.bind(files)
@@ -146,7 +146,7 @@ compact('a segment stays while the index references it', () =>
   })
 )
 
-compact('a segment whose removal could not be synced is gone at the next try', () =>
+compact('a segment removal whose sync failed is completed on the next attempt', () =>
   withVictim(async (context) => {
     const { files, segments } = context
     const remove = files.remove.bind(files)
@@ -174,13 +174,13 @@ compact('relocated bytes count against the rate limit', () =>
   })
 )
 
-compact('a segment stays when the disk fails before the index knows that it is empty', () =>
+compact('a segment stays if the disk fails before the index marks it empty', () =>
   withVictim(async (context) => {
     const { writer, files, pace } = context
     let spent = 0
     pace.spend = async (bytes) => {
       spent += bytes
-      if (spent < 500_000) return // the last of the five is moved
+      if (spent < 500_000) return // wait until the last of the five has moved
       const [sync, put] = [hold(files, 'sync'), putOf(writer, 100)]
       sync.end(failed())
       assert.instance(await put, Error)
@@ -208,7 +208,7 @@ compact('reads and compaction do not disturb each other', () =>
   )
 )
 
-compact('a damaged copy is not moved but lost, and its neighbours are moved', () =>
+compact('compaction reports a corrupt copy as lost and moves its neighbours', () =>
   inScratch(async (directory) => {
     const lost: BlockKey[] = []
     const [bad] = KEPT
@@ -226,7 +226,7 @@ compact('a damaged copy is not moved but lost, and its neighbours are moved', ()
   })
 )
 
-compact('a deletion outlives the segment it was written to, as long as what it deletes lies in another', () =>
+compact('a deletion outlives its segment while the deleted data remains in another', () =>
   inScratch(async (directory) => {
     const [gone, ...rest] = MANY.slice(0, 13) as [(typeof MANY)[0], ...typeof MANY]
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
@@ -249,11 +249,11 @@ compact('a deletion outlives the segment it was written to, as long as what it d
   })
 )
 
-compact('deletions do not grow without bound beside blocks that stay', () =>
+compact('deletion records do not accumulate beside long-lived blocks', () =>
   inScratch(async (directory) => {
     const kept = MANY.slice(0, 13)
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
-      await store.put(kept) // a segment is full of them
+      await store.put(kept) // they fill a segment
       const gone = Array.from({ length: 25_000 }, (_, i) => entry(100 + i, 8))
       await store.put(gone)
       await store.delete(gone.map(({ key }) => key))

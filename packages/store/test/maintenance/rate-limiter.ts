@@ -4,7 +4,7 @@ import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 
 const pace = suite('Pace')
 
-pace('without a limit nobody waits', async () => {
+pace('there is no wait without a limit', async () => {
   await new RateLimiter(() => Number.POSITIVE_INFINITY).spend(1e12)
 })
 
@@ -14,7 +14,7 @@ pace('spending waits until the rate allows it', async () => {
   assert.ok(performance.now() - startMs >= 45, 'a twentieth of a second of budget takes that long')
 })
 
-pace('stop ends every wait, and those to come', async () => {
+pace('stop ends current and future waits', async () => {
   const slow = new RateLimiter(() => 1)
   const waiting = [slow.spend(1e9), slow.wait(1e6)]
   slow.stop()
@@ -22,7 +22,7 @@ pace('stop ends every wait, and those to come', async () => {
   assert.is(slow.stopped, true)
 })
 
-pace('wake ends the wait under way, and a budget that grew meanwhile counts', async () => {
+pace('wake ends the current wait, and a raised rate takes effect', async () => {
   const idle = new RateLimiter(() => 1)
   const waiting = idle.wait(1e6)
   idle.wake()

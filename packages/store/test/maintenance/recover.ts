@@ -31,7 +31,7 @@ async function all(
   })
 }
 
-recover('without an index, everything is there again and nothing that was deleted', () =>
+recover('a rebuild without an index restores all blocks except deleted ones', () =>
   inScratch(async (directory) => {
     await filled(directory)
     await rm(indexDirectory(directory), { recursive: true })
@@ -51,7 +51,7 @@ recover('an index that is older than the segments catches up', () =>
   })
 )
 
-recover('an index that is newer than the segments is made again from them', () =>
+recover('an index that is newer than the segments is rebuilt from them', () =>
   inScratch(async (directory) => {
     const [store, old] = [join(directory, 'store'), join(directory, 'old')]
     await filled(store)
@@ -73,7 +73,7 @@ recover('the index of another store is rejected', () =>
   })
 )
 
-recover('a torn tail is cut, and everything before it kept', () =>
+recover('a torn tail is truncated, and everything before it is kept', () =>
   inScratch(async (directory) => {
     await filled(directory)
     const path = join(directory, (await segmentNames(directory)).at(-1) as string)
@@ -85,7 +85,7 @@ recover('a torn tail is cut, and everything before it kept', () =>
   })
 )
 
-/** Makes the `nth` call fail that changes what is on disk. False when there were fewer. */
+/** Fails the `nth` call that modifies the disk. Returns false if there were fewer calls. */
 async function failing(nth: number, work: () => Promise<void>): Promise<boolean> {
   let calls = 0
   const restore: (() => void)[] = []
@@ -105,13 +105,13 @@ async function failing(nth: number, work: () => Promise<void>): Promise<boolean>
   return calls >= nth
 }
 
-recover('wherever an opening fails, the next one has all that was acknowledged', () =>
+recover('after an open fails at any point, the next open has all acknowledged data', () =>
   inScratch(async (directory) => {
     const [store, old] = [join(directory, 'store'), join(directory, 'old')]
     const [gone, ...kept] = ENTRIES as [(typeof ENTRIES)[0], ...typeof ENTRIES]
     await withStore({ directory: store }, (opened) => opened.put([gone]))
     await cp(indexDirectory(store), old, { recursive: true })
-    // One sync for all, and the power fails: the index knows none of it, and no later record tells of it.
+    // One sync for all blocks, then a power cut: neither the index nor a later record refers to them.
     await withStore({ directory: store }, async (opened) => {
       await Promise.all([opened.delete([gone.key]), opened.put(kept)])
     })
@@ -132,7 +132,7 @@ recover('wherever an opening fails, the next one has all that was acknowledged',
   })
 )
 
-recover('a group that was cut short was never acknowledged, and leaves nothing', () =>
+recover('a truncated group was never acknowledged and leaves no trace', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       await store.put([entry(1, 40_000)])
@@ -149,7 +149,7 @@ recover('a group that was cut short was never acknowledged, and leaves nothing',
   })
 )
 
-recover('rot in the middle costs the block it hit, in a rebuild too', () =>
+recover('bit rot in a block loses only that block, also in a rebuild', () =>
   inScratch(async (directory) => {
     await filled(directory)
     const hurt = ENTRIES[7]?.key as BlockKey
@@ -159,7 +159,7 @@ recover('rot in the middle costs the block it hit, in a rebuild too', () =>
   })
 )
 
-recover('rot in a record costs what its group held, and no group after it', () =>
+recover('bit rot in a record loses only that group', () =>
   inScratch(async (directory) => {
     await filled(directory)
     const path = join(directory, (await segmentNames(directory))[0] as string)
@@ -172,7 +172,7 @@ recover('rot in a record costs what its group held, and no group after it', () =
   })
 )
 
-recover('any bit of the index may flip: nothing wrong is served, and the next opening mends it', () =>
+recover('a flipped bit in the index never serves wrong data, and the next open repairs it', () =>
   inScratch(async (directory) => {
     const store = join(directory, 'store')
     await filled(store)
@@ -188,7 +188,7 @@ recover('any bit of the index may flip: nothing wrong is served, and the next op
       await writeFile(join(index, name), bytes)
       await withStore({ directory: store }, async (opened) => {
         for (const { key, bytes } of ENTRIES.slice(1)) {
-          const got = await opened.get(key).catch(() => undefined) // a damaged index says so
+          const got = await opened.get(key).catch(() => undefined) // a corrupt index throws
           if (got !== undefined) assert.equal(got, bytes)
         }
       })
@@ -200,30 +200,28 @@ recover('any bit of the index may flip: nothing wrong is served, and the next op
   })
 )
 
-recover(
-  'an index that is found damaged by a write is no dead disk, and is made anew by the next opening',
-  () =>
-    inScratch(async (directory) => {
-      await withStore({ directory }, async (store) => {
-        await store.put(ENTRIES)
-        const { apply } = Catalog.prototype
-        Catalog.prototype.apply = () => Promise.reject(failed('LEVEL_CORRUPTION'))
-        for (const code of ['STORE_DAMAGED', 'READ_ONLY']) {
-          const error = await store.delete([ENTRIES[0]?.key as BlockKey]).catch((cause) => cause)
-          Catalog.prototype.apply = apply
-          assert.is(error.code, code)
-          assert.match(error.hint, 'restart the node')
-        }
-      })
-      let progress = 0
-      await withStore({ directory, onProgress: () => progress++ }, async (store) => {
-        assert.is(store.usage().blocks, ENTRIES.length - 1)
-      })
-      assert.ok(progress > 0)
+recover('index corruption found by a write is not a disk failure, and the next open rebuilds the index', () =>
+  inScratch(async (directory) => {
+    await withStore({ directory }, async (store) => {
+      await store.put(ENTRIES)
+      const { apply } = Catalog.prototype
+      Catalog.prototype.apply = () => Promise.reject(failed('LEVEL_CORRUPTION'))
+      for (const code of ['STORE_DAMAGED', 'READ_ONLY']) {
+        const error = await store.delete([ENTRIES[0]?.key as BlockKey]).catch((cause) => cause)
+        Catalog.prototype.apply = apply
+        assert.is(error.code, code)
+        assert.match(error.hint, 'restart the node')
+      }
     })
+    let progress = 0
+    await withStore({ directory, onProgress: () => progress++ }, async (store) => {
+      assert.is(store.usage().blocks, ENTRIES.length - 1)
+    })
+    assert.ok(progress > 0)
+  })
 )
 
-recover('a bit that flips in the log of the index costs no row', () =>
+recover('a flipped bit in the index log loses no row', () =>
   inScratch(async (directory) => {
     const [store, copy] = [join(directory, 'store'), join(directory, 'copy')]
     const entries = Array.from({ length: 300 }, (_, i) => entry(i))

@@ -1,5 +1,5 @@
 // limit: 120 s
-/** Everything that a disk may lose below a store, running or not: what is not there counts no more. */
+/** Files that vanish or change under a running or closed store. Missing data must no longer be counted. */
 import { copyFile, mkdir, open, rename, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BlockKey, CairnError } from '@cairn/core'
@@ -21,7 +21,7 @@ interface Told {
   errors: CairnError[]
 }
 
-/** A store on the directory, and what it tells. */
+/** Opens a store on the directory and records its reports. */
 function told<T>(directory: string, work: (store: DiskStore, told: Told) => Promise<T>): Promise<T> {
   const all: Told = { lost: [], saved: [], errors: [] }
   const options = {
@@ -33,7 +33,7 @@ function told<T>(directory: string, work: (store: DiskStore, told: Told) => Prom
   return withStore(options, (store) => work(store, all))
 }
 
-/** What the store said last of each slot, as the other members know it. */
+/** The store's latest summary of each slot, as other nodes would see it. */
 type Summed = Map<number, number>
 
 async function sumUp(store: DiskStore, summed: Summed): Promise<Summed> {
@@ -41,7 +41,9 @@ async function sumUp(store: DiskStore, summed: Summed): Promise<Summed> {
   return summed
 }
 
-/** The store says of each block whether it is there, and gives just those. */
+/**
+ * Asserts that the store reports each block's presence correctly and serves exactly those that are present.
+ */
 async function expectTruth(
   store: DiskStore,
   lost: readonly BlockKey[],
@@ -81,8 +83,9 @@ const HARMS: Record<string, Harm> = {
 for (const [what, harm] of Object.entries(HARMS)) {
   for (const which of [0, -1]) {
     const place = which === 0 ? 'the first' : 'the one that is written'
-    if (what.startsWith('bytes') && which === -1) continue // as its own writes: reading it again finds out
-    watch(`${what} below a running store is noticed, told, and counts no more: ${place}`, () =>
+    // looks like its own writes; only a scrub detects it
+    if (what.startsWith('bytes') && which === -1) continue
+    watch(`${what} under a running store is detected, reported and not counted: ${place}`, () =>
       inScratch(async (scratch) => {
         const directory = join(scratch, 'store')
         await withStore({ directory }, (store) => store.put(ENTRIES))
@@ -104,7 +107,7 @@ for (const [what, harm] of Object.entries(HARMS)) {
         await withStore({ directory }, (store) => expectTruth(store, []))
       })
     )
-    watch(`${what} while the store is closed is told at the start: ${place}`, () =>
+    watch(`${what} while the store is closed is reported at startup: ${place}`, () =>
       inScratch(async (scratch) => {
         const directory = join(scratch, 'store')
         await withStore({ directory }, (store) => store.put(ENTRIES))
@@ -124,14 +127,14 @@ for (const [what, harm] of Object.entries(HARMS)) {
 }
 
 for (const left of ['nothing', 'an empty directory']) {
-  watch(`a store that is gone below a running node, ${left} in its place: it holds and takes nothing`, () =>
+  watch(`a running store whose directory is replaced by ${left} holds and accepts nothing`, () =>
     inScratch(async (scratch) => {
       const [directory, elsewhere] = [join(scratch, 'store'), join(scratch, 'elsewhere')]
       await told(directory, async (store, { errors }) => {
         await store.put(ENTRIES)
         const summed = await sumUp(store, new Map())
         await rename(directory, elsewhere)
-        if (left !== 'nothing') await mkdir(directory) // as where a file system was unmounted
+        if (left !== 'nothing') await mkdir(directory) // like the mount point of an unmounted file system
         assert.is((await store.scrubNow().catch((error) => error)).code, 'DISK_FAILED')
         assert.match(errors[0]?.message ?? '', /the disk is gone/)
         await expectTruth(
@@ -147,7 +150,7 @@ for (const left of ['nothing', 'an empty directory']) {
   )
 }
 
-watch('a block whose claim lost its proof stays, where that can be signed again', () =>
+watch('a block whose claim lost its proof is kept if the claim can be signed again', () =>
   inScratch(async (directory) => {
     const [first] = ENTRIES as [(typeof ENTRIES)[0]]
     const later = sampleClaim('02')
@@ -177,7 +180,7 @@ watch('a block whose claim lost its proof stays, where that can be signed again'
   })
 )
 
-watch('a put is never acknowledged on a file that is gone', () =>
+watch('a put to a deleted file is never acknowledged', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       await store.put([ONE_MORE])

@@ -7,7 +7,7 @@ const ledger = suite('Ledger')
 
 const { key, bytes } = sampleBlock(1)
 
-ledger('entries of one key are united: bytes once, all claims', () => {
+ledger('entries for one key are merged: one copy of the bytes, and all claims', () => {
   const [one, two] = [sampleClaim('01'), sampleClaim('02')]
   assert.equal(
     unite([
@@ -28,7 +28,7 @@ ledger('a planned change is not visible until it is applied', () => {
   assert.equal(held.plan([{ key, bytes, claims: [sampleClaim('01')] }]), [])
 })
 
-ledger('blocks and bytes are counted both ways', () => {
+ledger('blocks and bytes are counted when added and when removed', () => {
   const held = new Ledger(() => 0)
   held.set(key, 100, [])
   held.set(key, 100, [sampleClaim('01')])
@@ -38,7 +38,7 @@ ledger('blocks and bytes are counted both ways', () => {
   assert.equal([held.blocks, held.bytes], [0, 0])
 })
 
-ledger('claims weigh what they take when written', () => {
+ledger('claims are accounted at their encoded size', () => {
   assert.ok(claimsBytes([sampleClaim('01', { proof: new Uint8Array(1000) })]) > 1000)
 })
 

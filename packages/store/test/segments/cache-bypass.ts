@@ -11,7 +11,7 @@ import { inScratch } from '../scratch.ts'
 
 const once = suite('ReadOnce')
 const CONTENT = randomBytes(100 * ALIGN_BYTES)
-/** Long, and no whole number of pages. */
+/** Large, and not a multiple of the page size. */
 const LENGTH = 300_000
 const memory = paged(CONTENT.length)
 

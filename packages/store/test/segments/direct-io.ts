@@ -11,7 +11,7 @@ import { CAPACITY_BYTES, inScratch } from '../scratch.ts'
 const direct = suite('directWriter')
 
 const MiB = 1024 * 1024
-/** Three pieces as the store lays them out: a block that begins at a page, and what lies around it. */
+/** Three buffers in the store's layout: a page-aligned block and the data before and after it. */
 const withBlock = (): Buffer[] => {
   const block = blockBuffers.take(MiB)
   randomFillSync(block)
@@ -23,7 +23,7 @@ const group = (bytes: number): Buffer[] => {
   return [all.subarray(0, 999), all.subarray(999, bytes / 2), all.subarray(bytes / 2)]
 }
 
-direct('long writes of whole pages go past the cache, and are what a reader finds; others are refused', () =>
+direct('large page-aligned writes bypass the cache and can be read back; others are declined', () =>
   inScratch(async (directory) => {
     const path = join(directory, 'file')
     const page = randomBytes(ALIGN_BYTES)

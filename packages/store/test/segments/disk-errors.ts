@@ -26,7 +26,7 @@ for (const [errno, code] of TABLE) {
   })
 }
 
-faults('a quota that is used up is FULL, though Node knows its number only', () => {
+faults('an exceeded quota is FULL, although Node knows only its errno', () => {
   const { EDQUOT } = constants.errno
   const cause = Object.assign(new Error('no'), { errno: -EDQUOT, code: `Unknown system error -${EDQUOT}` })
   assert.is(storeError(cause, 'cannot write').code, 'FULL')
@@ -43,12 +43,12 @@ faults('the error texts of LevelDB map to the same codes', () => {
   assert.is(storeError(outer, 'cannot lock it').message, 'cannot lock it: no space left on device')
 })
 
-faults('an error that is typed already stays as it is', () => {
+faults('an error that already has a code is unchanged', () => {
   const error = new CairnError('NOT_FOUND', 'no')
   assert.is(storeError(error, 'cannot'), error)
 })
 
-faults('a full store says what to do', () => {
+faults('the error for a full store has a hint', () => {
   assert.ok(fullError(5).hint?.includes('capacity'))
 })
 

@@ -20,7 +20,7 @@ async function withFiles(work: (files: Files) => Promise<void>): Promise<void> {
   })
 }
 
-files('what is written at a position is read there, and no further than the end', () =>
+files('positional writes can be read back, and reads stop at the end of the file', () =>
   withFiles(async (opened) => {
     await opened.create(1, Buffer.from('page'))
     await opened.write(1, 4, [Buffer.from('one'), Buffer.from(''), Buffer.from('two')])
@@ -32,7 +32,7 @@ files('what is written at a position is read there, and no further than the end'
   })
 )
 
-files('a segment is made once', () =>
+files('a segment cannot be created twice', () =>
   withFiles(async (opened) => {
     await opened.create(1, Buffer.alloc(1))
     const error = await opened.create(1, Buffer.alloc(1)).catch((cause) => cause)
@@ -40,7 +40,7 @@ files('a segment is made once', () =>
   })
 )
 
-files('a read under way outlives the removal of its segment', () =>
+files('a read in progress survives the removal of its segment', () =>
   withFiles(async (opened) => {
     await opened.create(1, Buffer.alloc(1 << 20, 7))
     const reading = Array.from({ length: 20 }, () => opened.read(1, 0, 1 << 20))
@@ -73,7 +73,7 @@ files('an I/O error loses only the unreadable pages', async () => {
   }
 })
 
-/** Descriptors of this process on files of the directory; 0 where that can't be seen. */
+/** The number of this process's open descriptors for files in the directory, or 0 if unknown. */
 function openSegments(directory: string): number {
   if (process.platform !== 'linux') return 0
   return readdirSync('/proc/self/fd').filter((fd) => {
@@ -85,7 +85,7 @@ function openSegments(directory: string): number {
   }).length
 }
 
-files('far more segments than may be open at once are read and written', () =>
+files('reads and writes work with far more segments than the open file limit', () =>
   withFiles(async (opened) => {
     for (let segment = 1; segment <= 300; segment++)
       await opened.create(segment, Buffer.from(String(segment)))
@@ -95,7 +95,7 @@ files('far more segments than may be open at once are read and written', () =>
     })
     await Promise.all(read)
     for (let i = 0; i < 1000 && openSegments(opened.directory) > 128; i++) {
-      await new Promise((resolve) => setTimeout(resolve, 5)) // those let go of are being closed
+      await new Promise((resolve) => setTimeout(resolve, 5)) // evicted files are still closing
     }
     assert.ok(openSegments(opened.directory) <= 128)
   })

@@ -14,14 +14,14 @@ const format = suite('format')
 
 const NONCE = Buffer.alloc(16, 7)
 
-format('filler of any length that padding asks for is whole CAR sections of that length', async () => {
+format('padding of any length consists of whole CAR sections', async () => {
   const page = segmentPage(NONCE, 1)
   for (let at = 0; at < ALIGN_BYTES; at++) {
     const length = padding(at)
     assert.is((at + length) % ALIGN_BYTES, 0)
     const filler = Buffer.alloc(length, 0xff)
     assert.is(writeFiller(filler, 0, length), length)
-    if (at % 64 > 2 && length > 140) continue // reading all takes a while; the odd lengths are short
+    if (at % 64 > 2 && length > 140) continue // sample for speed; the edge cases are short
     let sections = 0
     for await (const { cid } of await CarBlockIterator.fromBytes(Buffer.concat([page, filler]))) {
       assert.is(cid.multihash.code, 0x12)
@@ -42,7 +42,7 @@ format('a segment begins with a CAR header whose root is its first section', asy
   }
 })
 
-format('a page is known by its store and its number', () => {
+format('a page identifies its store and segment number', () => {
   const page = segmentPage(NONCE, 3)
   assert.ok(isSegmentPage(page, NONCE, 3))
   assert.not(isSegmentPage(page, NONCE, 4))
@@ -52,7 +52,7 @@ format('a page is known by its store and its number', () => {
   assert.is(nonceOfPage(Buffer.alloc(ALIGN_BYTES), 3), undefined)
 })
 
-format('a page of a newer version is refused by name', () => {
+format('a page from a newer version is rejected with a specific error', () => {
   const page = segmentPage(NONCE, 3)
   page[page.indexOf('CAIRNSEG') + 8] = 2
   assert.throws(() => isSegmentPage(page, NONCE, 3), /newer Cairn/)

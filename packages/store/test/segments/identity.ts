@@ -22,7 +22,7 @@ identity('a new directory gets an identity, and keeps it', () =>
   })
 )
 
-identity('another inode means a copy, until it is adopted', () =>
+identity('a different inode marks a copy until it is adopted', () =>
   inScratch(async (directory) => {
     const { identity } = await identify(directory, undefined)
     await writeFile(join(directory, 'store.json'), JSON.stringify({ ...identity, inode: '1' }))
@@ -36,7 +36,7 @@ identity('another inode means a copy, until it is adopted', () =>
   })
 )
 
-identity('a file in the place of one that was removed is another, whatever number it is given', () =>
+identity('a file that replaces a deleted one is detected, whatever its inode number', () =>
   inScratch(async (directory) => {
     const path = join(directory, 'store.json')
     for (let i = 0; i < 20; i++) {
@@ -71,7 +71,7 @@ async function change(directory: string, changes: object): Promise<void> {
   await writeFile(path, JSON.stringify({ ...JSON.parse(await readFile(path, 'utf8')), ...changes }))
 }
 
-identity('a store that only a newer version understands is refused', () =>
+identity('a store that requires a newer version is rejected', () =>
   inScratch(async (directory) => {
     await identify(directory, undefined)
     await change(directory, { format: 2, oldest: 2 })
@@ -80,31 +80,29 @@ identity('a store that only a newer version understands is refused', () =>
   })
 )
 
-identity(
-  'a store of the next version that this one may use is read and written, and stays that version',
-  () =>
-    inScratch(async (directory) => {
-      await withStore({ directory }, (store) => store.put([entry(1)]))
-      await change(directory, { format: 2, oldest: 1, later: 'kept' })
-      const index = new ClassicLevel(join(directory, 'index'))
-      await index.put('x', 'of the next version')
-      await index.close()
-      await withStore({ directory }, async (store) => {
-        assert.ok(await store.get(entry(1).key))
-        await store.put([entry(2)])
-      })
-      await withStore({ directory }, async (store) => {
-        assert.is(store.usage().blocks, 2)
-        assert.is(store.identity.format, 2)
-        assert.is((store.identity as { later?: string }).later, 'kept')
-      })
-      await index.open()
-      assert.is(await index.get('x'), 'of the next version')
-      await index.close()
+identity('a compatible store of the next version is readable and writable, and keeps its version', () =>
+  inScratch(async (directory) => {
+    await withStore({ directory }, (store) => store.put([entry(1)]))
+    await change(directory, { format: 2, oldest: 1, later: 'kept' })
+    const index = new ClassicLevel(join(directory, 'index'))
+    await index.put('x', 'of the next version')
+    await index.close()
+    await withStore({ directory }, async (store) => {
+      assert.ok(await store.get(entry(1).key))
+      await store.put([entry(2)])
     })
+    await withStore({ directory }, async (store) => {
+      assert.is(store.usage().blocks, 2)
+      assert.is(store.identity.format, 2)
+      assert.is((store.identity as { later?: string }).later, 'kept')
+    })
+    await index.open()
+    assert.is(await index.get('x'), 'of the next version')
+    await index.close()
+  })
 )
 
-identity('lost or damaged beside segments, it is made again and the blocks stay', () =>
+identity('a lost or corrupt identity is recreated from the segments, and the blocks stay', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, (store) => store.put([entry(1)]))
     for (const text of ['', '{"format']) {
@@ -116,7 +114,7 @@ identity('lost or damaged beside segments, it is made again and the blocks stay'
   })
 )
 
-identity('damaged where nothing tells the nonce, it is an error that says so', () =>
+identity('a corrupt identity is an error if the nonce cannot be recovered', () =>
   inScratch(async (directory) => {
     await writeFile(join(directory, 'store.json'), '{')
     const error = await identify(directory, undefined).catch((cause) => cause)

@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InlineReads } from '../../src/segments/inline-reads.ts'
 
-const atOnce = suite('at once')
+const atOnce = suite('inline reads')
 
-/** A disk on which each reading takes as long as it is told. */
+/** A fake disk with configurable read latency. */
 function slowDisk() {
   const disk = { nowMs: 0, reads: 0 }
   const reading = new InlineReads(() => disk.nowMs)

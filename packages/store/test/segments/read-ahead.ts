@@ -22,7 +22,7 @@ stretches('the second miss in a range triggers one read-ahead', async () => {
   assert.equal(seen.reads, [STRETCH_BYTES])
 })
 
-stretches('blocks that lie far apart, or are wanted long after each other, are read alone', async () => {
+stretches('reads that are far apart in position or time trigger no read-ahead', async () => {
   const { seen, fetch } = open()
   assert.equal([await fetch(0), await fetch(STRETCH_BYTES), await fetch(0, 2)], [false, false, false])
   seen.nowMs = CACHED_MS
@@ -30,7 +30,7 @@ stretches('blocks that lie far apart, or are wanted long after each other, are r
   assert.equal(seen.reads, [])
 })
 
-stretches('a stretch is not taken to be in the cache for long, nor if it could not be read', async () => {
+stretches('a range counts as cached only briefly, and not at all if reading it failed', async () => {
   const { seen, fetch } = open()
   assert.equal([await fetch(0), await fetch(100)], [false, true])
   seen.nowMs = CACHED_MS

@@ -61,7 +61,7 @@ record('a record round-trips, with the offsets of its proofs', () => {
   assert.equal([...section.subarray(proofs[0], (proofs[0] as number) + 3)], [1, 2, 3])
 })
 
-record('a record counts only in its own store and at its own place', () => {
+record('a record is valid only in its own store and at its own position', () => {
   const { section } = written()
   assert.is(readRecord(section, Buffer.alloc(16), AT), undefined)
   assert.is(readRecord(section, NONCE, { ...AT, segment: 6 }), undefined)
@@ -73,12 +73,12 @@ record('any flipped bit invalidates a record', () => {
   for (let bit = 8 * 3; bit < 8 * section.length; bit++) {
     const bad = Buffer.from(section)
     bad[bit >> 3] = (bad[bit >> 3] as number) ^ (1 << (bit & 7))
-    if (bit >> 3 < 7) continue // the section's length and the codec are not the record's
+    if (bit >> 3 < 7) continue // the section length and codec are not part of the record
     assert.is(readRecord(bad, NONCE, AT), undefined, `bit ${bit}`)
   }
 })
 
-record('no bytes make it throw', () => {
+record('parsing arbitrary bytes never throws', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       recordSectionBytes(Buffer.from(bytes))

@@ -80,7 +80,7 @@ rooms('estimated index growth counts until it is measured', () =>
   })
 )
 
-rooms('the ballast is there until it is released, and comes back', () =>
+rooms('the ballast exists until it is released, and is then recreated', () =>
   withRoom(CAPACITY_MIN, async (room, directory) => {
     const before = room.used
     assert.ok(statSync(join(directory, 'ballast', '7')).size > 0)
@@ -95,7 +95,7 @@ rooms('the ballast is there until it is released, and comes back', () =>
   })
 )
 
-rooms('a ballast that can not be made leaves the store full, not broken', () =>
+rooms('failing to create the ballast leaves the store full, not broken', () =>
   inScratch(async (directory) => {
     mkdirSync(join(directory, 'gone'))
     const room = new Room(join(directory, 'gone'), CAPACITY_MIN)
@@ -103,12 +103,12 @@ rooms('a ballast that can not be made leaves the store full, not broken', () =>
   })
 )
 
-rooms('a capacity too small is refused', () => {
+rooms('a capacity below the minimum is rejected', () => {
   assert.throws(() => new Room('/', CAPACITY_MIN - 1), /too small/)
   assert.throws(() => new Room('/', Number.NaN), /too small/)
 })
 
-rooms('the ballast holds room where a file system compresses, also one that was written as zeros', () =>
+rooms('the ballast reserves space on a compressing file system, even if first written as zeros', () =>
   withRoom(CAPACITY_MIN, async (_, directory) => {
     const paths = readdirSync(join(directory, 'ballast')).map((name) => join(directory, 'ballast', name))
     const bytes = (): Buffer => Buffer.concat(paths.map((path) => readFileSync(path)))

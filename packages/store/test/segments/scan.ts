@@ -58,7 +58,7 @@ walks('records embedded in blocks are ignored', () =>
   inSegment([10, 50_000], async (options, path) => {
     const forged = await readFile(path)
     await inScratch(async (directory) => {
-      // The bytes of a whole segment, put as a block, at a page boundary as large blocks are.
+      // A whole segment stored as a block, page-aligned like every large block.
       const { sampleKey } = { sampleKey: await import('@cairn/blocks') }
       const key = sampleKey.keyOf(sampleKey.cidOf(forged))
       await withStore({ directory }, (store) =>
@@ -73,7 +73,7 @@ walks('records embedded in blocks are ignored', () =>
   })
 )
 
-walks('a segment that is gone is an error, not an end', () =>
+walks('a missing segment is an error, not an end of file', () =>
   inSegment([10], async (options) => {
     const error = await keysIn({ ...options, segment: 9 }).catch((cause) => cause)
     assert.ok(CairnError.is(error))

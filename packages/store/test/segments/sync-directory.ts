@@ -1,4 +1,4 @@
-/** A directory is synced, and a failing disk is told; a file system without such a call is none. */
+/** Directory sync: disk failures are reported, but a file system that lacks the call is not a failure. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { syncDirectory } from '../../src/segments/sync-directory.ts'

@@ -21,7 +21,7 @@ const verify = suite('verifyBytes')
 const BYTES = new TextEncoder().encode('cairn')
 
 for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {
-  verify(`tells right from wrong by ${name}`, () => {
+  verify(`distinguishes valid from corrupt blocks with ${name}`, () => {
     const key = keyOf(cidOf(BYTES, { hash: name }))
     assert.ok(matches(key, BYTES))
     verifyBytes(key, BYTES)
@@ -58,7 +58,7 @@ verify('corrupt small blocks are found without blocking the event loop', async (
     return { key: keyOf(cidOf(named, { hash: i % 2 === 0 ? 'sha2-256' : 'blake3' })), bytes }
   })
   let turns = 0
-  setImmediate(() => turns++) // comes before the one that it waits for
+  setImmediate(() => turns++) // runs before the verifier's own callback
   const wrong = await misnamed(blocks)
   assert.equal(
     [...wrong].map((block) => blocks.indexOf(block)),
@@ -67,7 +67,7 @@ verify('corrupt small blocks are found without blocking the event loop', async (
   assert.ok(turns > 0)
 })
 
-verify('of a group every byte counts: records, heads, blocks and filler', () =>
+verify('every byte of a group is verified: records, headers, blocks and padding', () =>
   inScratch(async (directory) => {
     await withStore({ directory }, (store) => store.put([entry(1, 5), entry(2, 300), entry(3, 33_000)]))
     const group = (await readFile(join(directory, '00000001.car'))).subarray(4096)
@@ -81,7 +81,7 @@ verify('of a group every byte counts: records, heads, blocks and filler', () =>
   })
 )
 
-verify('a block too large is refused even if it is right', () => {
+verify('an oversized block is rejected even if its hash matches', () => {
   const large = new Uint8Array(2 * 1024 * 1024 + 1)
   const key = `1220${hash('sha256', large)}` as BlockKey
   assert.throws(
