@@ -1,4 +1,4 @@
-/** Every program of the page on applications, from an empty folder: in Node, and bundled, in Chromium. */
+/** Runs every program in the manual's application guide from an empty directory, in Node and in Chromium. */
 // limit: 300 s
 // beside others
 import { execFile } from 'node:child_process'
@@ -25,11 +25,11 @@ import { isAsShown, stepsOf } from './support/pages.ts'
 const application = suite('application')
 const PAGE = await readFile(join(ROOT, 'docs/how-to/application.md'), 'utf8')
 const PROGRAM = /^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm
-/** What a page may load before its first call, gzipped. */
+/** Size limit of the code that a web page loads before its first call, gzipped. */
 const LOADED_BYTES_MAX = 65_000
 const MIB = 1024 * 1024
 
-/** A folder with the page's programs, in which the package is installed as npm would. */
+/** A directory with the guide's programs and the package installed as npm would install it. */
 async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'cairn-application-'))
   try {
@@ -43,7 +43,7 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   }
 }
 
-application('each program for Node prints what the page shows', () =>
+application('each Node program prints the output shown in the guide', () =>
   inFolder(async (folder) => {
     const node = await createNode({ home: ':memory:' })
     const { url, close } = await serveNode(node, { onStop: () => {} })
@@ -82,7 +82,7 @@ application("the README's program runs outside a clone", () =>
   })
 )
 
-application('an old Node is told that it is one', () =>
+application('an unsupported Node version gets a clear error', () =>
   inFolder(async (folder) => {
     const older = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.1.0' })"
     const run = promisify(execFile)(process.execPath, ['--import', older, 'first.mjs'], { cwd: folder })
@@ -97,7 +97,7 @@ application('an old Node is told that it is one', () =>
   })
 )
 
-application('what a page loads first is small', () =>
+application('the initial browser bundle is small', () =>
   inFolder(async (folder) => {
     const { outputFiles, metafile } = await build({
       stdin: { contents: "export { createClient } from 'cairn-store'", resolveDir: folder },
@@ -115,7 +115,7 @@ application('what a page loads first is small', () =>
   })
 )
 
-/** The site that the page describes: its three bundles, and where the node is. */
+/** Serves the site that the guide describes: its three bundles and the node's address. */
 function siteOf(files: ReadonlyMap<string, string | Uint8Array>): Server {
   return createServer((req, res) => {
     const name = (req.url ?? '/').slice(1) || 'index.html'
@@ -152,55 +152,58 @@ async function said(page: Page, pattern: RegExp): Promise<string> {
   })
 }
 
-application('a page uploads in a worker, goes on after a reload, and a service worker reads', async () => {
-  const executablePath = browserHere()
-  if (executablePath === undefined) return console.log('SKIPPED: there is no chromium')
-  await inFolder(async (folder) => {
-    const files = new Map<string, string | Uint8Array>(await bundles(folder))
-    files.set(
-      'index.html',
-      '<!doctype html><input type="file"><output></output><script src="/page.js"></script>'
-    )
-    const site = await listening(siteOf(files))
-    const node = loneNode()
-    const serving = await serveNode(node, { onStop: () => {}, origins: [site.url] })
-    files.set('node.json', JSON.stringify({ url: serving.url, token: node.token }))
-    let browser: Browser | undefined
-    try {
-      const size = Number(process.env.CAIRN_UPLOAD_MIB ?? 48)
-      const path = join(folder, 'large')
-      await mkdir(join(folder, 'public'), { recursive: true })
-      await writeFile(path, largeFile(size))
-      browser = await chromium.launch({ executablePath })
-      const page = await browser.newPage()
-      await page.goto(site.url)
-      await page.setInputFiles('input', path)
-      await eventually('a third has arrived', 120_000, async () => node.blocks.size > size / 3 || undefined)
-      await page.reload()
-      const before = node.blocks.size
-      node.calls.length = 0
-      await page.setInputFiles('input', path)
-      const cid = await said(page, /^baf/)
-      const sent = node.calls.filter((call) => call.startsWith('put')).map((call) => Number(call.slice(4)))
-      const blocks = sent.reduce((sum, count) => sum + count, 0)
-      assert.ok(blocks <= size + 1 - before + 1, `${blocks} of ${size} were sent, and ${before} were there`)
-      await page.evaluate(() => navigator.serviceWorker.ready)
-      const read = await page.evaluate(async (cid) => {
-        const answer = await fetch(`/cairn/${cid}`)
-        const digest = await crypto.subtle.digest('SHA-256', await answer.arrayBuffer())
-        return [answer.headers.get('content-length'), ...new Uint8Array(digest).slice(0, 4)]
-      }, cid)
-      const digest = await crypto.subtle.digest('SHA-256', await readFile(path))
-      assert.equal(read, [String(size * MIB), ...new Uint8Array(digest).slice(0, 4)])
-    } finally {
-      await browser?.close()
-      await serving.close()
-      await site.close()
-    }
-  })
-})
+application(
+  'a page uploads in a worker, resumes after a reload, and reads through a service worker',
+  async () => {
+    const executablePath = browserHere()
+    if (executablePath === undefined) return console.log('SKIPPED: there is no chromium')
+    await inFolder(async (folder) => {
+      const files = new Map<string, string | Uint8Array>(await bundles(folder))
+      files.set(
+        'index.html',
+        '<!doctype html><input type="file"><output></output><script src="/page.js"></script>'
+      )
+      const site = await listening(siteOf(files))
+      const node = loneNode()
+      const serving = await serveNode(node, { onStop: () => {}, origins: [site.url] })
+      files.set('node.json', JSON.stringify({ url: serving.url, token: node.token }))
+      let browser: Browser | undefined
+      try {
+        const size = Number(process.env.CAIRN_UPLOAD_MIB ?? 48)
+        const path = join(folder, 'large')
+        await mkdir(join(folder, 'public'), { recursive: true })
+        await writeFile(path, largeFile(size))
+        browser = await chromium.launch({ executablePath })
+        const page = await browser.newPage()
+        await page.goto(site.url)
+        await page.setInputFiles('input', path)
+        await eventually('a third has arrived', 120_000, async () => node.blocks.size > size / 3 || undefined)
+        await page.reload()
+        const before = node.blocks.size
+        node.calls.length = 0
+        await page.setInputFiles('input', path)
+        const cid = await said(page, /^baf/)
+        const sent = node.calls.filter((call) => call.startsWith('put')).map((call) => Number(call.slice(4)))
+        const blocks = sent.reduce((sum, count) => sum + count, 0)
+        assert.ok(blocks <= size + 1 - before + 1, `${blocks} of ${size} were sent, and ${before} were there`)
+        await page.evaluate(() => navigator.serviceWorker.ready)
+        const read = await page.evaluate(async (cid) => {
+          const answer = await fetch(`/cairn/${cid}`)
+          const digest = await crypto.subtle.digest('SHA-256', await answer.arrayBuffer())
+          return [answer.headers.get('content-length'), ...new Uint8Array(digest).slice(0, 4)]
+        }, cid)
+        const digest = await crypto.subtle.digest('SHA-256', await readFile(path))
+        assert.equal(read, [String(size * MIB), ...new Uint8Array(digest).slice(0, 4)])
+      } finally {
+        await browser?.close()
+        await serving.close()
+        await site.close()
+      }
+    })
+  }
+)
 
-/** Each MiB another one. */
+/** A file in which every MiB is different. */
 function largeFile(mebibytes: number): Buffer {
   const bytes = Buffer.alloc(mebibytes * MIB, 'application')
   for (let i = 0; i < mebibytes; i++) bytes.writeUInt32LE(i, i * MIB)

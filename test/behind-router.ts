@@ -1,7 +1,7 @@
 /**
- * A member that nobody can dial: its home is a network namespace behind another one, which masquerades as a
- * router does. It gets blocks and gives them, is called when it is wanted, and with a second one at that home
- * holds one copy of a block at most. Needs root, iproute2 and nftables; no packet leaves the namespaces.
+ * Nodes behind NAT, which no peer can dial. They store and serve blocks and connect back on request. Two
+ * nodes behind the same router are assigned at most one replica of a block. Needs root, iproute2 and
+ * nftables; no packet leaves the namespaces.
  */
 // limit: 300 s
 // beside others
@@ -18,10 +18,10 @@ import { cairn, kill, type Node, stop, withNodes } from './support/nodes.ts'
 import { withRouter } from './support/router.ts'
 
 const REPAIR_MS = 120_000
-/** Two rounds of asking others, and their dials, which fail after 10 s. */
+/** Two rounds of reachability checks, whose dials time out after 10 s. */
 const NOTICE_MS = 90_000
 
-/** What a node's own command says, in the node's namespace. */
+/** Runs a CLI command in the node's namespace and returns its output. */
 async function ask(
   node: Node,
   ...args: string[]
@@ -37,7 +37,7 @@ async function peersOf(node: Node): Promise<PeerInfo[]> {
     .map((line) => JSON.parse(line) as PeerInfo)
 }
 
-/** Until a node sees these, and only these, behind a router. */
+/** Waits until a node reports exactly these nodes as behind NAT. */
 async function hidden(by: Node, wanted: readonly Node[]): Promise<void> {
   await eventually(`${by.name} knows who is behind a router`, NOTICE_MS, async (tell) => {
     const peers = await peersOf(by)
@@ -57,7 +57,7 @@ async function healthy(node: Node): Promise<void> {
 
 const router = suite('behind a router')
 
-router('members that nobody can dial hold, give and get blocks, and at most one copy of each', async () => {
+router('nodes behind NAT store, serve and fetch blocks, with at most one replica per router', async () => {
   if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
   await withRouter(({ outside, home }) =>
     withNodes(async (world) => {
@@ -73,7 +73,7 @@ router('members that nobody can dial hold, give and get blocks, and at most one 
       const first = await world.start('first', at(outside))
       const invite = (await ask(first, 'invite')).stdout.trim()
       const joined = (name: string, netns: string) => world.start(name, { ...at(netns), join: invite })
-      // Each of these first meets as many that can dial it as can't.
+      // Each of these initially meets as many peers that can dial it as peers that cannot.
       const inside = await Promise.all([joined('inner', home), joined('other', home)])
       const [second, third] = await Promise.all([joined('second', outside), joined('third', outside)])
       await hidden(first, inside)
@@ -82,7 +82,7 @@ router('members that nobody can dial hold, give and get blocks, and at most one 
       const put = await ask(first, 'put', tree.path, '-Q')
       assert.is(put.exit, 0, put.stderr)
 
-      // One that has just started is connected to nobody there, and has to call.
+      // A restarted node has no connection to the nodes behind NAT and must ask them to connect.
       await kill([first])
       const again = await world.restart(first)
       await hidden(again, inside)
@@ -105,7 +105,7 @@ router('members that nobody can dial hold, give and get blocks, and at most one 
         )
       }
       assert.ok(toHold.flat().length > 0)
-      // a copy besides may lie there, but the loss of that home takes one of three at most
+      // A surplus replica may also be there, but losing that site costs at most one of three replicas.
       await expectCopies(
         [again, second, third].map((node) => node.home),
         tree.keys,

@@ -1,5 +1,5 @@
 // beside others
-/** How `npm start` and `npm test` begin: an install where one is needed, signals, exit codes. */
+/** The launcher behind `npm start` and `npm test`: installation on demand, signals and exit codes. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ interface Ended {
   stderr: string
 }
 
-/** Runs `scripts/bootstrap.mjs` of a root; `onOutput` sees its first output. */
+/** Runs `scripts/bootstrap.mjs` in `root`. `onOutput` is called on its first output. */
 async function bootstrap(
   root: string,
   args: string[],
@@ -39,7 +39,7 @@ async function bootstrap(
   return { ...ended, code }
 }
 
-/** A root of its own with a lockfile, an entry, and an `npx` that is the shell script given, if any. */
+/** A temporary clone with a lockfile, an entry script and, optionally, a shell script that fakes `npx`. */
 async function inClone(npx: string | undefined, use: (root: string, bin: string) => Promise<void>) {
   const root = mkdtempSync(join(tmpdir(), 'clone-'))
   for (const name of ['scripts', 'bin']) mkdirSync(join(root, name))
@@ -69,15 +69,15 @@ starts('arguments, the condition and the exit code pass through', async () => {
   assert.is(code, 3)
 })
 
-starts('SIGTERM reaches the script, whose own end counts', async () => {
+starts('SIGTERM is forwarded to the script, and its exit code is returned', async () => {
   const { code } = await bootstrap(ROOT, ['test/fixtures/entry.ts', 'wait'], {
     onOutput: (kill) => kill('SIGTERM')
   })
   assert.is(code, 7)
 })
 
-starts('SIGKILL, which nobody can pass on, ends the script too', async () => {
-  // `close` comes once nobody has the script's output open any more
+starts('SIGKILL, which cannot be forwarded, also stops the script', async () => {
+  // `close` fires once no process has the script's output open.
   const { code } = await bootstrap(ROOT, ['test/fixtures/entry.ts', 'wait'], {
     onOutput: (kill) => kill('SIGKILL')
   })
@@ -87,7 +87,7 @@ starts('SIGKILL, which nobody can pass on, ends the script too', async () => {
 const COUNTS = 'resolved 3, reused 1, downloaded 2, added 3'
 const INSTALL = 'mkdir -p node_modules/.pnpm; cp pnpm-lock.yaml node_modules/.pnpm/lock.yaml'
 
-starts('what is not installed is installed, and nothing of that goes to stdout', () =>
+starts('missing dependencies are installed without writing to stdout', () =>
   inClone(`echo "$*" >asked; echo "warning"; echo "Progress: ${COUNTS}"; ${INSTALL}`, async (root, bin) => {
     const path = [bin, process.env.PATH].join(delimiter)
     const first = await bootstrap(root, ['scripts/entry.ts'], { path })
@@ -114,7 +114,7 @@ starts('a failed install says what to do, and the script does not run', () =>
   })
 )
 
-starts('a machine without npm is told to get it', () =>
+starts('without npm, the error says to install it', () =>
   inClone(undefined, async (root, bin) => {
     const { code, stderr } = await bootstrap(root, ['scripts/entry.ts'], { path: bin })
     assert.is(code, 1)
@@ -122,7 +122,7 @@ starts('a machine without npm is told to get it', () =>
   })
 )
 
-starts('the command installs, too, in a clone where nobody ran anything yet', () =>
+starts('the CLI also installs dependencies in a fresh clone', () =>
   inClone(INSTALL, async (root, bin) => {
     const cli = join(root, 'packages', 'cli')
     for (const name of ['bin', 'src']) mkdirSync(join(cli, name), { recursive: true })
@@ -143,7 +143,7 @@ starts('the command installs, too, in a clone where nobody ran anything yet', ()
   })
 )
 
-starts('`npx cairn` in the clone is its own command, and reads none of its packages first', async () => {
+starts('`npx cairn` in the clone runs its own CLI without scanning the packages', async () => {
   const options = { cwd: ROOT, env: { ...process.env, npm_config_update_notifier: 'false' } }
   const { stdout, stderr } = await ended('npm', ['query', '*'], options)
   const found = JSON.parse(stdout) as { name: string; bin?: Record<string, string> }[]
@@ -154,7 +154,7 @@ starts('`npx cairn` in the clone is its own command, and reads none of its packa
   )
 })
 
-starts('the command in a clone runs its sources as they are, in one piece, with its exit code', async () => {
+starts('the CLI in a clone runs a bundle of the current sources and returns its exit code', async () => {
   const child = spawn(process.execPath, [COMMAND, 'no-such-command'], { stdio: 'ignore' })
   const [code] = (await once(child, 'close')) as [number | null]
   assert.is(code, 2, 'a wrong command is a usage error')

@@ -1,7 +1,7 @@
 /**
- * Five real nodes whose clocks do not agree: one a day ahead, one a day behind, and one that jumps two days
- * ahead and back while a file is put through it. Nobody is taken for dead, and nothing acknowledged is lost.
- * The clock of people jumps; the monotonic one never does, as on a machine whose time is set.
+ * Clock skew among five real nodes: one is a day ahead, one a day behind, and one jumps two days ahead and
+ * back during a put. No node is declared dead and no acknowledged data is lost. Only the wall clock changes,
+ * as when a machine's time is set.
  */
 // limit: 120 s
 // beside others
@@ -15,10 +15,10 @@ import { clientOf, healed, MEET_MS, met, type Node, type World, withNodes } from
 
 const HOUR_MS = 3_600_000
 const FILE_BYTES = 3_000_000
-/** For a node to show the time that it was given: at once, but for a machine that is busy. */
+/** Deadline for a node to report its new time. Instant unless the machine is busy. */
 const SEEN_MS = 30_000
 
-/** How far a node's clock is ahead of ours, in hours, by what it tells with each answer. */
+/** A node's clock offset in hours, read from its HTTP response. */
 async function hoursAhead({ url }: Node): Promise<number> {
   const { headers } = await fetch(url)
   return Math.round((Date.parse(headers.get('date') ?? '') - Date.now()) / HOUR_MS)
@@ -26,11 +26,11 @@ async function hoursAhead({ url }: Node): Promise<number> {
 
 interface Timed {
   nodes: Node[]
-  /** The clocks of all nodes but the first, which has the machine's own. */
+  /** The clocks of all nodes except the first, which uses real time. */
   clocks: FakeClock[]
 }
 
-/** Undefined where no clock can be set. */
+/** Returns undefined if libfaketime is unavailable. */
 async function startAll(world: World, hours: readonly number[]): Promise<Timed | undefined> {
   const clocks: FakeClock[] = []
   for (const [i, ahead] of hours.entries()) {
@@ -46,7 +46,7 @@ async function startAll(world: World, hours: readonly number[]): Promise<Timed |
   return { nodes, clocks }
 }
 
-/** Puts a file through a node whose clock jumps there and back meanwhile. */
+/** Puts a file through a node while its clock jumps forward and back. */
 async function putAcross(node: Node, clock: FakeClock, hours: number): Promise<{ cid: CID; bytes: Buffer }> {
   const bytes = randomBytes(FILE_BYTES)
   const jump = async (to: number) => {
@@ -69,7 +69,7 @@ async function putAcross(node: Node, clock: FakeClock, hours: number): Promise<{
 const clocks = suite('clocks')
 
 clocks(
-  'nodes whose clocks are days apart, and jump, lose nothing and nobody',
+  'clock skew of days and clock jumps lose no data and no node',
   withNodes(async (world) => {
     const timed = await startAll(world, [24, -24, 0, 0])
     if (timed === undefined) {

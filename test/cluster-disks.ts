@@ -1,4 +1,6 @@
-/** Disks that betray a node: bytes that turned, a replaced disk, a copy of a home that starts too. */
+/**
+ * Disk faults in a cluster: bit rot, a replaced disk, and a cloned data directory started as a second node.
+ */
 // limit: 360 s
 // beside others
 import { cp, open, readdir, rm, stat } from 'node:fs/promises'
@@ -32,19 +34,19 @@ import {
   withNodes
 } from './support/nodes.ts'
 
-/** For one node's blocks to be fetched again. A few seconds on an idle machine. */
+/** Deadline for refetching one node's blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
-/** Smaller ones are not what holds the blocks. */
+/** Smaller files do not contain blocks. */
 const DATA_FILE_BYTES_MIN = 256 * 1024
 const FLIPS = 12
-/** For two nodes of one identity to notice each other. Some seconds on an idle machine. */
+/** Deadline for two nodes with one identity to detect each other. A few seconds on an idle machine. */
 const FENCE_MS = 120_000
 
 const disks = suite('disks')
 
 const homesOf = (nodes: readonly Node[]): string[] => nodes.map(({ home }) => home)
 
-/** Four nodes with a directory on them; the one that the test is about is stopped, by choice the last. */
+/** Starts four nodes and stores a directory. The node under test, preferably the last, is stopped. */
 async function stored(world: World): Promise<{ nodes: Node[]; tree: Tree; bytes: number }> {
   const path = await makeTree(`${world.folder}/tree`, { mebibytes: 16, small: 100 })
   const tree = await treeOf(path)
@@ -54,7 +56,7 @@ async function stored(world: World): Promise<{ nodes: Node[]; tree: Tree; bytes:
   return { nodes, tree, bytes: put.size }
 }
 
-/** Turns single bits all over the large files below a directory; how many. */
+/** Flips bits throughout the large files below a directory. Returns how many. */
 async function flipBits(directory: string): Promise<number> {
   const random = seeded(7)
   let flipped = 0
@@ -76,7 +78,7 @@ async function flipBits(directory: string): Promise<number> {
   return flipped
 }
 
-/** What the member must hold of the directory when all are back, by placement and by nobody's word. */
+/** The blocks that placement assigns to the node when all are online, computed independently. */
 async function ownShare(nodes: readonly Node[], id: string, tree: Tree): Promise<BlockKey[]> {
   const share = keysToHold(await clientOf(nodes).peers(), id, { keys: tree.keys, n: 3 })
   assert.ok(share.length > 0, 'it has a share')
@@ -94,7 +96,7 @@ async function expectShare({ home }: Node, share: readonly BlockKey[]): Promise<
 }
 
 disks(
-  'bytes that turned at rest are never served, are noticed, and are fetched again',
+  'data corrupted at rest is never served, and is detected and refetched',
   withNodes(async (world) => {
     const { nodes, tree, bytes } = await stored(world)
     const victim = nodes[3] as Node
@@ -123,7 +125,7 @@ disks(
 )
 
 disks(
-  'an empty disk in place of the old one: the same member, which fetches all that it should hold',
+  'a node with a replaced disk keeps its identity and refetches its blocks',
   withNodes(async (world) => {
     const { nodes, tree, bytes } = await stored(world)
     const victim = nodes[3] as Node
@@ -147,7 +149,7 @@ disks(
 )
 
 disks(
-  'a home that is in use is refused to a second process, by name',
+  'a second process cannot use the same data directory, and gets a specific error',
   withNodes(async (world) => {
     const node = await world.start('n1')
     const second = await cairn(['start', '--home', node.home, '--port', '0', '--json'])
@@ -160,21 +162,21 @@ disks(
   })
 )
 
-/** Whether a node told that another process uses its identity, whatever it then did. */
+/** Whether a node reported that another process uses its identity. */
 const toldOfTwin = ({ said }: Node): boolean =>
   said.some((one) => /copy of this (home|data directory)|uses this node's identity/.test(JSON.stringify(one)))
 
 disks(
-  'a copied home started beside the original: one of the two is left out and told why, and nothing is lost',
+  'when a cloned data directory is started, one twin is fenced with a reason, and nothing is lost',
   withNodes(async (world) => {
     const { nodes, tree, bytes } = await stored(world)
     const original = nodes[3] as Node
     const home = join(world.folder, 'copy')
-    signal([original], 'SIGSTOP') // or files that it is about to rename vanish under the copy
+    signal([original], 'SIGSTOP') // otherwise files are renamed during the copy
     await cp(original.home, home, { recursive: true })
     signal([original], 'SIGCONT')
     for (const name of await readdir(home)) {
-      if (/^lock|^running/.test(name)) await rm(join(home, name)) // as elsewhere
+      if (/^lock|^running/.test(name)) await rm(join(home, name)) // as on another machine
     }
     const copy = await world.start('copy', { flags: ['--listen', '127.0.0.1:0'] })
     assert.is(copy.id, original.id)

@@ -1,4 +1,4 @@
-/** What a person meets who mistypes or meddles: what, a code, what to do, and an exit code. */
+/** User errors against real nodes: each has a message, an error code, a hint and an exit code. */
 // limit: 360 s
 // beside others
 import { createHash } from 'node:crypto'
@@ -19,7 +19,7 @@ interface Failure {
   exit: number
 }
 
-/** Runs a command that must fail; what it tells a program. */
+/** Runs a command that must fail, and returns its JSON error. */
 async function fails(args: readonly string[], env: Record<string, string> = {}): Promise<Failure> {
   const { exit, stdout, stderr } = await cairn([...args, '--json'], { env })
   const { v, error } = lastJson(stdout) as { v: number; error: Failure }
@@ -31,7 +31,7 @@ async function fails(args: readonly string[], env: Record<string, string> = {}):
   return error
 }
 
-/** The same command for a person must end alike. */
+/** Asserts that the command fails in the same way with human-readable output. */
 async function tellsPerson(args: readonly string[], { code, exit, hint = '' }: Failure): Promise<void> {
   const person = await cairn(args)
   assert.is(person.exit, exit)
@@ -44,7 +44,7 @@ async function tellsPerson(args: readonly string[], { code, exit, hint = '' }: F
 const INVITE_MARK = '/cairn/'
 const INVITE_VERSION = 1
 
-/** An invite as its format says: addresses, then in base64url a version, the network, the secret, a check. */
+/** Builds an invite from its format: addresses, then version, network, secret and checksum in base64url. */
 function inviteTo(
   address: string,
   { network, secret }: { network?: string | undefined; secret?: string | undefined },
@@ -74,7 +74,7 @@ async function occupied(use: (port: number) => Promise<void>): Promise<void> {
 const fresh = (world: World, name: string): string[] => ['--home', join(world.folder, name), '--port', '0']
 
 errors(
-  'an occupied port is told by its number, of the interface and of the members',
+  'an occupied HTTP or peer port is reported with its number',
   withNodes(async (world) => {
     await occupied(async (port) => {
       const args = ['start', '--home', join(world.folder, 'a'), '--port', String(port)]
@@ -90,7 +90,7 @@ errors(
 )
 
 errors(
-  'a wrong address: nobody there, not an address, not a node',
+  'a wrong address: unreachable, malformed, or not a node',
   withNodes(async (world) => {
     const node = await world.start('n1', { flags: ['--open'] })
     const id = node.id
@@ -117,7 +117,7 @@ errors(
 )
 
 errors(
-  'a wrong secret, no secret, another network, another version, an invite that was mistyped',
+  'a wrong or missing secret, another network, another version, a mistyped invite',
   withNodes(async (world) => {
     const node = await world.start('n1')
     const other = await world.start('n2')
@@ -155,7 +155,7 @@ errors(
 )
 
 errors(
-  'a home that a newer cairn wrote, a token that is not the one, a block that nobody has',
+  'a data directory from a newer version, a wrong token, a missing block',
   withNodes(async (world) => {
     const node = await world.start('n1')
     const at = ['--node', node.url]

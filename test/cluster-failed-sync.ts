@@ -1,6 +1,6 @@
 /**
- * One node of five has a disk that refuses a sync: it signs for nothing from then on, says so, and gives what
- * it has; the others hold all copies.
+ * A failed fsync on one of five nodes. That node stops issuing receipts, reports the fault and still serves
+ * reads. The others store all replicas.
  */
 // limit: 180 s
 // beside others
@@ -17,7 +17,7 @@ const REPAIR_MS = 120_000
 
 const failing = suite('a failed sync')
 
-/** -D: the node is the child, not who traces it. */
+/** With -D the node, not strace, is the child process. */
 function refusing(home: string): string[] {
   const segments = [1, 2, 3].flatMap((n) => ['-P', join(home, 'store', `0000000${n}.car`)])
   const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO']
@@ -57,7 +57,10 @@ async function refuseAndGoOn(world: World): Promise<void> {
 }
 
 if (canMount()) {
-  failing('costs the others nothing, and no receipt is given for what may be lost', withNodes(refuseAndGoOn))
+  failing(
+    'does not affect other nodes, and no receipt is issued for data that may be lost',
+    withNodes(refuseAndGoOn)
+  )
 } else {
   console.log('SKIPPED: a disk that refuses to sync needs strace, as root')
 }

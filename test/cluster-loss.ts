@@ -1,6 +1,6 @@
 /**
- * Five nodes, three copies: any two killed at once lose nothing, and nobody who reads notices. What has two
- * copies only may be lost with them: exactly what `cairn whatif` had said.
+ * Simultaneous loss of two of five nodes. With three replicas no data is lost and no read fails. With two
+ * replicas, exactly the data that `cairn whatif` predicted is lost.
  */
 // limit: 360 s
 // beside others
@@ -26,20 +26,18 @@ import {
 } from './support/nodes.ts'
 import { overAndOver } from './support/rounds.ts'
 
-/** For two nodes' blocks to be copied again: a few seconds on an idle machine. */
+/** Deadline for re-replicating two nodes' blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
 const MEBIBYTES = 24
 const SMALL_FILES = 300
 
-/**
- * Files with two copies of each block. The two nodes that are killed have both copies of one block in ten.
- */
+/** Number of files with two replicas. The two killed nodes hold both replicas of one block in ten. */
 const FRAIL_FILES = 60
 const MIRRORED_FILES = 60
 
 const loss = suite('loss')
 
-/** Half of them while a node is stopped, so that another has a copy besides: that one is no holder's. */
+/** Puts half of the files while a node is stopped, so that a stand-in keeps a surplus replica. */
 async function putFrail(nodes: readonly Node[], stopped: Node): Promise<CID[]> {
   const client = clientOf(nodes.filter((node) => node !== stopped))
   const put = (i: number) => client.put(randomBytes(1_000), { name: `frail-${i}`, replicas: 2, digests: [] })
@@ -54,7 +52,7 @@ async function putFrail(nodes: readonly Node[], stopped: Node): Promise<CID[]> {
   }
 }
 
-/** Two copies of each of its blocks too, and a third on the mirror: whoever is lost besides, it is not. */
+/** Stores a tree with two replicas and a third copy on a mirror, which is never killed. */
 async function mirrored(folder: string, nodes: readonly Node[], mirror: Node): Promise<CID> {
   const path = await makeTree(`${folder}/mirrored`, { mebibytes: 1, small: MIRRORED_FILES })
   const name = ['--name', 'mirrored', '--replicas', '2']
@@ -65,7 +63,7 @@ async function mirrored(folder: string, nodes: readonly Node[], mirror: Node): P
   return (await treeOf(path)).root
 }
 
-/** What the command says would be lost with them, by CID; once sums have all that was put a moment ago. */
+/** The CIDs that `cairn whatif` predicts would be lost, once the summaries include the recent puts. */
 function supposed(nodes: readonly Node[], victims: readonly Node[]): Promise<Set<string>> {
   const lose = victims.map(({ id }) => `node:${id}`).join()
   const urls = nodes.flatMap(({ url }) => ['--node', url])
@@ -108,7 +106,7 @@ async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: st
   const frail = await putFrail(nodes, victims[0] as Node)
   await met(nodes)
   const spare = await mirrored(dirname(path), nodes, nodes.find((node) => !victims.includes(node)) as Node)
-  await healed(nodes, REPAIR_MS) // what was put a moment ago is not yet in everyone's sum
+  await healed(nodes, REPAIR_MS) // wait until every summary includes the recent puts
   const toBeLost = await supposed(nodes, victims)
   const survivors = nodes.filter((node) => !victims.includes(node))
   const reading = overAndOver(async () => {
@@ -141,7 +139,7 @@ async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: st
 }
 
 loss(
-  'two of five killed at once: reads go on, and all is on three again, as the disks show',
+  'with two of five nodes killed, reads continue and the disks return to three replicas',
   withNodes(async ({ folder, network }) => {
     const path = await makeTree(`${folder}/tree`, { mebibytes: MEBIBYTES, small: SMALL_FILES })
     const nodes = await network(5, { flags: ['--repair-delay', '1s'] })

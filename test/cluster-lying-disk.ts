@@ -1,4 +1,4 @@
-/** One node of five has a disk that says "synced" and is not, and then loses power: the others repair it. */
+/** One of five nodes has a disk that ignores fsync and then loses power. The others repair the loss. */
 // limit: 180 s
 // beside others
 import { symlink } from 'node:fs/promises'
@@ -10,11 +10,11 @@ import { canMount, type Disk, onDisk, ownMounts, run } from './support/disk.ts'
 import { eventually } from './support/eventually.ts'
 import { clientOf, hasBlocks, healed, kill, met, stop, type World, withNodes } from './support/nodes.ts'
 
-/** For what one node lost to be copied again. Some seconds on an idle machine. */
+/** Deadline for re-replicating the lost blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
-/** Below what the disk has. */
+/** The capacity is below the disk's size. */
 const FLAGS = ['--repair-delay', '1s', '--capacity', '100MB']
-/** Every sync says that it worked, and does nothing. -D: the node is the child, not who traces it. */
+/** Every sync reports success and does nothing. With -D the node, not strace, is the child process. */
 const LIE = [
   ...['strace', '-f', '-qq', '-D', '-o', '/dev/null'],
   ...['-e', 'trace=fdatasync,fsync', '-e', 'inject=fdatasync,fsync:retval=0']
@@ -26,7 +26,7 @@ async function lieAndRepair(world: World, disk: Disk): Promise<void> {
   const nodes = await world.network(4, { flags: FLAGS })
   const invite = await clientOf(nodes).invite()
   await symlink(disk.path, join(world.folder, 'n5'))
-  // honest at first: a disk that loses the very identity is an empty disk, which is another test
+  // Start with working syncs. Losing the identity too would be the empty disk case, tested elsewhere.
   const honest = await world.start('n5', { flags: FLAGS, join: invite })
   await met([...nodes, honest])
   await stop([honest])
@@ -49,7 +49,7 @@ async function lieAndRepair(world: World, disk: Disk): Promise<void> {
   const all = [...nodes, again]
   await met(all)
   await healed(all, REPAIR_MS)
-  await hasBlocks(again, share.length, REPAIR_MS) // others stood in for it, and have copies still
+  await hasBlocks(again, share.length, REPAIR_MS) // its stand-ins still have copies
   assert.is(await readAll(clientOf([again]), tree.root), put.size)
   await stop(all)
   assert.is((await heldIn(again.home, share)).size, share.length, 'it has its share again')
@@ -60,10 +60,7 @@ async function lieAndRepair(world: World, disk: Disk): Promise<void> {
   )
 }
 
-/**
- * Waits for the end of the process that traced the node: it ends a moment later, and holds the disk until
- * then.
- */
+/** Waits for strace to exit. It outlives the node briefly and keeps the disk busy until then. */
 async function remounted(disk: Disk): Promise<void> {
   await eventually('the disk is let go of', 60_000, (tell) => {
     try {
@@ -79,7 +76,7 @@ async function remounted(disk: Disk): Promise<void> {
 
 ownMounts(import.meta.url)
 if (canMount()) {
-  lying('what it acknowledged and lost is served by the others and put back', () =>
+  lying('acknowledged blocks that it lost are served by the others and restored', () =>
     onDisk((disk) => withNodes((world) => lieAndRepair(world, disk))())
   )
 } else {

@@ -1,4 +1,4 @@
-/** A disk that loses files below a running node: they count no more, the owner is told, others make up. */
+/** Files that vanish under a running node are no longer counted, are reported, and are re-replicated. */
 // limit: 180 s
 // beside others
 import { readdir, rename, rm } from 'node:fs/promises'
@@ -9,19 +9,19 @@ import { expectCopies, makeTree, putTree, readAll, treeOf } from './support/data
 import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, type Node, stop, withNodes } from './support/nodes.ts'
 
-/** Promised: a node notices within a minute. */
+/** The documented guarantee: a node notices within a minute. */
 const NOTICE_MS = 60_000
 const REPAIR_MS = 60_000
 
-const missing = suite('files that vanish below a node')
+const missing = suite('files that vanish under a node')
 
-/** The line that the node's owner is shown. */
+/** Whether the node has logged a matching line. */
 const toldOf = ({ said }: Node, what: RegExp): true | undefined =>
   said.some(({ event, level, text }) => event === 'log' && level === 'error' && what.test(`${text}`)) ||
   undefined
 
 missing(
-  'removed segments and an unmounted store are noticed, told, counted no more, and made up for',
+  'removed segments and an unmounted store are detected, reported, discounted and repaired',
   withNodes(async ({ folder, network }) => {
     const nodes = await network(4, { flags: ['--repair-delay', '1s'] })
     const [first, second, careless, unmounted] = nodes as [Node, Node, Node, Node]

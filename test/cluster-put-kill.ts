@@ -1,4 +1,6 @@
-/** A node is killed while a put is under way: the put holds what it says, or says what it could not. */
+/**
+ * A node is killed during a put. The put either achieves the durability it reports, or reports the failure.
+ */
 // limit: 300 s
 // beside others
 
@@ -11,16 +13,16 @@ import { clientOf, healed, kill, met, type Node, stop, withNodes } from './suppo
 
 const MEBIBYTES = 32
 const SMALL_FILES = 100
-/** Confirmed before the kill, so that it comes in the middle. */
+/** Bytes confirmed before the kill, so that it happens mid-transfer. */
 const CONFIRMED_BYTES = 6 * 1024 * 1024
-/** For what a killed node held to be copied again. A few seconds on an idle machine. */
+/** Deadline for re-replicating a killed node's blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
 
 const puts = suite('put during a kill')
 
 const homesOf = (nodes: readonly Node[]): string[] => nodes.map(({ home }) => home)
 
-/** Kills once a part of the put is confirmed. False when the put was over before that. */
+/** Kills the nodes once part of the put is confirmed. Returns false if the put finished first. */
 async function killDuring(put: Put, victims: readonly Node[]): Promise<boolean> {
   for await (const { bytes, replicas } of put.progress()) {
     if (bytes * Math.min(1, replicas) < CONFIRMED_BYTES) continue
@@ -39,7 +41,7 @@ async function outcomeOf(put: Put): Promise<PutResult | CairnError> {
   }
 }
 
-/** The put's outcome must be true on the disks: of all nodes, the killed one's too, as it would restart. */
+/** Checks the put's reported outcome against the disks of all nodes, including the killed one. */
 async function checkTruth(
   outcome: PutResult | CairnError,
   tree: Tree,
@@ -75,8 +77,8 @@ async function putAndKill(
 }
 
 for (const [what, victim] of [
-  ['a holder dies: another stands in, and the put has three receipts, which are true', 3],
-  ['the node that takes the put dies: the client goes on with the next', 0]
+  ['a holder dies: another node stands in, and all three receipts are backed by data', 3],
+  ['the coordinator dies: the client fails over to the next node', 0]
 ] as const) {
   puts(
     what,
@@ -92,7 +94,7 @@ for (const [what, victim] of [
 }
 
 puts(
-  'nobody is left to stand in: it says so, block by block, and holds what it says',
+  'no stand-in is left: the put reports the under-replicated blocks accurately',
   withNodes(async (world) => {
     const { outcome, tree, nodes, survivors } = await putAndKill(world, { members: 3, victim: 2 })
     if (!(outcome instanceof Error)) assert.ok(outcome.replicas < 3, 'three receipts of two members')

@@ -1,4 +1,4 @@
-/** Restarts: one node after the other under load, and all at once after a crash of everything. */
+/** Rolling restart under load, and restart after all nodes crash at once. */
 // limit: 360 s
 // beside others
 import { writeFile } from 'node:fs/promises'
@@ -10,9 +10,9 @@ import { eventually } from './support/eventually.ts'
 import { clientOf, healed, kill, met, type Node, stop, type World, withNodes } from './support/nodes.ts'
 import { overAndOver } from './support/rounds.ts'
 
-/** For what was written elsewhere meanwhile to come home. A few seconds on an idle machine. */
+/** Deadline for blocks on stand-ins to reach their holders. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
-/** For a put and two gets beside a restart. A second or two. */
+/** Deadline for a put and two gets during a restart. Normally a second or two. */
 const ROUND_MS = 60_000
 const FILE_BYTES = 300_000
 
@@ -20,7 +20,7 @@ const restarts = suite('restart')
 
 const homesOf = (nodes: readonly Node[]): string[] => nodes.map(({ home }) => home)
 
-/** Puts a file, reads it again, and one of those before. */
+/** Each round puts a file, reads it back, and reads an earlier file. */
 function putsAndGets(world: World, nodes: readonly Node[], trees: Tree[]) {
   const client = clientOf(nodes)
   return overAndOver(async (i) => {
@@ -37,7 +37,7 @@ function putsAndGets(world: World, nodes: readonly Node[], trees: Tree[]) {
 }
 
 restarts(
-  'one after the other while files are put and read: no operation fails, nothing is lost',
+  'a rolling restart under load fails no operation and loses nothing',
   withNodes(async (world) => {
     let nodes = await world.network(5)
     const trees: Tree[] = []
@@ -62,7 +62,7 @@ restarts(
 )
 
 restarts(
-  'all five killed at once find each other again, without an invite, with all that was acknowledged',
+  'after all five nodes are killed, they rejoin without an invite and have all acknowledged data',
   withNodes(async (world) => {
     const path = await makeTree(`${world.folder}/tree`, { mebibytes: 12, small: 200 })
     const tree = await treeOf(path)

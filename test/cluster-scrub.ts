@@ -1,4 +1,4 @@
-/** What a person does about a disk: reads it again under a running node, makes its index again under none. */
+/** Disk maintenance commands: scrubbing a running node, and rebuilding the index of a stopped one. */
 // limit: 180 s
 // beside others
 import { open, readdir, readFile } from 'node:fs/promises'
@@ -21,13 +21,13 @@ import {
   withNodes
 } from './support/nodes.ts'
 
-/** For a few damaged blocks to be fetched again. */
+/** Deadline for refetching a few corrupt blocks. */
 const REPAIR_MS = 60_000
 const HURT = 6
 
 const scrub = suite('cairn scrub and cairn store rebuild')
 
-/** Turns one bit of the block, on the disk of a node that runs. */
+/** Flips one bit of the block on the disk of a running node. */
 async function hurt({ home }: Node, key: BlockKey): Promise<void> {
   const directory = join(home, 'store')
   const cid = Buffer.from(`0155${key}`, 'hex')
@@ -51,7 +51,7 @@ const errorOf = ({ stdout }: Ended): { code: string; hint: string } =>
   lastJson(stdout).error as { code: string; hint: string }
 
 scrub(
-  'bits that turned under a running node are found by one command, and the network heals them',
+  'one command finds bit rot on a running node, and the network repairs it',
   withNodes(async (world) => {
     const nodes = await world.network(4, { flags: ['--repair-delay', '1s'] })
     const tree = await treeOf(await makeTree(`${world.folder}/tree`, { mebibytes: 6, small: 60 }))
@@ -72,7 +72,7 @@ scrub(
     const first = await cairn(['scrub', '--now', '--json', '--home', victim.home])
     const { v: _, ...result } = lastJson(first.stdout)
     const { blocks, damaged, refetched = 0, besides = 0 } = result as Record<string, number>
-    // where another stood in for this node during the put, there are enough copies without its own
+    // If a stand-in took this node's replica during the put, there are enough copies without refetching.
     const healedAll = [first.exit, damaged, refetched + besides]
     assert.equal(healedAll, [0, turned.length, turned.length], first.stdout)
     assert.ok((blocks as number) >= share.length, 'all of the disk was read')
@@ -121,7 +121,7 @@ scrub(
 )
 
 scrub(
-  'the index of a stopped node is made again, that of a running one is not touched',
+  'the index of a stopped node is rebuilt, and that of a running node is left alone',
   withNodes(async (world) => {
     const node = await world.start('n1')
     const path = await makeTree(`${world.folder}/tree`, { mebibytes: 3, small: 20 })

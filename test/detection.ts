@@ -1,6 +1,6 @@
 /**
- * How soon a loss is known to all, with defaults. Times are asserted here because they are
- * the promise: 5 s for a process that was killed, 15 s for one that is silent with its sockets open.
+ * Failure detection time with default settings. Timings are asserted because they are guaranteed: 5 s for a
+ * killed process, and 15 s for one that is silent with its sockets open.
  */
 // limit: 480 s
 import { setTimeout as wait } from 'node:timers/promises'
@@ -12,13 +12,13 @@ import { buried, clientOf, kill, met, type Node, signal, withNodes } from './sup
 
 const KILLED_MS = 5_000
 const SILENT_MS = 15_000
-/** For a test that fails to say by how much. */
+/** Longer than the guarantee, so that a failure reports the actual time. */
 const GIVE_UP_MS = 60_000
 const STALL_MS = 10_000
 
 const detection = suite('detection')
 
-/** Milliseconds from `sinceMs` until every observer told that the peer is dead, each by itself. */
+/** Milliseconds from `sinceMs` until each observer declared the peer dead. */
 async function deadAfter(observers: readonly Node[], peer: Node, sinceMs: number): Promise<number[]> {
   return Promise.all(
     observers.map(async (observer) => {
@@ -43,19 +43,19 @@ function within(tookMs: readonly number[], limitMs: number, what: string): void 
 }
 
 detection(
-  'a frozen process is dead to all within 15 s and, thawed, holds nobody for dead; a killed one within 5 s',
+  'a frozen node is detected in 15 s and accuses no peer on resuming; a killed node in 5 s',
   withNodes(async ({ network }) => {
     const nodes = await network(5)
     const frozen = nodes[4] as Node
     const others = nodes.slice(0, 4)
     let sinceMs = performance.now()
     signal([frozen], 'SIGSTOP')
-    const stall = wait(STALL_MS) // the fault itself, not a wait for something
+    const stall = wait(STALL_MS) // the duration of the fault, not a wait for a condition
     within(await deadAfter(others, frozen, sinceMs), SILENT_MS, 'a frozen process')
     await stall
     signal([frozen], 'SIGCONT')
     await met(nodes)
-    // what it believed in its first moments would be told, and refuted, by now
+    // Any false suspicion from just after resuming would be gossiped and refuted within this time.
     await wait(SILENT_MS)
     assert.equal(buried([frozen]), [], 'the one that was frozen held nobody for dead')
     const wrong = buried(others).filter((line) => !line.endsWith(`: ${frozen.name}`))
@@ -70,7 +70,7 @@ detection(
 )
 
 detection(
-  'one that is cut off with its sockets open is dead to all others within 15 s, and they to it',
+  'a partitioned node with open sockets and its peers declare each other dead within 15 s',
   withNodes(async (world) => {
     if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
     await spaces(async (space) => {
@@ -96,7 +96,7 @@ detection(
 )
 
 detection(
-  'one that sends but cannot hear is dead to all others within 15 s',
+  'a node that can send but not receive is declared dead within 15 s',
   withNodes(async (world) => {
     if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
     await spaces(async (space) => {

@@ -1,4 +1,4 @@
-/** Cairn as one file where nothing is installed: no Node, no npm, and as root hardly anything of a system. */
+/** The single executable on a machine without Node or npm and, when run as root, in a minimal file system. */
 // limit: 240 s
 // beside others
 import { execFile } from 'node:child_process'
@@ -15,12 +15,12 @@ import { ended, whileNodeRuns } from './support/installed.ts'
 const run = promisify(execFile)
 const executable = suite('executable')
 
-executable('one file is a node and a command, without Node on the machine', async () => {
+executable('the executable works as node and CLI without Node installed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'executable-'))
   try {
     const build = ['--conditions=cairn-src', join(ROOT, 'scripts', 'executable.ts'), '--out', folder]
     const { stdout } = await run(process.execPath, build)
-    const command = join(folder, 'box') // its owner may call it anything
+    const command = join(folder, 'box') // users may rename it
     copyFileSync(stdout.trim(), command)
     const place = { cwd: folder, env: { HOME: folder, PATH: join(folder, 'nothing') } }
     writeFileSync(join(folder, 'hello.txt'), 'hello\n')
@@ -37,7 +37,7 @@ executable('one file is a node and a command, without Node on the machine', asyn
       }
     })
     const [unpacked = ''] = readdirSync(join(folder, '.cache', 'cairn')).filter((name) => name !== 'compiled')
-    rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cleaners do
+    rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cache cleaners do
     assert.match((await ended(command, ['version'], place)).stdout, /^cairn \d/)
     await inEmptySystem(folder, command)
   } finally {
@@ -45,7 +45,7 @@ executable('one file is a node and a command, without Node on the machine', asyn
   }
 })
 
-/** Runs the command as root, and as the user of a container whom no file names. */
+/** Runs the executable as root, and as a container user that has no passwd entry. */
 async function inEmptySystem(folder: string, command: string): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     console.log('SKIPPED: only root on Linux can start it in a system of its own')

@@ -1,6 +1,6 @@
 /**
- * A home on a stick as it is sold: exFAT has no hard links and no file modes, and numbers its files anew with
- * each mount. A node is the same after the stick was pulled, has what it had, and says who can read it.
+ * A data directory on a USB stick. exFAT has no hard links or file modes, and renumbers inodes on each mount.
+ * After a remount the node keeps its identity and data, and it warns that the files are readable by others.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
@@ -18,7 +18,7 @@ const UPLOAD = '01'.repeat(16)
 
 const exfat = suite('exfat')
 
-exfat('a node on exFAT is the same after its stick was pulled', async () => {
+exfat('a node on exFAT keeps its identity and data across a remount', async () => {
   if (!canMount()) return console.log('SKIPPED: exFAT needs exfatprogs, exfat-fuse, and root')
   const directory = await mkdtemp(join(tmpdir(), 'cairn-exfat-'))
   const [image, stick] = [join(directory, 'image'), join(directory, 'stick')]

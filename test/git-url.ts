@@ -1,4 +1,4 @@
-/** The URL of a clone installs: npm builds the package in a clone of its own, with nothing there before. */
+/** Installation from a git URL: npm builds the package in a fresh temporary clone. */
 // limit: 300 s
 // beside others
 import { execFileSync } from 'node:child_process'
@@ -18,7 +18,7 @@ const cairn = createClient({ url, token: readFileSync(home + '/token', 'utf8').t
 const { cid } = await cairn.put('hello')
 console.log(await (await cairn.get(cid)).text())`
 
-/** What the clone has now, committed or not, as a repository of one commit. */
+/** Creates a one-commit repository from the current work tree, including uncommitted changes. */
 function layRepository(folder: string): void {
   const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     cwd: ROOT
@@ -33,7 +33,7 @@ function layRepository(folder: string): void {
   git('commit', '--quiet', '-m', 'all')
 }
 
-test('a plain git URL gives the command and the library', async () => {
+test('a plain git URL installs the CLI and the library', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'git-url-'))
   try {
     const repository = join(folder, 'cairn.git')
@@ -50,8 +50,8 @@ test('a plain git URL gives the command and the library', async () => {
       assert.is(hello.stdout, 'hello\n', hello.stderr)
     })
     const everywhere = ['install', '--global', '--prefix', join(folder, 'all'), `git+file://${repository}`]
-    // a cache of its own: from the first one npm takes the package that is built already
-    const own = ['--cache', join(folder, 'npm-2'), '--loglevel', 'error'] // also where this runs silently
+    // A separate cache, or npm would reuse the package that it has already built.
+    const own = ['--cache', join(folder, 'npm-2'), '--loglevel', 'error'] // even under `npm --silent`
     const refused = await ended('npm', [...everywhere, ...own], place)
     assert.match(refused.stderr, 'hint: git clone URL cairn && npm install --global ./cairn')
   } finally {

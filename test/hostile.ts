@@ -1,6 +1,6 @@
 /**
- * Bounds against hostile peers, each tried on loopback by a peer of the test's own against a real node: what
- * it costs that node, and that others go on being served. The figures are those of `docs/limits.md`.
+ * Resource limits against hostile peers. A test peer attacks a real node over loopback; the test measures the
+ * cost to the node and checks that it keeps serving others. `docs/limits.md` quotes the figures.
  */
 // limit: 600 s
 // beside others
@@ -16,13 +16,13 @@ import { clientOf, met, type Node, withNodes } from './support/nodes.ts'
 const IS_LINUX = process.platform === 'linux'
 const WHY_NOT = 'SKIPPED: what a node costs is read from /proc, which is Linux'
 const FLOOD_MS = 5_000
-/** Clock ticks of `/proc`, the same on every Linux. */
+/** Clock ticks per second in `/proc`, the same on every Linux. */
 const TICKS_A_SECOND = 100
 
 interface Cost {
-  /** The share of one core, 0 … 1. */
+  /** Fraction of one core, from 0 to 1. */
   cpu: number
-  /** More memory than before, MiB. */
+  /** Memory growth in MiB. */
   grownMib: number
 }
 
@@ -35,7 +35,7 @@ const cpuS = ({ pid }: Node): number => {
 const rssMib = ({ pid }: Node): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
 
-/** What an attack costs a node, which must answer all along. */
+/** Measures the cost of an attack to a node, which must keep responding throughout. */
 async function costOf(node: Node, attack: (isOver: () => boolean) => Promise<void>): Promise<Cost> {
   const before = { cpu: cpuS(node), rss: rssMib(node), ms: performance.now() }
   let isOver = false
@@ -69,9 +69,9 @@ const phantoms = (from: number, count: number): Rumour[] =>
 
 const hostile = suite('hostile peers')
 
-/** What one hostile peer may cost in memory, garbage included. */
+/** Memory limit per hostile peer, including uncollected garbage. */
 const GROWN_MIB_MAX = 150
-/** A member of a private network may invent as many members as are remembered. */
+/** A node in a private network can invent members up to the size of the membership table. */
 const INVENTED_GROWN_MIB_MAX = 450
 
 function expectCheap(what: string, { cpu, grownMib }: Cost, mostMib = GROWN_MIB_MAX): void {
@@ -81,7 +81,7 @@ function expectCheap(what: string, { cpu, grownMib }: Cost, mostMib = GROWN_MIB_
 }
 
 hostile(
-  'a member that floods another with nonsense, news and invented members, or asks and never reads',
+  'floods of garbage, gossip, invented members and unread requests have a bounded cost',
   withNodes(async ({ network }) => {
     if (!IS_LINUX) return console.log(WHY_NOT)
     const [node] = await network(1)
@@ -107,7 +107,7 @@ hostile(
 )
 
 hostile(
-  'hundreds of connections that stop half-way keep nobody else from joining',
+  'hundreds of half-open connections do not prevent other nodes from joining',
   withNodes(async ({ network, start }) => {
     if (!IS_LINUX) return console.log(WHY_NOT)
     const [node] = await network(1)
@@ -117,7 +117,7 @@ hostile(
     let isOver = false
     const open = async () => {
       while (!isOver) {
-        // another host than the one that joins: all of 127.0.0.0/8 is this machine
+        // A different host from the joining node's. All of 127.0.0.0/8 is loopback.
         const socket = connect({ port, host: '127.0.0.1', localAddress: '127.0.0.2' })
         sockets.push(socket.on('error', () => {}))
         await wait(5)

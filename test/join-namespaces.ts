@@ -1,6 +1,6 @@
 /**
- * Two machines, as two network namespaces with a cable between: a member of one lets a node of the other
- * in by the one string, or by mDNS with none. Needs root and iproute2.
+ * Joining between two machines, simulated by linked network namespaces: with an invite, or by mDNS without
+ * one. Needs root and iproute2.
  */
 // limit: 420 s
 // beside others
@@ -17,7 +17,7 @@ import { cairn, lastJson, MEET_MS, type Node, stop, type World, withNodes } from
 
 const MAIN = join(ROOT, 'packages', 'cli', 'src', 'main.ts')
 const FILE_BYTES = 3_000_000
-/** A member is missed for a minute before it is asked for, and asked for again after another. */
+/** A node is looked up after it has been missing for a minute, and again a minute later. */
 const FOUND_MS = 150_000
 
 interface Machines {
@@ -40,7 +40,7 @@ function connectMachines(): Machines {
   return { a, b }
 }
 
-/** Gives both other addresses, as a new router would. */
+/** Assigns new addresses to both machines, as a new router would. */
 function address({ a, b }: Machines, prefix: string): void {
   for (const [name, host] of [
     [a, 1],
@@ -81,7 +81,7 @@ function onMachines(body: (machines: Machines, world: World) => Promise<void>): 
 
 const at = (host: number) => ['--listen', `/ip4/10.77.0.${host}/tcp/0`]
 
-/** A command on a node's own machine; its interface is on that machine's loopback. */
+/** Runs a CLI command on the node's machine, because its API listens on that machine's loopback. */
 async function on(node: Node, ...args: string[]): Promise<string> {
   const { netns } = node.options
   const { exit, stdout, stderr } = await cairn(
@@ -92,7 +92,7 @@ async function on(node: Node, ...args: string[]): Promise<string> {
   return stdout.trim()
 }
 
-/** What a command says, whatever its exit code: with two members, one copy is short. */
+/** Returns a command's output whatever its exit code, since two nodes are always one replica short. */
 async function told({ home, options: { netns = '' } }: Node, ...args: string[]): Promise<string> {
   return (await cairn([...args, '--home', home], { netns })).stdout
 }
@@ -108,7 +108,7 @@ async function aliveAt(netns: string, home: string, count: number, limitMs = MEE
 const machines = suite('two machines')
 
 machines(
-  'the invite lets the other machine in, and its address alone does not',
+  'the other machine can join with the invite, but not with the address alone',
   onMachines(async ({ a, b }, world) => {
     const first = await world.start('first', { netns: a, flags: at(1) })
     const invite = await on(first, 'invite')
@@ -140,7 +140,7 @@ machines(
 )
 
 machines(
-  'mDNS lets the other machine into an open network with no address at all',
+  'the other machine joins an open network by mDNS, without an address',
   onMachines(async ({ a, b }, world) => {
     const first = await world.start('first', { netns: a, flags: ['--open', '--mdns', ...at(1)] })
     const home = join(world.folder, 'second')
@@ -160,7 +160,7 @@ machines(
 )
 
 machines(
-  'members whose addresses all changed say whom they miss, and find each other with no setting',
+  'after all addresses change, nodes report the missing peers and rediscover them automatically',
   onMachines(async ({ a, b }, world) => {
     const anywhere = ['--listen', '/ip4/0.0.0.0/tcp/0']
     const first = await world.start('first', { netns: a, flags: anywhere })

@@ -1,6 +1,6 @@
 /**
- * In a public network whose leases last a minute, what a member put is let go of once its node has been away
- * for longer. What another put, who is there, stays.
+ * Lease expiry in a public network with one-minute leases. Data is collected once its owner has been offline
+ * for longer than that, while the data of an online owner stays.
  */
 // limit: 300 s
 // beside others
@@ -17,9 +17,9 @@ const RULES = ['ageing=1m', 'round=10s', 'lease-least=1m', 'lease-most=1m'].flat
   rule
 ])
 const SEATS_MS = 90_000
-/** A lease, and some looks of 2 s. The rest is for a busy machine. */
+/** One lease and a few 2 s checks, plus a margin for a busy machine. */
 const GONE_MS = 150_000
-/** Blocks that a put keeps beside its tree: the record of its checksums. */
+/** Blocks that a put stores in addition to its tree: the digest record. */
 const RECORDS_MAX = 1
 
 const ask = (node: Node, ...args: string[]) => cairn([...args, '--home', node.home])
@@ -31,7 +31,7 @@ async function blocksOn(node: Node): Promise<number> {
 const leases = suite('leases')
 
 leases(
-  'what a member put goes after its lease, and nothing else',
+  "only an offline node's data is collected when its lease expires",
   withNodes(async (world) => {
     const first = await world.start('first', {
       flags: ['--public', '--testnet', '--local', '--replicas', '2', ...RULES]

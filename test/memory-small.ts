@@ -9,7 +9,7 @@ const FILES = 50_000
 
 const memory = suite('memory of small files')
 
-/** Each file is another one. */
+/** Files with distinct contents. */
 function* files(): Generator<{ path: string; content: Uint8Array }> {
   for (let i = 0; i < FILES; i++) {
     const content = new Uint8Array(16)

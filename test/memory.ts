@@ -1,4 +1,4 @@
-/** 1 GiB through nodes, in and out, with less than 300 MB of memory each at their peak. */
+/** Uploads and downloads 1 GiB while each node stays below 300 MB of peak memory. */
 // limit: 600 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,7 +13,7 @@ const NODES = 3
 
 const memory = suite('memory')
 
-/** A stream that costs nothing to make and nothing to compare: no two MiB of it are alike. Each in turn. */
+/** A stream that is cheap to generate and compare, in which every MiB is different. */
 function* stream(mebibytes: number): Generator<Uint8Array, void> {
   const piece = someBytes(MIB, 5)
   const view = new DataView(piece.buffer, piece.byteOffset)
@@ -33,13 +33,13 @@ async function expectModest(nodes: readonly Node[], when: string): Promise<void>
   )
 }
 
-/** MB/s since then. */
+/** Throughput since `sinceMs`, in MB/s. */
 function rate(mebibytes: number, sinceMs: number): string {
   return `${((mebibytes * MIB) / 1_000 / (performance.now() - sinceMs)).toFixed(0)} MB/s`
 }
 
 memory(
-  `${SIZE_MIB} MiB go in with three copies and come back, in nodes and a client of under 300 MB each`,
+  `${SIZE_MIB} MiB round-trip with three replicas, and each node and the client stay under 300 MB`,
   withNodes(async ({ network }) => {
     if (process.platform !== 'linux') return console.log('SKIPPED: peak memory is read from /proc')
     const nodes = await network(NODES)
@@ -51,14 +51,14 @@ memory(
     assert.is(put.replicas, NODES)
     await expectModest(nodes, 'after the put')
     sinceMs = performance.now()
-    const got = await client.get(put.cid, { reuse: true }) // each piece is compared and left
+    const got = await client.get(put.cid, { reuse: true }) // each chunk is compared and discarded
     await sameAs(got, SIZE_MIB)
     console.log(`get: ${rate(SIZE_MIB, sinceMs)}`)
     await expectModest(nodes, 'after the get')
   })
 )
 
-/** Compares what comes with what went, a piece at a time. */
+/** Compares the download with the upload, chunk by chunk. */
 async function sameAs(got: AsyncIterable<Uint8Array>, mebibytes: number): Promise<void> {
   const expected = stream(mebibytes)
   let piece: Uint8Array = new Uint8Array(0)

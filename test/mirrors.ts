@@ -1,6 +1,6 @@
 /**
- * A real outage: the primary and every holder are killed, the mirror is promoted and written to with nobody
- * else there; then the others come back, and neither name has lost or taken anything of the other.
+ * Mirror failover with real nodes. The primary and all holders are killed, and the mirror is promoted and
+ * written to on its own. After the others return, the old and new names each keep exactly their own data.
  */
 // limit: 360 s
 // beside others
@@ -30,11 +30,11 @@ interface Promotion {
   from: { owner: string; sequence: number; behind: { updates: number; beyond: { sequence: number }[] } }
 }
 
-/** The root of a directory's bytes, worked out here and not by a node. */
+/** A directory's root CID, computed locally. */
 const rootOf = async (path: string) => `${(await treeOf(path)).root}`
 
 mirrors(
-  'with the primary and all others killed the mirror is promoted, written to and read; then they come back',
+  'with all other nodes killed, a promoted mirror serves writes and reads; then the others return',
   withNodes(async ({ folder, network, restart }) => {
     const nodes = await network(4, { flags: ['--repair-delay', '1s'] })
     const [one, two, three, mirror] = nodes as [Node, Node, Node, Node]
@@ -50,14 +50,14 @@ mirrors(
     const metrics = await (await fetch(`${mirror.url}/metrics`)).text()
     const of = `{owner="${owner}",name="photos"}`
     assert.ok(metrics.includes(`\ncairn_mirror_updates_behind${of} 0\n`), metrics)
-    // a loaded machine makes it stand in for others: then all was pushed to it before it mirrored
+    // Under load it may act as a stand-in, and then receives the blocks by push before it mirrors them.
     assert.match(metrics, /\ncairn_received_bytes_total\{way="(pushed|fetched)"\} [1-9]/)
 
     const willing = await cairn([...at(two), 'mirror', 'add', 'photos', '--auto'])
     assert.is(willing.stdout, 'photos  will be mirrored when it is read heavily\n', willing.stderr)
     assert.match((await cairn([...at(two), 'mirror', 'ls'])).stdout, /waiting for read demand/)
 
-    signal([mirror], 'SIGSTOP') // what the primary does now, the mirror has not
+    signal([mirror], 'SIGSTOP') // the mirror misses the primary's next update
     const later = join(folder, 'later')
     await mkdir(later)
     await writeFile(join(later, 'new.txt'), 'after the mirror')
@@ -86,7 +86,7 @@ mirrors(
     await writeFile(join(path, 'written.txt'), 'during the outage')
     const written = await cairn([...at(mirror), '--json', 'put', path, '--name', 'photos', '--ack', 'one'])
     assert.ok(written.exit === 0 || written.exit === 6, written.stderr)
-    // the name goes on; it may have been renewed meanwhile, so that the second member votes, too
+    // The sequence continues. A reconfiguration that adds the second node as a voter may have raised it.
     assert.ok((lastJson(written.stdout).ref as { sequence: number }).sequence >= 2)
     console.log(`written to after ${Math.round(performance.now() - startedMs)} ms`)
     const out = join(folder, 'out')
@@ -105,7 +105,7 @@ mirrors(
         const first = await cairn([...at(node), 'get', `${one.id}/photos`, '-o', old])
         const other = await cairn([...at(node), 'get', `${mirror.id}/photos`, '-o', own])
         if (first.exit !== 0 || other.exit !== 0) return undefined
-        // the old name has what was acknowledged for it, the new one what was written to it
+        // The old name has its acknowledged data, and the new name has what was written to it.
         const same = (await rootOf(old)) === (await rootOf(later))
         return same && (await rootOf(own)) === (await rootOf(path)) ? true : undefined
       })
@@ -122,7 +122,7 @@ mirrors(
 )
 
 mirrors(
-  'with all others killed what a mirror has becomes a network of its own, which another node joins',
+  "with all other nodes killed, a mirror's data becomes a new network that another node joins",
   withNodes(async ({ folder, network, start }) => {
     const [one, mirror] = (await network(2)) as [Node, Node]
     const path = join(folder, 'photos')
@@ -165,7 +165,7 @@ mirrors(
     assert.is(await rootOf(out), await rootOf(path))
     const written = await cairn(['--home', home, '--json', 'put', out, '--name', 'photos'])
     assert.ok(written.exit === 0 || written.exit === 6, written.stderr)
-    // the name goes on; it may have been renewed meanwhile, so that the second member votes, too
+    // The sequence continues. A reconfiguration that adds the second node as a voter may have raised it.
     assert.ok((lastJson(written.stdout).ref as { sequence: number }).sequence >= 2)
   })
 )

@@ -1,6 +1,6 @@
 /**
- * Across a network namespace: leaving for good, and who can't get in. Joining across two is in
- * `join-namespaces.ts`, being cut off and deaf in `detection.ts`.
+ * Leaving a network, and listening addresses, across a network namespace. See `join-namespaces.ts` for
+ * joining, and `detection.ts` for partitions.
  */
 // limit: 240 s
 // beside others
@@ -12,7 +12,7 @@ import { cairn, clientOf, lastJson, MEET_MS, type Node, type World, withNodes } 
 
 const namespaces = suite('namespaces')
 
-/** A test that needs a namespace; elsewhere it says why it was skipped. */
+/** Declares a test that needs a namespace, and is skipped with a reason where there is none. */
 function across(name: string, body: (world: World, space: Space) => Promise<void>): void {
   namespaces(
     name,
@@ -23,7 +23,7 @@ function across(name: string, body: (world: World, space: Space) => Promise<void
   )
 }
 
-/** Until the node here sees so many, in these states. */
+/** Waits until the node sees members in exactly these states. */
 async function sees(node: Node, states: readonly string[]): Promise<void> {
   await eventually(`${node.name} sees ${states.join(', ')}`, MEET_MS, async (tell) => {
     const seen = (await clientOf([node]).peers()).map(({ state }) => state).sort()
@@ -32,29 +32,26 @@ async function sees(node: Node, states: readonly string[]): Promise<void> {
   })
 }
 
-across(
-  'a private join by the invite, a file from there to here, and a graceful leave',
-  async (world, space) => {
-    const near = await world.start('near', { flags: ['--listen', `${space.outer}:0`] })
-    const far = await joined(world, space, await clientOf([near]).invite())
-    await sees(near, ['alive', 'alive'])
-    const there = { netns: space.name, env: { CAIRN_HOME: far.home } }
-    const put = await cairn(['put', '-', '--json'], { ...there, stdin: 'from the other side' })
-    assert.is(put.exit, 6, put.stdout + put.stderr) // two of three, and it says so
-    const { cid, replicas } = lastJson(put.stdout) as { cid: string; replicas: number }
-    assert.is(replicas, 2)
-    const cat = await cairn(['cat', cid], { env: { CAIRN_HOME: near.home } })
-    assert.is(cat.stdout, 'from the other side')
-    const refused = await cairn(['leave', '--json'], there)
-    assert.is(refused.exit, 6, `one copy of two would be left: ${refused.stdout}${refused.stderr}`)
-    const left = await cairn(['leave', '--force', '--json'], there)
-    assert.is(left.exit, 6, `it left, and says what is short now: ${left.stdout}${left.stderr}`)
-    assert.is(await far.ended, 0)
-    await sees(near, ['alive', 'left'])
-  }
-)
+across('a node joins by invite, transfers a file, and leaves gracefully', async (world, space) => {
+  const near = await world.start('near', { flags: ['--listen', `${space.outer}:0`] })
+  const far = await joined(world, space, await clientOf([near]).invite())
+  await sees(near, ['alive', 'alive'])
+  const there = { netns: space.name, env: { CAIRN_HOME: far.home } }
+  const put = await cairn(['put', '-', '--json'], { ...there, stdin: 'from the other side' })
+  assert.is(put.exit, 6, put.stdout + put.stderr) // reports two of three replicas
+  const { cid, replicas } = lastJson(put.stdout) as { cid: string; replicas: number }
+  assert.is(replicas, 2)
+  const cat = await cairn(['cat', cid], { env: { CAIRN_HOME: near.home } })
+  assert.is(cat.stdout, 'from the other side')
+  const refused = await cairn(['leave', '--json'], there)
+  assert.is(refused.exit, 6, `one copy of two would be left: ${refused.stdout}${refused.stderr}`)
+  const left = await cairn(['leave', '--force', '--json'], there)
+  assert.is(left.exit, 6, `it left, and says what is short now: ${left.stdout}${left.stderr}`)
+  assert.is(await far.ended, 0)
+  await sees(near, ['alive', 'left'])
+})
 
-across('a node listens on loopback unless it is told otherwise', async (world, space) => {
+across('a node listens only on loopback by default', async (world, space) => {
   const near = await world.start('near', { flags: ['--open'] })
   for (const address of near.addresses) assert.match(address, /^\/ip4\/127\.0\.0\.1\//)
   const port = /\/tcp\/(\d+)/.exec(near.addresses[0] ?? '')?.[1]

@@ -1,4 +1,4 @@
-/** Threads hash right on processors that lack what this one has. V8 and OpenSSL are told to do without. */
+/** Hashing threads on older CPUs, simulated by disabling instruction sets in V8 and OpenSSL. */
 // beside others
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
@@ -16,11 +16,11 @@ const PROGRAM = `
   const blocks = Array.from({ length: ${BLOCKS} }, (_, i) => Buffer.alloc(${BLOCK_BYTES}, i))
   console.log(String(await Promise.all(blocks.map((bytes) => hashAside('sha256', bytes)))))`
 
-const old = suite('old processors')
+const old = suite('old CPUs')
 
 old('without SHA instructions, then AVX2, AVX and SSE4.1, the digests are the same', async () => {
   if (process.arch !== 'x64') return console.log('SKIPPED: these are features of x64')
-  // As JavaScript: what takes types off needs vectors itself.
+  // Compiled to JavaScript first, because Node's type stripper itself needs SIMD.
   const { outputFiles } = await build({
     stdin: { contents: PROGRAM, resolveDir: ROOT },
     ...{ bundle: true, write: false, platform: 'node', format: 'esm', conditions: ['cairn-src'] }

@@ -1,4 +1,4 @@
-/** What a program may expect of the client as it may of any other library. */
+/** Standard library behaviour of the client: promises, input types, option validation and iteration. */
 import { runInNewContext } from 'node:vm'
 import { type Client, createClient, type PutOptions, type Source } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -15,11 +15,11 @@ async function failureOf(promise: PromiseLike<unknown>): Promise<CairnError> {
   )
 }
 
-/** Options as a program in JavaScript gives them: no type is checked. */
+/** Options without type checking, as a JavaScript caller would pass them. */
 const untyped = (options: object) => options as PutOptions
 
 application(
-  'a put is a promise: caught, awaited together, and its failure is not lost when nobody asks',
+  'a put is a promise that can be caught and combined, and an unhandled failure is not lost',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -39,7 +39,7 @@ application(
 )
 
 application(
-  'bytes of any realm are taken; what holds none is a TypeError, and nothing is stored',
+  'bytes from any realm are accepted; other values throw a TypeError and store nothing',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -63,7 +63,7 @@ application(
 )
 
 application(
-  'an option that no call knows is an error that names the one that was meant',
+  'an unknown option is an error that suggests the intended one',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -91,7 +91,7 @@ application(
 )
 
 application(
-  'a file tells its size first, and comes as whatever is wanted, in one part or several',
+  'a file reports its size first, and can be read in any form, whole or in parts',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -117,7 +117,7 @@ application(
 )
 
 application(
-  'every list can be awaited, and read one by one',
+  'every list can be awaited or iterated',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -148,7 +148,7 @@ application(
 )
 
 application(
-  'fewer copies than wanted are told, and a failure where that was asked for',
+  'too few replicas are reported, and are an error if the caller asks for that',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -164,7 +164,7 @@ application(
   })
 )
 
-application('where nothing listens a put fails at once, and says what to do in code', async () => {
+application('a put with no node listening fails at once, with a hint for programmers', async () => {
   const asked: string[] = []
   const cairn = createClient({
     urls: ['http://127.0.0.1:9', 'http://127.0.0.1:11'],

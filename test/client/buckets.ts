@@ -1,4 +1,4 @@
-/** Values under keys: over HTTP, in process, and by the libraries that programs have for it. */
+/** The key-value API: over HTTP, in process, and through the unstorage and keyv adapters. */
 import { type Client, createClient } from '@cairn/client'
 import { keyvStore } from '@cairn/client/keyv'
 import { cairnDriver } from '@cairn/client/unstorage'
@@ -11,7 +11,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/eventually.ts'
 
-const buckets = suite('buckets of the client')
+const buckets = suite('client buckets')
 
 function withClients(work: (clients: Client[]) => Promise<void>): () => Promise<void> {
   return async () => {
@@ -27,7 +27,7 @@ function withClients(work: (clients: Client[]) => Promise<void>): () => Promise<
 }
 
 buckets(
-  'any key is kept as it is, by many writers at once, and read by path as well',
+  'any key is stored unchanged by concurrent writers, and is readable by path',
   withClients(async (clients) => {
     for (const [i, client] of clients.entries()) {
       const values = client.bucket(`notes ${i}`)
@@ -47,7 +47,7 @@ buckets(
 )
 
 buckets(
-  'a change on a condition happens if that holds, and else not',
+  'a conditional write succeeds only if its condition holds',
   withClients(async (clients) => {
     for (const [i, client] of clients.entries()) {
       const values = client.bucket(`pages-${i}`)
@@ -70,7 +70,7 @@ buckets(
 )
 
 buckets(
-  'a directory that was put under a name is a bucket, too',
+  'a directory stored under a name is also a bucket',
   withClients(async ([client]) => {
     const files = [
       { path: 'a/b.txt', content: 'b' },
@@ -87,7 +87,7 @@ buckets(
 )
 
 buckets(
-  'unstorage keeps its items in it',
+  'a bucket works as an unstorage driver',
   withClients(async ([client]) => {
     const storage = createStorage({ driver: cairnDriver(client as Client, 'cache') })
     await storage.setItem('users:1:name', { first: 'Ada' })
@@ -107,7 +107,7 @@ buckets(
 )
 
 buckets(
-  'keyv keeps its values in it, each namespace its own, until they lapse',
+  'a bucket works as a keyv store, with separate namespaces and expiry',
   withClients(async ([client]) => {
     const store = keyvStore(client as Client, 'sessions')
     const [one, two] = ['one', 'two'].map((namespace) => new Keyv({ store, namespace })) as [Keyv, Keyv]

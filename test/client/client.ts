@@ -19,7 +19,7 @@ async function all<T>(source: AsyncIterable<T>): Promise<T[]> {
 }
 
 client(
-  'whatever the bytes come in, the CID is the one of IPFS, and they come back',
+  'every kind of input gets the same CID as in IPFS and round-trips',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -50,7 +50,7 @@ client(
 )
 
 client(
-  'an empty file, one of many blocks, other hashes',
+  'empty files, multi-block files and other hash functions round-trip',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -67,7 +67,7 @@ client(
 )
 
 client(
-  'a range reads what it covers and no other leaf',
+  'a range read fetches only the leaves that it covers',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -122,7 +122,7 @@ client(
 )
 
 client(
-  'a directory of one file is not that file',
+  'a directory with one file is distinct from that file',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -137,7 +137,7 @@ client(
 )
 
 client(
-  'progress goes through both phases and ends at all bytes and all copies',
+  'progress covers both phases and ends with all bytes and all replicas',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -158,7 +158,7 @@ client(
 )
 
 client(
-  'a failed put tells whoever awaits it, and only ends its progress',
+  'a failed put rejects its promise, while its progress stream just ends',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = createClient({ url, token: 'wrong' })
@@ -171,7 +171,7 @@ client(
 )
 
 client(
-  'a put that is aborted throws the reason, stops reading, and pins nothing',
+  'an aborted put throws the reason, stops reading, and pins nothing',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -199,7 +199,7 @@ client(
 )
 
 client(
-  'an error of the source is the error of the put',
+  'a put fails with the error of its source',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -212,7 +212,7 @@ client(
 )
 
 client(
-  'a repeated put sends nothing that is there',
+  'a repeated put sends no block that is already stored',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -238,7 +238,7 @@ client(
 )
 
 client(
-  'a put of new bytes asks about few of them',
+  'a put of new data checks only a few blocks for existence',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     await clientOf([[url, node]]).put(randomBytes(128 * MIB))
@@ -249,7 +249,7 @@ client(
 )
 
 client(
-  'a source may use its buffer again',
+  'a source may reuse its buffer',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -292,7 +292,7 @@ client(
 )
 
 client(
-  'events, of the types asked for, until aborted',
+  'events are filtered by type and stream until aborted',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -324,7 +324,7 @@ client(
 )
 
 client(
-  'a CAR goes from one network to another',
+  'a CAR file transfers data between networks',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const from = clientOf([[one.url, one.node]])
@@ -340,7 +340,7 @@ client(
   })
 )
 
-client('nobody there is UNREACHABLE, with the url and what to do', async () => {
+client('an absent node is UNREACHABLE, with the URL and a hint', async () => {
   const error = await failureOf(createClient({ url: 'http://127.0.0.1:9' }).status())
   assert.is(error.code, 'UNREACHABLE')
   assert.match(error.message, /127\.0\.0\.1:9/)

@@ -1,4 +1,4 @@
-/** N of a network that runs: what is kept follows it up and down, and each member takes it over. */
+/** Changing the replication factor of a running network: stored data follows, and every node adopts it. */
 // limit: 180 s
 // beside others
 
@@ -14,7 +14,7 @@ const config = { repairDelayMs: 100 }
 const copies = suite('copies')
 
 copies(
-  'another N holds for names and pins that are there, and for what any member is given later',
+  'a new replication factor applies to existing names and pins, and to later puts through any node',
   async () => {
     const nodes: CairnNode[] = []
     try {

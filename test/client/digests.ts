@@ -1,6 +1,6 @@
 // limit: 240 s
 // beside others
-/** What is computed, expected, kept and found again by digest; known collisions among it. */
+/** File digests: computing, verifying, storing and searching, including known hash collisions. */
 import { execFile } from 'node:child_process'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -48,7 +48,7 @@ const FILES = [
   { path: 'sub/two\nlines', content: bytes('b') }
 ]
 
-/** Two messages of one MD5, by Wang et al. (2004): they differ in six bits. */
+/** Two messages with the same MD5, from Wang et al. (2004). They differ in six bits. */
 const MD5_PAIR = [
   'd131dd02c5e6eec4693d9a0698aff95c2fcab58712467eab4004583eb8fb7f8955ad340609f4b30283e488832571415a' +
     '085125e8f7cdc99fd91dbdf280373c5bd8823e3156348f5bae6dacd436c919c6dd53e2b487da03fd02396306d248cda0' +
@@ -73,7 +73,7 @@ const SHA1_PAIR = [
 ].map((tail) => fromHex(SHA1_HEAD + tail))
 
 digests(
-  'every file put has its four, kept beside the data: no CID and no count is another for it',
+  'every file gets four digests, stored separately so that CIDs and counts are unchanged',
   withClient(async (cairn) => {
     const plain = await cairn.putDir(FILES, { digests: [] })
     assert.is(plain.digests, undefined)
@@ -99,7 +99,7 @@ digests(
 )
 
 digests(
-  'only those chosen are computed and kept; a single file and a stream have them too',
+  'only the selected digests are stored, also for a single file and a stream',
   withClient(async (cairn) => {
     const one = await cairn.put(bytes('one'), { digests: ['sha1'] })
     assert.equal((await cairn.stat(one.cid)).digests, await digestsOf([bytes('one')], ['sha1']))
@@ -112,7 +112,7 @@ digests(
 )
 
 digests(
-  'the record is a file of checksums that cksum checks the files by',
+  'the digest record is a checksum file that cksum can verify',
   withClient(async (cairn) => {
     const put = await cairn.putDir(FILES)
     const directory = await mkdtemp(join(tmpdir(), 'cairn-digests-'))
@@ -132,7 +132,7 @@ digests(
 )
 
 digests(
-  'a record of many blocks goes out as it grows, and says every file',
+  'a multi-block digest record is streamed as it grows, and lists every file',
   withClient(async (cairn, node) => {
     async function* many() {
       for (let i = 0; i < 5_000; i++) yield { path: `${'x'.repeat(60)}${i}`, content: bytes(`${i}`) }
@@ -148,7 +148,7 @@ digests(
 )
 
 digests(
-  'content is found by any digest, and what nobody has is not',
+  'content is found by any digest, and an unknown digest finds nothing',
   withClient(async (cairn) => {
     const dir = await cairn.putDir(FILES, { name: 'dir/' })
     await cairn.put(FILES[1]?.content as Uint8Array, { name: 'alone', digests: ['md5'] })
@@ -161,12 +161,12 @@ digests(
     }
     assert.equal(await places(`md5:${'0'.repeat(32)}`), [])
     await cairn.pins.rm(dir.cid)
-    assert.equal(await places(`sha1:${wanted.sha1}`), []) // in what is pinned, and no more
+    assert.equal(await places(`sha1:${wanted.sha1}`), []) // only pinned content is searched
   })
 )
 
 digests(
-  'a file of one block is found by the digest that its CID holds, though none were kept',
+  'a single-block file is found by the digest in its CID, even without stored digests',
   withClient(async (cairn) => {
     const { cid } = await cairn.put(bytes('x'), { digests: [] })
     const { sha256, md5 } = await digestsOf([bytes('x')])
@@ -179,7 +179,7 @@ digests(
 )
 
 digests(
-  'contents that collide in MD5 or SHA-1 are two contents everywhere',
+  'contents that collide in MD5 or SHA-1 stay distinct everywhere',
   withClient(async (cairn) => {
     const pairs = [...MD5_PAIR.map((content, i) => ({ path: `md5-${i}`, content }))]
     pairs.push(...SHA1_PAIR.map((content, i) => ({ path: `sha1-${i}`, content })))
@@ -204,14 +204,14 @@ digests(
         [...paths]
       )
     }
-    // the one is refused where the other is expected, if only a digest that holds was asked for
+    // With a collision-resistant digest expected, the other content is rejected.
     const expect = `sha256:${of(0).sha256}`
     assert.is((await failureOf(cairn.put(MD5_PAIR[1] as Uint8Array, { expect }))).code, 'DIGEST_MISMATCH')
   })
 )
 
 digests(
-  'MD5, SHA-1 and identity name no block: each is refused with a reason',
+  'MD5, SHA-1 and identity are rejected as block hashes, each with a reason',
   withClient(async (cairn) => {
     const refused: [string, RegExp][] = [
       ['bafk5kaiqtxkoiyjgrsadj5oikzhbkxdhuy', /md5: MD5 is not collision-resistant/],
@@ -254,7 +254,7 @@ async function sumsOf(prefix = ''): Promise<string[]> {
 }
 
 digests(
-  'what was expected is put; listed from inside or from beside, with or without digests kept',
+  'matching content is accepted, with an internal or external checksum list, with or without digests',
   withClient(async (cairn) => {
     for (const prefix of ['', './', 'dir/']) {
       const sums = (await sumsOf(prefix)).join('\n')
@@ -269,12 +269,12 @@ digests(
       name: 'n',
       expect: { sums: `MD5 (n) = ${md5}\n${'0'.repeat(32)}  other` }
     })
-    await cairn.put(bytes('one'), { expect: { sums: `${md5}  -` } }) // as md5sum says of stdin
+    await cairn.put(bytes('one'), { expect: { sums: `${md5}  -` } }) // md5sum's output for stdin
   })
 )
 
 digests(
-  'what was not expected is refused before anything is acknowledged, and every file is named',
+  'mismatching content is rejected before any acknowledgement, and the error names every file',
   withClient(async (cairn, node) => {
     const good = await sumsOf()
     const zeros = '0'.repeat(64)
@@ -297,7 +297,7 @@ digests(
 )
 
 digests(
-  'a record that contradicts a CID is not believed, and one that can not be read is an error',
+  'a digest record that contradicts a CID is not trusted, and an unreadable one is an error',
   withClient(async (cairn, node) => {
     const liar = bytes('liar')
     const put = await cairn.put(liar, { digests: [] })

@@ -1,4 +1,4 @@
-/** Blocks asked of their holders straight: four real nodes, the client is given the one that came last. */
+/** Direct reads from holders. Four real nodes run, and the client is configured with only the last. */
 // limit: 240 s
 // beside others
 import { carOf, cidOf, keyOf, parseCid } from '@cairn/blocks'
@@ -19,14 +19,14 @@ const HOLDERS = [0, 1, 2]
 
 interface Site {
   net: Nodes
-  /** What the first three nodes say where they are: in front of their own servers. */
+  /** Proxies in front of the first three nodes, which advertise the proxies' addresses. */
   holders: BadProxy[]
-  /** In front of the fourth, which is given to the client. */
+  /** The proxy in front of the fourth node, which the client is configured with. */
   given: BadProxy
   client(options?: ClientOptions): Client
-  /** All of what is put, read once. @throws when a byte of it is another */
+  /** Reads all stored data once. @throws if any byte differs */
   read(client: Client): Promise<void>
-  /** Reads until holders were asked straight for blocks that often more, all together. */
+  /** Reads repeatedly until the holders have received further direct block requests. */
   readStraight(client: Client): Promise<void>
 }
 
@@ -94,7 +94,7 @@ async function withSite(body: (site: Site) => Promise<void>): Promise<void> {
   }
 }
 
-/** Holders that say that they are at `decoy` are not believed. */
+/** Checks that the client does not trust holders that advertise the address `decoy`. */
 async function misled({ net, holders, client, read, readStraight }: Site): Promise<void> {
   const [first, second] = holders as [BadProxy, BadProxy]
   const decoy = await startProxy(second.url, NONE)
@@ -120,29 +120,27 @@ async function misled({ net, holders, client, read, readStraight }: Site): Promi
   }
 }
 
-direct(
-  'holders that answer to their names are asked straight, without a token, unless that is turned off',
-  () =>
-    withSite(async (site) => {
-      const { holders, client, read, readStraight } = site
-      const off = client({ direct: false })
-      const tokens = (): string[] => holders.flatMap((holder) => holder.tokens)
-      const [known, requests] = [tokens().length, holders.flatMap(({ paths }) => paths).length]
-      await read(off)
-      await read(off)
-      assert.is(holders.flatMap(({ paths }) => paths).length, requests)
-      const on = client()
-      await readStraight(on)
-      await eventually(async () => {
-        await read(on)
-        return holders.every((holder) => asked(holder) > 0)
-      }, 'each of them is asked')
-      assert.is(tokens().length, known)
-      await misled(site)
-    })
+direct('holders that prove their identity are read directly, without a token, unless that is disabled', () =>
+  withSite(async (site) => {
+    const { holders, client, read, readStraight } = site
+    const off = client({ direct: false })
+    const tokens = (): string[] => holders.flatMap((holder) => holder.tokens)
+    const [known, requests] = [tokens().length, holders.flatMap(({ paths }) => paths).length]
+    await read(off)
+    await read(off)
+    assert.is(holders.flatMap(({ paths }) => paths).length, requests)
+    const on = client()
+    await readStraight(on)
+    await eventually(async () => {
+      await read(on)
+      return holders.every((holder) => asked(holder) > 0)
+    }, 'each of them is asked')
+    assert.is(tokens().length, known)
+    await misled(site)
+  })
 )
 
-direct('a damaged copy that its holder did not look at is found out by the reader, and made good', () =>
+direct('the reader detects a corrupt copy that its holder served unverified, and it is repaired', () =>
   withSite(async ({ net, client, read, readStraight }) => {
     const cairn = client()
     await readStraight(cairn)
@@ -166,7 +164,7 @@ const FAULTS: Fault[] = [
   { type: 'busy', times: 2 }
 ]
 
-direct('of one that is wrong, cut off, silent or busy the rest comes from the others', () =>
+direct('reads fall back to other nodes when a holder is corrupt, disconnected, silent or busy', () =>
   withSite(async ({ holders, given, client, read, readStraight }) => {
     const [bad] = holders as [BadProxy]
     for (const fault of FAULTS) {
@@ -190,7 +188,7 @@ direct('of one that is wrong, cut off, silent or busy the rest comes from the ot
   })
 )
 
-direct("a loopback address of another machine's is not tried, nor what is no address", async () => {
+direct("another machine's loopback address and invalid addresses are not tried", async () => {
   const tried = new Set<string>()
   const hints = ['http://127.0.0.1:7401', 'http://localhost:1', 'http://[::1]:2', 'file:///etc', 'x', null]
   const peers = hints.map((http, i) => ({ id: `p${i}`, state: 'alive', capacity: 1, http }))
@@ -210,7 +208,7 @@ direct("a loopback address of another machine's is not tried, nor what is no add
   assert.equal([...tried].sort(), ['http://given.example', 'http://other.example:7401'])
 })
 
-direct('a holder that gave nothing yet is asked for one block, not for its share of all', async () => {
+direct('an untried holder is asked for one block, not for its full share', async () => {
   const blocks = new Map(
     Array.from({ length: 64 }, (_, i) => Uint8Array.of(i)).map((b) => [`${cidOf(b)}`, b])
   )
@@ -230,7 +228,8 @@ direct('a holder that gave nothing yet is asked for one block, not for its share
   const cairn = createClient({ url: 'http://given.example', fetch, direct: true })
   const got = await Promise.all([...blocks.keys()].map((cid) => cairn.getBlock(cid)))
   assert.equal(got, [...blocks.values()])
-  assert.ok(first.size > 1, 'holders are asked') // one may give all before another said who it is
+  // one holder may serve everything before another has identified itself
+  assert.ok(first.size > 1, 'holders are asked')
   assert.equal(new Set(first.values()), new Set([1]))
 })
 

@@ -1,4 +1,4 @@
-/** A node inside a program is called as one behind a server is, and tells the same. */
+/** An embedded node has the same API and results as a node reached over HTTP. */
 import { existsSync } from 'node:fs'
 import { type Client, createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -19,7 +19,7 @@ async function withNode(work: (node: CairnNode) => Promise<void>): Promise<void>
   assert.not.ok(existsSync(node.home), 'what it kept in memory is gone with it')
 }
 
-/** Whatever a program does; what it saw, without what differs from run to run. */
+/** Runs typical calls and returns their results, without the values that vary between runs. */
 async function program(client: Client, name: string): Promise<unknown[]> {
   const seen: unknown[] = []
   const put = client.put('first', { ref: { name } })
@@ -50,7 +50,7 @@ async function program(client: Client, name: string): Promise<unknown[]> {
   return seen
 }
 
-embedded('a node is its own client: a program sees the same as over HTTP', () =>
+embedded('an embedded client returns the same results as an HTTP client', () =>
   withNode(async (node) => {
     const { url, close } = await serveNode(node, { onStop: () => {} })
     try {

@@ -1,4 +1,4 @@
-/** Encrypted files by way of nodes that can't read them, and that may lie. */
+/** Encrypted files stored through nodes that cannot read them and may be dishonest. */
 // beside others
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -7,10 +7,10 @@ import { clientOf, randomBytes, withWorld } from './support/world.ts'
 const MIB = 1024 * 1024
 const SECRETS = { secrets: [randomBytes(32, 7)], encrypt: true }
 
-const encrypted = suite('encrypted files of the client')
+const encrypted = suite('client encryption')
 
 encrypted(
-  'a wrong copy of an encrypted block is found out, and the next node asked',
+  'a corrupt copy of an encrypted block is detected, and the next node is asked',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(6 * MIB)

@@ -1,4 +1,4 @@
-/** Every `@example` of the client's interface, as the reference shows it: `call // value` is true. */
+/** Runs every `@example` of the client's API and checks each `call // value` line. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createNode } from '@cairn/node'
@@ -9,7 +9,7 @@ import { ROOT } from '../structure/tree.ts'
 const examples = suite('examples')
 const EXAMPLE = /@example\n((?: +\* \S.*\n)+)/g
 
-/** A line that says what it gives is compared with that. */
+/** Turns each line with an expected value into an assertion. */
 function programOf(example: string): string {
   const lines = example.split('\n').map((line) => line.replace(/^ +\* /, ''))
   return lines.map((line) => line.replace(/^(.*\S) \/\/ (.+)$/, ';assert.equal($1, $2)')).join('\n')
@@ -19,7 +19,7 @@ const AsyncFunction = (async () => {}).constructor as new (
   ...given: string[]
 ) => (...given: unknown[]) => Promise<void>
 
-examples('each does what it says', async () => {
+examples('every example returns the documented values', async () => {
   const text = await readFile(join(ROOT, 'packages/client/src/api.ts'), 'utf8')
   const found = [...text.matchAll(EXAMPLE)].map(([, example = '']) => programOf(example))
   assert.ok(found.length >= 6, `${found.length} examples`)

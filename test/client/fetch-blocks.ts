@@ -9,7 +9,7 @@ import { clientOf, failureOf, randomBytes, until, withWorld } from './support/wo
 const fetching = suite('createFetchBlock')
 const MIB = 1024 * 1024
 
-/** What can lie in the way, and what the client must say when nothing else is left to ask. */
+/** Transport faults, and the error that the client must report when no other node is left. */
 const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[] = [
   {
     name: 'a flipped bit',
@@ -52,12 +52,12 @@ const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[]
   { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', says: /not a Cairn response/ }
 ]
 
-/** Longer than a busy machine is silent: where it is not silence that is to be found out. */
+/** Stall timeout for the cases that do not test stalls: longer than any pause of a busy machine. */
 const NO_STALL_MS = 60_000
 
 for (const { name, fault, code, says } of FAULTS) {
   fetching(
-    `${name} on the way is found out, and the next node asked`,
+    `${name} in transit is detected, and the next node is asked`,
     withWorld(async (world) => {
       const [one, two] = [await world.node(), await world.node()]
       const bytes = randomBytes(6 * MIB)
@@ -80,7 +80,7 @@ for (const { name, fault, code, says } of FAULTS) {
   )
 
   fetching(
-    `${name} with nobody else to ask is an error that names the node`,
+    `${name} with no other node left is an error that names the node`,
     withWorld(async (world) => {
       const { node, url } = await world.node()
       const { cid } = await clientOf([[url, node]]).put(randomBytes(MIB))
@@ -97,7 +97,7 @@ for (const { name, fault, code, says } of FAULTS) {
   )
 }
 
-fetching('a good block that is not the one asked for is refused, and so is one too many', async () => {
+fetching('a valid block that was not requested is rejected, and so is an extra block', async () => {
   const [a, b] = [1, 2].map((byte) => ({ cid: cidOf(Uint8Array.of(byte)), bytes: Uint8Array.of(byte) }))
   if (a === undefined || b === undefined) return
   let asked = 0
@@ -117,7 +117,7 @@ fetching('a good block that is not the one asked for is refused, and so is one t
   const more = answering([a, b])
   assert.equal(await more.getBlock(a.cid), a.bytes)
   assert.is(asked, 3)
-  await new Promise((resolve) => setTimeout(resolve)) // its answer has been read to the end
+  await new Promise((resolve) => setTimeout(resolve)) // the response has now been read to the end
   await more.getBlock(a.cid)
   assert.is(asked, 4)
   const wrong = await failureOf(
@@ -134,7 +134,7 @@ fetching('a good block that is not the one asked for is refused, and so is one t
 })
 
 fetching(
-  'when all fail, each is named with what was wrong with it',
+  'when all nodes fail, the error lists each with its cause',
   withWorld(async (world) => {
     const nodes = [await world.node(), await world.node(), await world.node()] as const
     const [one, two, three] = nodes
@@ -155,7 +155,7 @@ fetching(
 )
 
 fetching(
-  'an answer without end gives its blocks and is given up',
+  'an endless response yields its blocks and is then abandoned',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const bytes = randomBytes(3 * MIB)
@@ -167,7 +167,7 @@ fetching(
 )
 
 fetching(
-  'a block that one node lacks comes from the other, and the rest stay where they are',
+  'a block that one node lacks is fetched from the other, without moving the remaining requests',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(30 * MIB)
@@ -184,7 +184,7 @@ fetching(
 )
 
 fetching(
-  'a missing block gives the reason of the node, though it was not the first of its request',
+  "a missing block reports the node's reason, even if it was not first in its request",
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
@@ -197,7 +197,7 @@ fetching(
 )
 
 fetching(
-  'blocks asked for in one turn travel in few requests',
+  'blocks requested in the same tick are batched',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const blocks = Array.from({ length: 64 }, (_, i) => Uint8Array.of(i, 1, 2))
@@ -209,14 +209,14 @@ fetching(
       got.map(([first]) => first),
       blocks.map(([first]) => first)
     )
-    // four at once; before, while it was found out who is there, 1, 2, 4, 8 and 16 at the most
+    // Four concurrent requests, after at most five slow-start requests of 1, 2, 4, 8 and 16 blocks.
     const requests = way.paths.filter((path) => path === '/v1/blocks').length
     assert.ok(requests <= 9, `${requests} requests`)
   })
 )
 
 fetching(
-  'a busy node is waited for',
+  'the client waits for a busy node',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const { cid } = await clientOf([[url, node]]).put(randomBytes(MIB))
@@ -247,7 +247,7 @@ fetching(
 )
 
 fetching(
-  'a reader that leaves early stops what was asked for ahead, and the process may end',
+  'a reader that stops early cancels its prefetches, so the process can exit',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])

@@ -1,4 +1,4 @@
-/** A transfer that is given up stops at once, and whoever is slow is waited for by few. */
+/** Cancellation and backpressure: an aborted transfer stops at once, and a slow peer holds up few others. */
 // limit: 120 s
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
@@ -12,15 +12,15 @@ import { eventually } from '../support/eventually.ts'
 import { randomBytes } from './support/world.ts'
 
 const MIB = 1024 * 1024
-/** Far above what stopping takes, far below what would end by itself: 15 s of a put's second tries. */
+/** Far longer than cancellation takes, and far shorter than the 15 s after which a put stops retrying. */
 const AT_ONCE_MS = 8_000
-/** For what takes a moment on an idle machine. */
+/** Deadline for steps that are instant on an idle machine. */
 const LIMIT_MS = 60_000
-/** What the system itself keeps of an answer that nobody reads, in both sockets. */
+/** Kernel buffer space for an unread response, in both sockets. */
 const SOCKET_BYTES = 8 * MIB
-/** More than all bounds on the way together. */
+/** Larger than all buffers on the path combined. */
 const FILE_MIB = 64
-/** That go with a few blocks, and the roots. */
+/** Allowance for the claims that accompany a few blocks, and for the roots. */
 const CLAIMS_BYTES = 20_000
 const BARE = { digests: [] }
 
@@ -32,7 +32,7 @@ interface Site {
   client: Client
 }
 
-/** Nodes with so many copies of all, the first served over HTTP. */
+/** Starts nodes with the given replication factor. The first serves HTTP. */
 function site(nodes: number, replicas: number, body: (site: Site) => Promise<void>): () => Promise<void> {
   return async () => {
     const net = await openNodes(nodes, { create: { open: false, replicas } })
@@ -49,7 +49,7 @@ function site(nodes: number, replicas: number, body: (site: Site) => Promise<voi
   }
 }
 
-/** The bytes in memory of all nodes and the API. */
+/** Bytes buffered by all nodes and the API. */
 function held({ net, serving }: Site): number {
   const { sending, answering } = serving.held()
   const each = net.nodes.map((node) => {
@@ -59,7 +59,7 @@ function held({ net, serving }: Site): number {
   return each.reduce((a, b) => a + b, sending + answering)
 }
 
-/** For some looks: a cancel may still be on its way. */
+/** Waits until nothing is buffered for several polls, since a cancellation may still be in flight. */
 async function idle(at: Site, limitMs = LIMIT_MS): Promise<void> {
   let looks = 0
   await eventually('nothing is held', limitMs, (tell) => {
@@ -72,7 +72,7 @@ async function idle(at: Site, limitMs = LIMIT_MS): Promise<void> {
 const served = ({ net }: Site) => net.at(1).flow().servedBytes
 
 flow(
-  'a get that is given up stops at both ends',
+  'an aborted get stops at both ends',
   site(2, 1, async (at) => {
     const { cid } = await at.client.put(randomBytes(40 * MIB), BARE)
     await idle(at)
@@ -92,7 +92,7 @@ flow(
 )
 
 flow(
-  'a put that is given up stops at both ends',
+  'an aborted put stops at both ends',
   site(2, 2, async (at) => {
     const abort = new AbortController()
     let taken = 0
@@ -109,14 +109,14 @@ flow(
     const before = taken
     await at.client.put('another', BARE)
     assert.is(taken, before, 'nothing more is read')
-    // what one node had when it was given up may still be copied to the other, and nothing else
+    // Only blocks that one node had received before the abort may still be copied to the other.
     const { blocks } = (await at.net.at(1).status()).usage
     assert.ok(blocks <= taken + 1, `${blocks} blocks of ${taken} MiB have arrived`)
   })
 )
 
 flow(
-  'a reader that takes nothing, or little, has no more in memory than its bound, and holds up nobody',
+  'a stalled or slow reader uses bounded memory and blocks no other reader',
   site(2, 1, async (at) => {
     const file = randomBytes(FILE_MIB * MIB)
     await at.client.put(file, BARE)
@@ -154,7 +154,7 @@ flow(
 )
 
 flow(
-  'a range moves the blocks that it covers, over HTTP and between the nodes, and seeking moves no more',
+  'range reads and seeks transfer only the covered blocks, over HTTP and between nodes',
   site(2, 1, async (at) => {
     let came = 0
     const counting = async (input: string, init?: RequestInit): Promise<Response> => {
@@ -174,7 +174,7 @@ flow(
     for (const [i, start] of [17, 3, 25].map((mib) => mib * MIB - 5).entries()) {
       const got = await reader.get(cid, { range: { start, end: start + 9 } })
       assert.ok(Buffer.from(await got.bytes()).equals(file.subarray(start, start + 10)))
-      // two leaves, and the root once or again
+      // Two leaves, and possibly the root again.
       const most = (i + 1) * (2 * MIB + CLAIMS_BYTES)
       assert.ok(came < most, `${came} bytes came for ${i + 1} ranges of 10 bytes`)
       assert.ok(served(at) - before < most, `${served(at) - before} bytes between the nodes`)
@@ -183,7 +183,7 @@ flow(
 )
 
 flow(
-  'a hundred that upload at once are told BUSY beyond the bound, and all succeed',
+  'a hundred concurrent uploads get BUSY above the limit, and all eventually succeed',
   site(1, 1, async (at) => {
     let busy = 0
     const counting = async (input: string, init?: RequestInit): Promise<Response> => {
@@ -207,7 +207,7 @@ flow(
   })
 )
 
-/** The answer to a request for blocks, not read at all. */
+/** Requests blocks and returns the response unread. */
 async function answerOf(url: string, cids: readonly string[]): Promise<IncomingMessage> {
   const asked = request(`${url}/v1/blocks`, {
     method: 'POST',

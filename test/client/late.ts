@@ -1,4 +1,4 @@
-/** A client of nodes that work on an answer for longer than it would wait for silence. */
+/** Slow responses: keep-alive lines let a node work for longer than the client's idle timeout. */
 import { createClient, type UsageReport, type WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'
@@ -9,7 +9,7 @@ import { type Lone, loneNode } from '../../packages/gateway/test/support/lone.ts
 const late = suite('a client of slow nodes')
 
 const REPORT: UsageReport = { names: [], blocks: 3, bytes: 30 }
-/** The node answers with lines, however soon it is done. */
+/** Makes the node stream progress lines however quickly it finishes. */
 const LINES_AT_ONCE = { linesMs: 0, blanksMs: 0, signMs: 1 }
 
 async function asking(
@@ -25,12 +25,12 @@ async function asking(
   }
 }
 
-late('it hears how far the work is while that goes on, and then what it gave', async () => {
+late('the client receives progress during the work, and then the result', async () => {
   const heard = Promise.withResolvers<WorkProgress>()
   const node = loneNode()
   node.usage = async ({ onProgress } = {}) => {
     onProgress?.({ names: 2, of: 3 })
-    await heard.promise // it is over only once the client has heard of it
+    await heard.promise // finish only after the client has received progress
     return REPORT
   }
   const use = async (client: ReturnType<typeof createClient>) => assert.equal(await client.usage(), REPORT)
@@ -40,7 +40,7 @@ late('it hears how far the work is while that goes on, and then what it gave', a
   assert.equal(await heard.promise, { names: 2, of: 3 })
 })
 
-late('an error that comes late is the same error', async () => {
+late('an error after progress lines is reported unchanged', async () => {
   const node = loneNode()
   node.unpin = async () => {
     throw new CairnError('NOT_FOUND', 'there is no such pin', { hint: 'look' })
@@ -55,7 +55,7 @@ late('an error that comes late is the same error', async () => {
   })
 })
 
-late('an answer may be longer than a line of progress', async () => {
+late('a result may be longer than a progress line', async () => {
   const node = loneNode()
   const names = Array.from({ length: 5_000 }, (_, i) => ({
     ...{ owner: node.id, name: `name ${i}`, kind: 'ref' as const, sequence: 1, replicas: 1, roots: 1 },

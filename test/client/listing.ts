@@ -1,4 +1,4 @@
-/** What is listed costs requests by the number of lists, not by that of names or nodes. */
+/** Listing cost: requests grow with the number of lists, not with the number of names or nodes. */
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
 import { suite } from 'uvu'
@@ -9,7 +9,7 @@ import { type World, withWorld } from './support/world.ts'
 const listing = suite('listing')
 const PINS = 1_000
 
-/** A client of three nodes that know the same pins; each of its requests is noted. */
+/** A client of three nodes that have the same pins. Its requests are recorded. */
 async function manyPins(world: World, open: boolean): Promise<{ client: Client; asked: string[] }> {
   const asked: string[] = []
   const urls: string[] = []
@@ -51,7 +51,7 @@ listing(
 )
 
 listing(
-  'in an open network, where each node knows its own pins alone, all are asked, and each pin is told once',
+  'in an open network, where nodes know only their own pins, all are asked and pins are deduplicated',
   withWorld(async (world) => {
     const { client, asked } = await manyPins(world, true)
     assert.is(await countPins(client), PINS)

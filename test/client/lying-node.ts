@@ -1,6 +1,6 @@
 /**
- * A client with a key of its own, and a node that lies to it over HTTP, in each field that it can: nothing
- * that a lie changed is ever signed, nothing that did not happen is believed, and another node does it.
+ * A client with its own key against a Byzantine node that falsifies every field it can. The client never
+ * signs a falsified draft, never trusts a false result, and completes the update through another node.
  */
 // limit: 120 s
 // beside others
@@ -43,10 +43,10 @@ interface Site {
   network: string
   liar: Liar
   roots: string[]
-  /** All that its key signed. */
+  /** Every record that the key has signed. */
   signed: RefBody[]
   key: RefKey
-  /** A new one, that has seen nothing: it asks the liar first. */
+  /** A new client with no cached state, which asks the lying node first. */
   fresh(): Client
   honest: Client
   /** The addresses of the honest nodes, with their tokens. */
@@ -104,7 +104,7 @@ const nobody = { sha256, sign: () => new Uint8Array(SIGNATURE_BYTES) }
 const isDraft = (path: string) => path.endsWith('/draft')
 const isProposal = (path: string) => path.endsWith('/propose')
 
-/** The draft of the honest node, with something else in it. */
+/** A lie that modifies the honest node's draft. */
 function drafting(change: (body: RefBody) => Partial<RefBody>): Lie {
   return ({ path }, answer) => {
     if (!isDraft(path) || answer.type !== 'draft') return undefined
@@ -113,7 +113,7 @@ function drafting(change: (body: RefBody) => Partial<RefBody>): Lie {
   }
 }
 
-/** Each field that a draft has, and what a liar might want there. */
+/** A falsified value for each field of a draft. */
 const LIES: { [field in keyof RefBody]: (body: RefBody) => RefBody[field] } = {
   network: () => '1'.repeat(32),
   owner: () => STRANGERS[0] as PeerId,
@@ -132,10 +132,10 @@ const LIES: { [field in keyof RefBody]: (body: RefBody) => RefBody[field] } = {
   metadata: () => [{ key: 'alone', value: String(STRANGERS[0]) }]
 }
 
-/** What nothing but the wish and the network decides. */
+/** Fields of a first record that depend only on the request and the network. */
 const OF_FIRST = ['electorate', 'replicas', 'lifetimeMs', 'keep', 'metadata']
 
-/** What was signed is what an honest node drafts. */
+/** Asserts that the signed record equals an honest node's draft. */
 function honestly(at: Site, want: { name: string; sequence: number; root: string }): void {
   const members = new Set(at.net.nodes.map(({ id }) => id))
   assert.ok(at.signed.length > 0)
@@ -151,7 +151,7 @@ function honestly(at: Site, want: { name: string; sequence: number; root: string
 }
 
 lying(
-  'no draft that a lie changed is signed, whichever field it is in',
+  'a draft is never signed if any field was falsified',
   during(async (at) => {
     const [one = '', two = ''] = at.roots
     let sequence = 0
@@ -175,7 +175,7 @@ lying(
 )
 
 lying(
-  'a node that has just started bears out nothing until it knows the others; one that never does is told',
+  'a new node confirms nothing until it knows its peers, and the error says so if it never does',
   during(async (at) => {
     const [one = '', two = ''] = at.roots
     const alone = at.net.at(0).id
@@ -214,7 +214,7 @@ lying(
   })
 )
 
-/** Votes that nobody cast, by members that could have. */
+/** Forged votes in the names of eligible voters. */
 function madeUp(at: Site, hash: string): Json[] {
   return at.net.nodes.map(({ id, name }) => {
     const { bytes } = signVote({ network: at.network, voter: id, hash, timeMs: 1 }, nobody)
@@ -231,7 +231,7 @@ const codeOf = (work: Promise<unknown>): Promise<string> =>
 const unread = { sha256, verify: () => true }
 
 lying(
-  'nothing that did not happen is believed: votes, records to finish, what others set, a past that is over',
+  'forged votes, pending records, competing updates and stale histories are not trusted',
   during(async (at) => {
     const [one = '', two = '', three = ''] = at.roots
     const first = await at.honest.refs.set('site', one)
@@ -316,13 +316,13 @@ lying(
         what
       )
     }
-    // the same past, told to one that has seen more: the node may be honest, and know less
+    // The same stale history for a client that has seen more. The node may be honest but behind.
     const knowing = createClient({ url: at.liar.url, token: at.net.at(0).token, key: at.key })
     await knowing.refs.get('site')
     at.liar.lie = lies['a past that is over'] as Lie
     assert.is(await codeOf(knowing.refs.set('site', one)), 'TOO_FEW_REPLICAS')
     assert.equal(at.signed, [])
-    // what we signed and gave to the liar alone, told as set already
+    // A record that only the liar received, reported as already committed.
     const given: Lie = ({ path, body }, answer) => {
       if (isProposal(path)) proposed = String(body.record)
       if (isProposal(path)) return { type: 'acknowledged', receipts: [] }
@@ -339,7 +339,7 @@ lying(
 )
 
 lying(
-  'what a name points to, and has pointed to, is what its owner signed',
+  'the current and past values of a name are those that its owner signed',
   during(async (at) => {
     const [one = '', two = ''] = at.roots
     const first = await at.honest.refs.set('site', one)
@@ -377,7 +377,7 @@ lying(
 )
 
 lying(
-  'what an owner remembers of its names no node begins anew, though it was cut off and knows none',
+  'a node that was partitioned and knows no names cannot restart one that its owner remembers',
   during(async (at) => {
     const [one = '', two = ''] = at.roots
     const ranks = new Map<string, RefRank>()

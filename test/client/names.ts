@@ -1,4 +1,4 @@
-/** Names of a private network belong to all its members: any node reads and updates them, whoever is gone. */
+/** Names in a private network are shared: any node can read and update them, whichever node is offline. */
 // limit: 120 s
 // beside others
 import { createClient } from '@cairn/client'
@@ -10,13 +10,13 @@ import * as assert from 'uvu/assert'
 import { openNodes } from '../../packages/node/test/support/nodes.ts'
 import { eventually } from '../support/eventually.ts'
 
-const names = suite('names of the network')
+const names = suite('network names')
 
 interface Scene {
   nodes: readonly CairnNode[]
-  /** A client of node i, and of it alone. */
+  /** A client that uses only node i. */
   client(i: number): ReturnType<typeof createClient>
-  /** A client that knows all of them, the first one first. */
+  /** A client that uses all nodes, in order. */
   clientOfAll(): ReturnType<typeof createClient>
 }
 
@@ -39,7 +39,7 @@ function withThree(body: (scene: Scene) => Promise<void>): () => Promise<void> {
 }
 
 names(
-  'any node reads and updates a name, also when the one that was asked first is gone',
+  'any node reads and updates a name, even after the original node is gone',
   withThree(async ({ nodes, client }) => {
     const first = await client(0).put('one')
     const made = await client(0).refs.set('photos', first.cid)
@@ -63,7 +63,7 @@ names(
 )
 
 names(
-  'a client of several nodes goes on with names when the first of them is gone',
+  'a client with several nodes fails over for name operations',
   withThree(async ({ nodes, clientOfAll }) => {
     const before = clientOfAll()
     const { ref } = await before.put('one', { ref: { name: 'notes/today' } })
@@ -84,12 +84,12 @@ names(
 )
 
 names(
-  'a node that knows no names that come with their content is given both one after the other',
+  'for a node without inlined payloads, content and name are sent separately',
   withThree(async ({ nodes }) => {
     const [node] = nodes as [CairnNode]
     const server = await serveNode(node, { onStop: () => {} })
     let refused = 0
-    /** Answers as an older node does: it knows the route, and not this part of the body. */
+    /** Imitates an older node, which has the route but rejects this field. */
     const older: typeof fetch = async (input, init) => {
       const asked = typeof init?.body === 'string' ? (JSON.parse(init.body) as object) : {}
       if (!('car' in asked)) return fetch(input, init)
@@ -126,7 +126,7 @@ names(
 )
 
 names(
-  "a name that is a node's own goes on as it is, and other nodes find it",
+  'a name owned by one node keeps working, and other nodes can resolve it',
   withThree(async ({ nodes, client }) => {
     const { cid } = await client(0).put('old')
     await nodes[0]?.refs.set('photos', { root: cid })
@@ -142,7 +142,7 @@ names(
 )
 
 names(
-  'of many updates at once on a condition, by all nodes, each one counts once',
+  'concurrent compare-and-swap updates through all nodes each apply exactly once',
   withThree(async ({ client }) => {
     const roots = await Promise.all(Array.from({ length: 4 }, (_, i) => client(0).put(`root ${i}`)))
     await client(0).refs.set('counter', roots[0]?.cid as never)

@@ -1,4 +1,4 @@
-/** A client in a page of another server, as the node sees it: by the header that browsers send. */
+/** Cross-origin browser clients, which the node recognises by the Origin header. */
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
@@ -8,7 +8,7 @@ import { withWorld } from './support/world.ts'
 const pages = suite('pages')
 
 pages(
-  'a put of a page that is not let in fails at once, and says what would let it in',
+  'a put from a disallowed origin fails at once, and the error says how to allow it',
   withWorld(async (world) => {
     const { url, node } = await world.node()
     let calls = 0
@@ -33,7 +33,7 @@ pages(
 )
 
 pages(
-  'a token that may put is enough for a put, and one of a name for a name',
+  'a put token is enough for a put, and a name token for its name',
   withWorld(async (world) => {
     const { url, node } = await world.node()
     const { token } = await node.access.tokens.add({ may: ['put'] })

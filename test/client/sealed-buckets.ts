@@ -1,4 +1,4 @@
-/** Encrypted buckets of the client: written and read by nodes that have no key to them. */
+/** Client-side encrypted buckets, stored through nodes that do not have the key. */
 // beside others
 import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
@@ -14,7 +14,7 @@ import { randomBytes } from './support/world.ts'
 
 const MIB = 1024 * 1024
 const SECRET = randomBytes(32, 9)
-const buckets = suite('encrypted buckets of the client')
+const buckets = suite('encrypted client buckets')
 
 interface Scene {
   node: CairnNode
@@ -42,7 +42,7 @@ async function codeOf(work: PromiseLike<unknown>): Promise<string> {
   )
 }
 
-/** Every block below the name, as a member has it. */
+/** Asserts that no stored block of the name contains any of the words. */
 async function holdersSeeNothing(node: CairnNode, name: string, words: readonly string[]): Promise<void> {
   const ref = (await node.refs.list()).find((one) => one.name === name)
   let count = 0
@@ -54,7 +54,7 @@ async function holdersSeeNothing(node: CairnNode, name: string, words: readonly 
 }
 
 buckets(
-  'the same words put, read, list and remove, by a node that can read none of it',
+  'put, get, list and remove work unchanged through a node that cannot decrypt',
   withNode(async ({ node, clientOf }) => {
     const owner = clientOf({ secrets: [SECRET], encrypt: true })
     const diary = owner.bucket('diary')
@@ -105,7 +105,7 @@ buckets(
 )
 
 buckets(
-  'a change on a condition happens if that holds, whoever else writes at the time',
+  'a conditional write succeeds only if its condition holds, despite concurrent writers',
   withNode(async ({ clientOf }) => {
     const open = () => clientOf({ secrets: [SECRET] }).bucket('counted')
     const [one, two] = [open(), open()]
@@ -122,7 +122,7 @@ buckets(
 )
 
 buckets(
-  'a node that has the secret, as one that serves S3, reads and changes the same bucket',
+  'a node that has the key, such as an S3 gateway, reads and writes the same bucket',
   withNode(
     async ({ node, clientOf }) => {
       const bucket = clientOf({ secrets: [SECRET], encrypt: true }).bucket('shared')
@@ -146,7 +146,7 @@ buckets(
 )
 
 buckets(
-  'who has no secret, or another, is told so before anything is sent',
+  'a missing or wrong key is reported before anything is sent',
   withNode(async ({ node, clientOf }) => {
     await clientOf({ secrets: [SECRET], encrypt: true })
       .bucket('mine')

@@ -1,4 +1,6 @@
-/** Blocks that lie where hashing threads see them: the same bytes, and no wrong one gets through. */
+/**
+ * Downloads into memory shared with hashing threads return the same bytes and still reject corrupt blocks.
+ */
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,13 +10,13 @@ const sharing = suite('shared memory')
 const MIB = 1024 * 1024
 
 sharing(
-  'a get gives the same bytes, in shared memory where that is asked for alone',
+  'a get returns the same bytes, and uses shared memory only on request',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(6 * MIB + 5)
     const { cid } = await clientOf([[one.url, one.node]]).put(bytes)
     await clientOf([[two.url, two.node]]).put(bytes)
-    // a bit turns over in the middle of the first answer
+    // Flip a bit in the middle of the first response.
     const bad = await world.proxy(one.url, { type: 'flip', at: 2 * MIB, towards: 'client' }, /^\/v1\/blocks/)
     for (const sharedMemory of [true, false]) {
       const client = createClient({ urls: [bad.url, two.url], direct: false, sharedMemory })

@@ -1,4 +1,4 @@
-/** A put of a tree some of which can't be read. */
+/** Uploading a tree that contains unreadable files. */
 import { digestsOf, type TreeEntry } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -6,10 +6,10 @@ import { clientOf, randomBytes, withWorld } from './support/world.ts'
 
 const skipped = suite('skipped')
 const MIB = 1024 * 1024
-/** More than is hashed ahead on a processor without SHA instructions: the first part of it is sent. */
+/** Exceeds the hashing read-ahead on a CPU without SHA instructions, so part of the file is sent. */
 const AHEAD_BYTES = 6 * MIB
 
-/** A file that ends in an error after so many bytes. */
+/** A file that throws after the given number of bytes. */
 function failing(name: string, bytes: number): TreeEntry {
   async function* content() {
     yield randomBytes(bytes)
@@ -19,7 +19,7 @@ function failing(name: string, bytes: number): TreeEntry {
 }
 
 skipped(
-  'what was sent of a file that is left out is let go of, and no digest is of another file',
+  'the sent blocks of a skipped file are released, and digests stay with the right files',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])

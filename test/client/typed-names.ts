@@ -1,4 +1,4 @@
-/** A name is told as it was typed, whatever tells of it. */
+/** Every API reports a name exactly as the user typed it. */
 import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

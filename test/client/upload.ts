@@ -12,7 +12,7 @@ const UPLOADS = /^\/v1\/uploads\/[^/]+\/(blocks|keep)/
 
 for (const type of ['cut', 'page', 'flip'] as const) {
   uploading(
-    `after a ${type} on the way the next node takes the blocks`,
+    `after a ${type} in transit, the next node receives the blocks`,
     withWorld(async (world) => {
       const [one, two] = [await world.node(), await world.node()]
       const fault =
@@ -40,14 +40,14 @@ for (const type of ['cut', 'page', 'flip'] as const) {
 }
 
 uploading(
-  'a node that goes away in the middle: the next one keeps what went before, under the same id',
+  'when a node fails during a put, the next one claims the earlier blocks under the same id',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const way = await world.proxy(one.url, { type: 'none' }, UPLOADS)
     const bytes = randomBytes(64 * MIB)
     async function* source() {
       for (let at = 0; at < bytes.length; at += MIB) {
-        // confirmed by the first, all of it, and by nobody else; then the first answers no more
+        // Only the first node has confirmed the data so far, and now it stops responding.
         if (at === 48 * MIB) {
           await until(() => one.node.blocks.size >= 32)
           way.fault = { type: 'page' }
@@ -69,7 +69,7 @@ uploading(
     ])
     const { cid } = await cairn.put(source(), { digests: [] })
     assert.is(ids.size, 1)
-    // each receipt was of one node only: everything had to be fetched from it and sent again
+    // Each block had a receipt from one node only, so all had to be fetched from it and sent again.
     assert.is(two.node.blocks.size, 65)
     await one.close()
     const got = await clientOf([[two.url, two.node]]).get(cid)
@@ -78,7 +78,7 @@ uploading(
 )
 
 uploading(
-  'blocks whose only copy went with a node make the put fail, and the same put again completes it',
+  'a put fails if the only copy of a block is lost, and repeating the put completes it',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(60 * MIB)
@@ -109,7 +109,7 @@ uploading(
 )
 
 uploading(
-  'a put holds out while its only node is away for a moment',
+  'a put survives a brief outage of its only node',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const way = await world.proxy(url, { type: 'cut', at: 0 }, UPLOADS)
@@ -121,7 +121,7 @@ uploading(
 )
 
 uploading(
-  'a busy node is waited for, not left',
+  'the client waits for a busy node instead of failing over',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const way = await world.proxy(one.url, { type: 'busy', times: 3 }, UPLOADS)
@@ -134,7 +134,7 @@ uploading(
 )
 
 uploading(
-  "a node's refusal is asked of the next node once, and then is the error",
+  'a rejected request is tried once on the next node, and then fails',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const few = () => new CairnError('TOO_FEW_REPLICAS', '1 of 3', { hint: 'wait for a member' })
@@ -153,7 +153,7 @@ uploading(
 )
 
 uploading(
-  'what the request itself has wrong is asked of nobody else',
+  'an invalid request is not retried on another node',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     one.node.putErrors.push(new CairnError('BAD_REQUEST', 'no'))
@@ -169,7 +169,7 @@ uploading(
 )
 
 uploading(
-  'copies wanted and receipts asked for reach the node',
+  'the replication factor and the required receipts are passed to the node',
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const { wanted, replicas } = await clientOf([[url, node]]).put('x', { replicas: 3, ack: 'one' })

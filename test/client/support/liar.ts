@@ -1,10 +1,10 @@
-/** A node that lies: what it is asked goes on to an honest one, and what it answers is another thing. */
+/** Byzantine node for tests: forwards requests to an honest node and falsifies the responses. */
 import { createServer, type IncomingMessage } from 'node:http'
 import { listening } from './listening.ts'
 
 export type Json = Record<string, unknown>
 
-/** What it says in the place of an answer; undefined for the answer itself. */
+/** Returns a replacement response, or undefined to pass the real one through. */
 export type Lie = (asked: { method: string; path: string; body: Json }, answer: Json) => Json | undefined
 
 export interface Liar {
@@ -25,7 +25,7 @@ export async function startLiar(upstream: string): Promise<Liar> {
     const asked = await fetch(upstream + path, { method, headers, ...(sent === '' ? {} : { body: sent }) })
     const told = Buffer.from(await asked.arrayBuffer())
     if (asked.headers.get('content-type')?.includes('json') !== true) {
-      res.writeHead(asked.status, Object.fromEntries(asked.headers)) // blocks: of these it does not lie
+      res.writeHead(asked.status, Object.fromEntries(asked.headers)) // block responses pass through
       return void res.end(told)
     }
     const text = told.toString()

@@ -1,10 +1,10 @@
-/** An HTTP server of a test's own, on a free port of loopback. */
+/** A test HTTP server on a free loopback port. */
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 export interface Listening {
   url: string
-  /** Ends what is under way, too. */
+  /** Also closes active connections. */
   close(): Promise<void>
 }
 

@@ -1,38 +1,38 @@
-/** An HTTP proxy that does one thing wrong: what lies between a client and a node in the tests. */
+/** Fault-injecting HTTP proxy between a client and a node. */
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { listening } from './listening.ts'
 
 export type Fault =
   | { type: 'none' }
-  /** One bit of the body, at this byte, towards the client or towards the node. */
+  /** Flips one bit of the request or response body at this offset. */
   | { type: 'flip'; at: number; towards: 'client' | 'node' }
-  /** The connection is cut after so many bytes of the body. */
+  /** Closes the connection after this many bytes of the body. */
   | { type: 'cut'; at: number }
-  /** The body ends, as if whole, after so many bytes. */
+  /** Ends the body cleanly after this many bytes. */
   | { type: 'shorten'; at: number }
-  /** Silence after so many bytes. */
+  /** Stalls after this many bytes. */
   | { type: 'stall'; at: number }
-  /** One byte in a while, for ever. */
+  /** Sends one byte at a time, slowly and forever. */
   | { type: 'drip' }
-  /** The body, and then more of it for as long as anyone reads. */
+  /** Sends the body, then more data for as long as the client reads. */
   | { type: 'endless' }
-  /** A page instead. */
+  /** Responds with an HTML page. */
   | { type: 'page' }
-  /** Every answer says BUSY, the first `times`. */
+  /** Responds with BUSY to the first `times` requests. */
   | { type: 'busy'; times: number }
 
 export interface BadProxy {
   url: string
-  /** Which paths it does it to. */
+  /** The paths that the fault applies to. */
   only: RegExp
   fault: Fault
-  /** Requests that the fault was done to. */
+  /** Number of requests that the fault was applied to. */
   done: number
-  /** Answers that were given up by who asked. */
+  /** Number of responses that the client aborted. */
   closed: number
-  /** All paths that were asked for. */
+  /** All requested paths. */
   paths: string[]
-  /** What was sent as `authorization`. */
+  /** All `authorization` headers received. */
   tokens: string[]
   close(): Promise<void>
 }
@@ -78,7 +78,7 @@ function forward(
   const { host: _, ...headers } = req.headers
   const up = request(upstream + req.url, { method: req.method ?? 'GET', headers, agent: false }, (answer) => {
     const { 'content-length': length, ...rest } = answer.headers
-    // one that lies of its length says none, or its end would give it away
+    // Omit Content-Length, which would reveal the changed length.
     const lies = fault.type === 'shorten' || fault.type === 'endless'
     res.writeHead(answer.statusCode ?? 500, lies || length === undefined ? rest : answer.headers)
     spoil(answer, res, fault)
@@ -115,7 +115,7 @@ function spoil(answer: IncomingMessage, res: ServerResponse, fault: Fault): void
         if (at < fault.at) return
         answer.removeAllListeners('data').removeAllListeners('end').resume()
         if (fault.type === 'shorten') res.end()
-        // a turn later, so that what was written is on its way
+        // Delayed, so that the written bytes are sent first.
         if (fault.type === 'cut') setTimeout(() => res.destroy(), 20)
         return
       case 'drip':

@@ -1,4 +1,4 @@
-/** Nodes in memory behind real servers, for as long as a test's body runs. */
+/** In-memory nodes behind real HTTP servers, for the duration of a test. */
 
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { CairnError, seeded } from '@cairn/core'
@@ -13,7 +13,7 @@ export interface World {
   proxy(upstream: string, fault: Fault, only?: RegExp): Promise<BadProxy>
 }
 
-/** A test's body with everything that it opened closed at the end. */
+/** Wraps a test body and closes everything that it opened. */
 export function withWorld(body: (world: World) => Promise<void>): () => Promise<void> {
   return async () => {
     const open: (() => Promise<void>)[] = []
@@ -37,7 +37,7 @@ export function withWorld(body: (world: World) => Promise<void>): () => Promise<
   }
 }
 
-/** A client of these nodes; a proxy goes with the token of the node behind it. */
+/** A client of these nodes. A proxy uses the token of the node behind it. */
 export function clientOf(
   at: readonly (readonly [url: string, node: Lone])[],
   options: ClientOptions = {}
@@ -45,7 +45,7 @@ export function clientOf(
   return createClient({ urls: at.map(([url, { token }]) => ({ url, token })), ...options })
 }
 
-/** Bytes that differ from page to page: enough to make every block another one, and quick. */
+/** Cheap pseudo-random bytes that differ in every page, so that no two blocks are equal. */
 export function randomBytes(length: number, seed = 1): Uint8Array {
   const random = seeded(seed)
   const page = Uint8Array.from({ length: 4_096 }, () => random() * 256)
@@ -58,7 +58,7 @@ export function randomBytes(length: number, seed = 1): Uint8Array {
   return bytes
 }
 
-/** The CairnError with which something fails. */
+/** The CairnError that a promise rejects with. */
 export async function failureOf(promise: PromiseLike<unknown>): Promise<CairnError> {
   try {
     await promise
