@@ -1,7 +1,7 @@
 // beside others
 /**
- * The shell and the core are one: what happened to a node in the simulator, given again at the same times
- * to the loop that real nodes run, leads to the same actions at the same times, to the last bit.
+ * Equivalence of simulator and production loop. Replaying a simulated node's events through the real event
+ * loop, at the same times, yields identical actions at identical times.
  */
 import { type CoreAction, type CoreEvent, coreDeadline, createCore, seeded } from '@cairn/core'
 import { startLoop, type Timing } from '@cairn/node'
@@ -28,7 +28,7 @@ import * as assert from 'uvu/assert'
 
 const one = suite('one core')
 
-/** Some of what people do, in the first minute of a network. */
+/** The script covers typical user actions in the first minute of a network. */
 const END_MS = 60_000
 const NODES = 5
 const WATCHED = 0
@@ -51,7 +51,7 @@ const text = (action: CoreAction): string =>
     return value instanceof Uint8Array ? [...value] : value
   })
 
-/** Writes down what one node of a cluster is told, ticks among it, and what it decides. */
+/** Records one node's input events, including ticks, and its actions. */
 function watch(cluster: Cluster): Lived {
   const lived: Lived = { events: [], actions: [] }
   const node = cluster.nodes[WATCHED]
@@ -90,7 +90,7 @@ function live(seed: number): Lived {
   return lived
 }
 
-/** The same events through the shell's loop. Its own timer, not the script, must bring each tick. */
+/** Replays the events through the shell's loop. Each tick must come from the loop's own timer. */
 function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<string>[] {
   const clock = { nowMs: 0 }
   let timer: { atMs: number; run: () => void } | undefined
@@ -123,7 +123,7 @@ function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<strin
   })
   let lastMs = -1
   for (const { atMs, what } of events) {
-    // one that goes off before the deadline is only wound anew
+    // A timer that fires before the deadline is only rescheduled.
     while (timer !== undefined && timer.atMs < atMs) {
       clock.nowMs = timer.atMs
       assert.ok(coreDeadline(core) > clock.nowMs, `a tick at ${clock.nowMs} that the simulator had not`)
@@ -132,8 +132,8 @@ function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<strin
     assert.ok(timer !== undefined, 'the shell waits for its next tick')
     clock.nowMs = atMs
     if (what.type === 'tick') {
-      // The shell sets its timer anew after each event, a millisecond away at least: one that was due in the
-      // very millisecond of an event comes in the next, and the simulator has it at once.
+      // After each event the shell sets its timer at least 1 ms ahead. A tick due in the same millisecond as
+      // an event therefore fires 1 ms later than in the simulator.
       const isDelayed = timer.atMs === atMs + 1 && lastMs === atMs
       if (!isDelayed) assert.is(timer.atMs, atMs, 'the tick is due when the simulator had it')
       timer.run()

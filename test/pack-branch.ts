@@ -1,4 +1,4 @@
-/** `npm run pack -- --branch NAME`: what git URLs install. */
+/** `npm run pack -- --branch NAME`: the prebuilt branch that git URLs can install. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ const AUTHOR = {
   GIT_COMMITTER_EMAIL: 'a@example.org'
 }
 
-test('a folder becomes a branch, commit upon commit, and the clone stays as it is', () => {
+test('each pack adds a commit to the branch and leaves the clone unchanged', () => {
   const base = mkdtempSync(join(tmpdir(), 'branch-'))
   const [clone, folder] = [join(base, 'clone'), join(base, 'package')]
   const git = (...args: string[]): string =>

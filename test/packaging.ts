@@ -1,6 +1,6 @@
 /**
- * What is published: one package, which installs and works where there is no clone. And what each of Cairn's
- * own packages would ship.
+ * Packaging: the published package installs and works without a clone, and each workspace package ships the
+ * right files.
  */
 // limit: 300 s
 // beside others
@@ -15,11 +15,11 @@ import { manifestOf, none, PACKAGES, ROOT } from './structure/tree.ts'
 import { ended, envOf, installWithNpm, whileNodeRuns } from './support/installed.ts'
 
 const run = promisify(execFile)
-/** A package's list of files, with room to spare. */
+/** Buffer size for a package's file list, with headroom. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 const SHIPPED =
   /^(?:dist\/.+\.(?:js|d\.ts|js\.map)|bin\/cairn\.mjs|package\.json|README\.md|LICENSE(?:-\w+)?)$/
-/** Files that a program reads beside its code. */
+/** Assets that the code reads at run time. */
 const SHIPPED_ASSET = /^dist\/.+\.(?:html|css|svg|js)$/
 
 async function build(): Promise<void> {
@@ -30,7 +30,7 @@ async function build(): Promise<void> {
   })
 }
 
-/** The paths that `npm pack` would put into the package, npm's own traces kept in a directory that goes. */
+/** The paths that `npm pack` would include. npm's own files go to a temporary directory. */
 async function packed(name: string): Promise<string[]> {
   const cache = mkdtempSync(join(tmpdir(), 'npm-'))
   try {
@@ -44,7 +44,7 @@ async function packed(name: string): Promise<string[]> {
   }
 }
 
-/** The files that a manifest points at, without the leading `./`, and the program that a bin starts. */
+/** The files that a manifest refers to, without the leading `./`, and the program that each bin starts. */
 function targetsOf(name: string): string[] {
   const { exports = {}, bin = {} } = manifestOf(`packages/${name}`)
   const targets = Object.values(exports).flatMap(({ types, default: main }) => [types, main])
@@ -72,7 +72,7 @@ packaging('each package ships what its exports name, and no source, test or scra
   }
 })
 
-packaging('the compiled packages load by their names, as they will once installed', async () => {
+packaging('the compiled packages load by name, as they do once installed', async () => {
   await build()
   const names = PACKAGES.map((name) => `@cairn/${name}`)
   const load = 'console.log(import.meta.resolve(name), typeof (await import(name)))'
@@ -83,7 +83,7 @@ packaging('the compiled packages load by their names, as they will once installe
   for (const line of lines) assert.match(line, /\/dist\/index\.js object$/)
 })
 
-packaging('the compiled command runs', async () => {
+packaging('the compiled CLI runs', async () => {
   await build()
   const main = join(ROOT, 'packages', 'cli', 'dist', 'main.js')
   const { stdout } = await run(process.execPath, [main, 'version'], { cwd: tmpdir() })
@@ -91,7 +91,7 @@ packaging('the compiled command runs', async () => {
 })
 
 const REPOSITORY = 'https://example.org/us/cairn.git'
-/** A program of somebody who knows the package alone. */
+/** A user's program that depends only on the published package. */
 const HELLO = `import { readFileSync } from 'node:fs'
 import { type CairnNode, createClient, createNode } from 'cairn-store'
 
@@ -105,16 +105,16 @@ console.log(said, node.network.replicas)
 await node.stop()
 `
 
-/** Loaded first, it makes of this Node what an old one looks like. */
+/** A preload that makes this Node look like an old version. */
 const AS_NODE_18 = `data:text/javascript,${encodeURIComponent(`
   delete process.getBuiltinModule
   Object.defineProperty(process, 'versions', { value: { node: '18.19.0' } })`)}`
 
-/** The same for one that is a little too old: npm fetches another for it. */
+/** The same for a slightly too old version, for which the CLI fetches a newer Node through npm. */
 const AS_NODE_20 = `data:text/javascript,${encodeURIComponent(`
   Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.19.0' } })`)}`
 
-packaging('the published package installs outside the clone, and is a command and a library', async () => {
+packaging('the published package installs outside the clone, and works as CLI and library', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'installed-'))
   try {
     const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts')]
@@ -161,7 +161,7 @@ packaging('the published package installs outside the clone, and is a command an
   }
 })
 
-/** Compiles as strictly as a user may: the declarations of the package are checked, too. */
+/** Compiles with the strictest settings, which also check the package's declarations. */
 async function mustCompile(folder: string): Promise<void> {
   const tsc = join(ROOT, 'node_modules', '.bin', 'tsc')
   const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules', '@types')]

@@ -1,6 +1,6 @@
 // limit: 300 s
 // beside others
-/** The page of a node in a real browser: what people do there, and what must not happen to them. */
+/** The web UI in a real browser: user workflows and security properties. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient, linkText, phraseOf } from '@cairn/client'
@@ -14,19 +14,19 @@ import { ROOT } from './structure/tree.ts'
 import { browserHere } from './support/browser.ts'
 import { clientOf, kill, type Node, withNodes } from './support/nodes.ts'
 
-/** For something to appear. A moment on an idle machine. */
+/** Deadline for an element to appear. Instant on an idle machine. */
 const SEEN_MS = 60_000
 
 const page = suite('page')
 
-/** What went wrong in the page, and where it asked. */
+/** A page with its recorded errors and requests. */
 interface Watched {
   page: Page
   errors: string[]
   requests: string[]
 }
 
-/** A browser of its own that begins at a url; nobody but the node may be asked for anything. */
+/** Opens a URL in a new browser, and asserts that the page contacts only the node. */
 async function looking(url: string, body: (watched: Watched) => Promise<void>): Promise<void> {
   const path = browserHere()
   if (path === undefined) return console.log('SKIPPED: there is no chromium')
@@ -58,7 +58,7 @@ async function looking(url: string, body: (watched: Watched) => Promise<void>): 
   }
 }
 
-/** Two seconds of a moving square, as a browser records it. */
+/** A two-second video of a moving square, recorded by the browser. */
 async function film(page: Page): Promise<Buffer> {
   const text = await page.evaluate(async () => {
     const canvas = document.createElement('canvas')
@@ -88,13 +88,13 @@ async function add(page: Page, files: { name: string; mimeType: string; buffer: 
   await page.locator('.puts .good').first().waitFor()
 }
 
-/** Whose loss is one: of a few blocks, another may hold none. */
+/** The node with the most blocks. With so few blocks, another node might hold none. */
 async function fullest(nodes: readonly Node[]): Promise<Node> {
   const held = await Promise.all(nodes.map(async (node) => (await clientOf([node]).node()).usage.blocks))
   return nodes[held.indexOf(Math.max(...held))] as Node
 }
 
-/** What a screen reader, and who sees little, would stumble over. */
+/** Accessibility violations found by axe. */
 async function faults(page: Page): Promise<string[]> {
   await page.evaluate(`(() => { ${axe.source} })()`)
   const { violations } = (await page.evaluate('axe.run()')) as axe.AxeResults
@@ -102,7 +102,7 @@ async function faults(page: Page): Promise<string[]> {
 }
 
 page(
-  'a person signs in once, keeps a film, plays it, and watches a loss being repaired',
+  'a user signs in, uploads and plays a video, and watches a repair',
   withNodes(async (world) => {
     const nodes = await world.network(3, { flags: ['--replicas', '2', '--repair-delay', '5s'] })
     const [node, ...others] = nodes as [Node, ...Node[]]
@@ -146,7 +146,7 @@ page(
 )
 
 page(
-  'names and files of strangers stay text, whatever is in them',
+  'untrusted names and files are always rendered as text',
   withNodes(async (world) => {
     const node = await world.start('n1', { flags: ['--replicas', '1'] })
     const client = clientOf([node])
@@ -181,7 +181,7 @@ page(
       await page.getByRole('button', { name: 'Sign out' }).waitFor()
       assert.is(await page.getByText(/^(Replace with files…|Add a node|Remove…)$/).count(), 0, 'it may read')
       const { url } = await client.link('folder')
-      await page.goto(`${url}/${encodeURIComponent(`${attack}.html`)}`) // as whoever gets the link does
+      await page.goto(`${url}/${encodeURIComponent(`${attack}.html`)}`) // as a recipient of the link would
       await page.waitForLoadState('networkidle')
       await page.goto(node.url)
       await page.getByText('Everything is safe').waitFor()
@@ -191,7 +191,7 @@ page(
   })
 )
 
-page('a link opens a folder or one file in a browser that knows nothing, until it ends', async () => {
+page('a share link opens a folder or file in a fresh browser until it expires', async () => {
   const secret = new Uint8Array(32).fill(7)
   const node = await createNode({ home: ':memory:' })
   const api = await serveNode(node, { onStop: () => {} })

@@ -1,8 +1,7 @@
 /**
- * Five nodes on five machines, and a network between them that fails in every way: cut in two, one way, by
- * way of one, on and off; slow, lossy; a process that is stopped. Whatever was acknowledged meanwhile is
- * there afterwards, and a minute after the last fault all is on three again. `CAIRN_ROUNDS=200` for more,
- * drawn from `CAIRN_SEED`.
+ * Five nodes on five machines under network faults: symmetric, one-way and bridged partitions, flapping, slow
+ * and lossy links, and paused processes. All acknowledged data survives, and is back to three replicas a
+ * minute after the last fault. `CAIRN_ROUNDS=200` runs more rounds, seeded by `CAIRN_SEED`.
  */
 // limit: 300 s
 import { randomBytes } from 'node:crypto'
@@ -26,20 +25,20 @@ import {
 } from './support/nodes.ts'
 
 const NODES = 5
-/** Converged so soon after the last fault. */
+/** Deadline for convergence after the last fault. */
 const HEAL_MS = 60_000
-/** Long enough for a silent member to be found dead, by some at least. */
+/** Long enough for at least some peers to declare a silent node dead. */
 const FAULT_MS = 9_000
-/** Nobody is found dead for so many packets lost everywhere, this long. */
+/** This much packet loss on all links, for this long, must not get any node declared dead. */
 const LOSS_PERCENT = 10
 const LOSS_MS = 15_000
 const FILE_BYTES = 20_000
-/** A put on the wrong side of a cut waits for stand-ins, then for nobody. */
+/** A put on the minority side of a partition first waits for stand-ins, then gives up on them. */
 const PUT_TIMEOUT = '40s'
 
 type Fault = Cut | 'slow' | 'stopped'
 const ALL: readonly Fault[] = ['halves', 'one-way', 'bridge', 'flapping', 'slow', 'lossy', 'stopped']
-/** Those of a short run: what leaves two sides that both go on, and what makes a member silent. */
+/** The faults of a short run: one leaves two working sides, and one makes a node silent. */
 const SHORT: readonly Fault[] = ['halves', 'flapping']
 
 interface Scene {
@@ -54,7 +53,7 @@ interface Acked {
   by: number
 }
 
-/** Begins a fault; returns what ends it. */
+/** Starts a fault and returns a function that ends it. */
 function begin(fault: Fault, { hub: net, nodes, random }: Scene): () => Promise<void> {
   const order = [...nodes.keys()].sort(() => random() - 0.5)
   const [a = 0] = order
@@ -75,7 +74,7 @@ const inHome = (scene: Scene, by: number) => {
   return { netns: scene.hub.machines[by]?.name as string, env: { CAIRN_HOME: home } }
 }
 
-/** A file through one node; undefined when nobody acknowledged it. */
+/** Puts a file through one node. Returns undefined if it was not acknowledged. */
 async function put(scene: Scene, by: number): Promise<Acked | undefined> {
   const text = randomBytes(FILE_BYTES / 2).toString('hex')
   const args = ['put', '-', '--json', '--timeout', PUT_TIMEOUT]
@@ -123,7 +122,7 @@ async function rounds(scene: Scene, faults: readonly Fault[]): Promise<void> {
     const puts = Promise.all(by.map((node) => put(scene, node)))
     await until
     await end()
-    healedMs = performance.now() // puts may go on for half a minute from here
+    healedMs = performance.now() // puts may continue for another half minute
     acked.push(...(await puts).filter((one) => one !== undefined))
   }
   assert.ok(acked.length > 0, `${faults.join(', ')}: nothing was acknowledged`)
@@ -141,13 +140,13 @@ async function rounds(scene: Scene, faults: readonly Fault[]): Promise<void> {
   )
 }
 
-/** Says which nodes are taken for dead, and by which, while every cable loses packets. */
+/** Lists which node declares which dead while every link loses packets. */
 async function buriedByLoss({ hub: net, nodes }: Scene): Promise<string[]> {
   const toldBefore = nodes.map(({ said }) => said.length)
   const each = [...nodes.keys()]
   const rules = each.flatMap((from) => between([from], each.slice(0, from).concat(each.slice(from + 1))))
   net.drop(rules.map((rule) => ({ ...rule, percent: LOSS_PERCENT })))
-  await wait(LOSS_MS) // the fault itself
+  await wait(LOSS_MS) // the duration of the fault
   net.drop([])
   return buried(nodes, toldBefore)
 }
@@ -155,7 +154,7 @@ async function buriedByLoss({ hub: net, nodes }: Scene): Promise<string[]> {
 const partitions = suite('partitions')
 
 partitions(
-  'whatever the network does, what was acknowledged is there, and a minute later on three',
+  'acknowledged data survives every network fault, and has three replicas a minute later',
   withNodes(async (world) => {
     if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
     await hub(NODES, async (net) => {

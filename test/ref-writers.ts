@@ -1,9 +1,9 @@
 /**
- * Three devices with one key update one name by way of real nodes, all at once, while a node is killed and
- * comes back, the network is cut in two, and a member leaves for another; in a long run there are many names,
- * and more faults. Checked is what each device was told: no sequence twice, nothing acknowledged is lost,
- * each follows the one before, nobody who asks for the latest is told less than was acknowledged before the
- * question. After each fault every device can update again.
+ * Consistency of names under faults. Three devices that share a key update one name concurrently through real
+ * nodes, while a node is killed and restarted, the network is partitioned, and a node is replaced. A long run
+ * has more names and faults. The responses must show unique sequence numbers, no lost acknowledged update, a
+ * single chain of records, and no stale read of the latest value. After each fault every device can update
+ * again.
  */
 // limit: 180 s
 // beside others
@@ -33,15 +33,15 @@ import {
 } from './support/nodes.ts'
 
 /**
- * Of each device and name at least, and as many reads; they go on while there are faults. `CAIRN_UPDATES=220`
- * is 10,560 or more in all, `CAIRN_SEED` draws who is cut off from whom.
+ * Minimum updates per device and name, with as many reads. They continue while faults remain.
+ * `CAIRN_UPDATES=220` gives at least 10,560 operations; `CAIRN_SEED` chooses the partitions.
  */
 const UPDATES_IN_CI = 12
 const UPDATES = Number(process.env.CAIRN_UPDATES ?? UPDATES_IN_CI)
 const IS_LONG = UPDATES > UPDATES_IN_CI
-/** Each is updated by three devices; while one waits for a node that is stopped, so do all others. */
+/** Three devices update each name. While one waits for a paused node, so do the others. */
 const NAMES = Array.from({ length: IS_LONG ? 8 : 1 }, (_, i) => `site-${i}`)
-/** What an update or a read may end with under faults: it happened, or not, and is tried again. */
+/** Errors that leave an operation's outcome unknown. The operation is retried. */
 const UNDECIDED: readonly CairnError['code'][] = [
   'TOO_FEW_REPLICAS',
   'REF_CONFLICT',
@@ -50,15 +50,15 @@ const UNDECIDED: readonly CairnError['code'][] = [
   'BUSY'
 ]
 
-/** The first of them, all at once, in a short run. */
+/** A short run injects only this many faults, simultaneously. */
 const FAULTS_IN_CI = 3
 const DEVICES = 3
 const NODES = 4
-/** A disk that was emptied has all of its blocks again so soon. */
+/** Deadline for a wiped disk to regain all its blocks. */
 const HEAL_MS = 60_000
-/** For the others to be there again: their faults last seconds. */
+/** Deadline for leaving, which needs the other nodes back. Their faults last seconds. */
 const LEAVE_MS = 120_000
-/** After a fault has ended, for every device to have updated some name: a few tries, each with its wait. */
+/** Deadline after a fault for every device to update a name. Allows several attempts with their timeouts. */
 const AGAIN_MS = 60_000
 /** The time between two faults. */
 const REST_MS = IS_LONG ? 4_000 : 0
@@ -69,24 +69,24 @@ interface Told {
   kind: 'set' | 'read'
   startedMs: number
   endedMs: number
-  /** 0 for a name that is not there. */
+  /** 0 if the name does not exist. */
   sequence: number
   hash: string
-  /** Hashes of what it follows, as its owner signed. */
+  /** Hashes of its predecessors, as signed by the owner. */
   after: readonly string[]
 }
 
-/** The client has looked at the signatures. */
+/** The client has already verified the signatures. */
 const READ = { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer'), verify: () => true }
 
-/** What all devices were told, and how often each way of not being told anything. */
+/** The history of all responses, and counts of undecided operations by cause. */
 interface Account {
   network: string
   told: Told[]
   undecided: Map<string, number>
-  /** Updates that are to come at least. */
+  /** Minimum number of remaining updates. */
   left: number
-  /** No fault is to come. */
+  /** True once there will be no more faults. */
   calm: boolean
 }
 
@@ -130,7 +130,7 @@ async function write({ client, name, device, cid }: Writing, account: Account): 
   }
 }
 
-/** What is wrong with the history; empty when nothing is. */
+/** The consistency violations in a history; empty if there are none. */
 function wrongs(told: readonly Told[]): string[] {
   const found: string[] = []
   const hashes = new Map<number, string>()
@@ -154,23 +154,23 @@ function wrongs(told: readonly Told[]): string[] {
   return found
 }
 
-/** What is done to the nodes, one after another, each to each; over once it resolves. */
+/** A fault, applied to each node in turn. It is over when the promise resolves. */
 type Fault = (at: Site, n: number) => Promise<void>
 
 interface Site {
   world: World
   nodes: Node[]
   clocks: FakeClock[]
-  /** Undefined where there are no namespaces. */
+  /** Undefined if namespaces are unavailable. */
   net: Hub | undefined
   random: Random
 }
 
 const nodeAt = ({ nodes }: Site, n: number) => nodes[n % nodes.length] as Node
 const STOP_MS = 3_000
-/** Long enough for who is cut off to be found dead, in a long run. */
+/** In a long run, long enough for a partitioned node to be declared dead. */
 const CUT_MS = IS_LONG ? 9_000 : 2_000
-/** Back in the same home. */
+/** Restarts the node with the same data directory. */
 async function again(site: Site, n: number): Promise<void> {
   site.nodes[n % site.nodes.length] = await site.world.restart(nodeAt(site, n))
 }
@@ -189,7 +189,7 @@ const cutBy: (net: Hub, kind: Cut) => Fault =
     await end()
   }
 
-/** Hands over all that it holds first: it stays while others are down, and could not keep every copy. */
+/** Leaves after handing over all data. Retries while other nodes are down and replicas would be lost. */
 async function leave(node: Node): Promise<void> {
   await eventually(`${node.name} may leave`, LEAVE_MS, (tell) =>
     clientOf([node])
@@ -210,7 +210,7 @@ const FAULTS: Record<string, Fault> = {
     await kill([nodeAt(site, n)])
     await again(site, n)
   },
-  /** At the same place, with the same token: what devices know of the one is true of the other. */
+  /** The new node has the same address and token, so the devices need no reconfiguration. */
   async 'left for a new member'(site, n) {
     const node = nodeAt(site, n)
     await leave(node)
@@ -228,7 +228,7 @@ const FAULTS: Record<string, Fault> = {
     await Promise.all([again(site, n), again(site, n + 1)])
   },
   'two stopped': stop(1),
-  /** Blocks and votes are gone; the key is not. */
+  /** Blocks and votes are lost, but the key remains. */
   async emptied(site, n) {
     const node = nodeAt(site, n)
     await kill([node])
@@ -250,14 +250,14 @@ const FAULTS: Record<string, Fault> = {
 }
 const CUTS: readonly Cut[] = ['halves', 'one-way', 'bridge', 'flapping', 'lossy']
 
-/** All that can be played here, one of the network after one of a node. */
+/** All faults available on this machine, alternating between node and network faults. */
 function faultsOf({ net }: Site): [string, Fault][] {
   const cuts =
     net === undefined ? [] : CUTS.map((kind): [string, Fault] => [`cut: ${kind}`, cutBy(net, kind)])
   return Object.entries(FAULTS).flatMap((fault, i) => [fault, ...cuts.slice(i, i + 1)])
 }
 
-/** How a node starts on one of the machines, if there are any, with a clock of its own in a long run. */
+/** Start options for a node: its namespace, if any, and in a long run its own clock. */
 async function placed({ world, net, clocks }: Site, i: number): Promise<StartOptions> {
   const machine = net?.machines[i]
   const clock = IS_LONG ? await fakeClock(world.folder, `clock${i}`, 0) : undefined
@@ -290,7 +290,7 @@ async function startAll(world: World, net: Hub | undefined): Promise<Site> {
 
 const sum = (counts: ReadonlyMap<string, number>) => [...counts.values()].reduce((all, n) => all + n, 0)
 
-/** Each fault to each node in turn until all updates were tried; a short run has time for a few at once. */
+/** Applies each fault to each node until all updates are attempted. A short run applies a few at once. */
 async function harass(site: Site, account: Account): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
   const all = faultsOf(site)
@@ -310,7 +310,7 @@ async function harass(site: Site, account: Account): Promise<Map<string, number>
   return counts
 }
 
-/** Until each device was told of an update that it has begun since. */
+/** Waits until each device has an acknowledged update that started after this call. */
 async function allUpdate(told: readonly Told[], fault: string): Promise<void> {
   const sinceMs = performance.now()
   await eventually(`every device updates again after: ${fault}`, AGAIN_MS, (tell) => {
@@ -321,7 +321,7 @@ async function allUpdate(told: readonly Told[], fault: string): Promise<void> {
   })
 }
 
-/** All that was told of a name is one line, which goes on from where it was. */
+/** Asserts that a name's history is a single chain that can still be extended. */
 async function isOneLine(client: Client, name: string, { told, cid }: { told: Told[]; cid: string }) {
   const own = told.filter((one) => one.name === name)
   assert.equal(wrongs(own), [], name)
@@ -336,7 +336,7 @@ const say = (counts: ReadonlyMap<string, number>): string =>
 
 const writers = suite('writers of one name')
 
-writers('the checker finds what is wrong', () => {
+writers('the checker finds violations', () => {
   const one = {
     name: 'x',
     device: 0,
@@ -385,7 +385,7 @@ async function race(world: World, net: Hub | undefined): Promise<void> {
 }
 
 writers(
-  'no acknowledged update is lost or reordered while nodes die, are cut off, and leave for others',
+  'no acknowledged update is lost or reordered while nodes crash, are partitioned or are replaced',
   withNodes(async (world) => {
     if (WHY_NO_SPACES === undefined) return hub(NODES + 1, (net) => race(world, net))
     console.log(`SKIPPED: the network is not cut: ${WHY_NO_SPACES}`)

@@ -1,6 +1,6 @@
 /**
- * Names over real nodes: what the command says and does, and an owner whose key no node has, who updates and
- * reads while the nodes that carry the name are killed one after another.
+ * Names on real nodes: the CLI commands, and an owner with a client-side key who updates and reads a name
+ * while its voters are killed one by one.
  */
 // limit: 360 s
 // beside others
@@ -23,7 +23,7 @@ async function tree(path: string, text: string): Promise<string> {
 }
 
 refs(
-  'the command sets, reads, tells the past, compares and goes back; a key of its own never leaves its home',
+  'the CLI sets, reads, lists history, diffs and reverts; a private key stays in its data directory',
   withNodes(async ({ folder, network }) => {
     const nodes = await network(3)
     await met(nodes)
@@ -134,7 +134,7 @@ async function ownKey(one: Node, two: Node, cid: string): Promise<void> {
 }
 
 refs(
-  'with nodes killed one after another, the owner goes on while a majority of the voters lives',
+  'as nodes are killed one by one, the owner can update while a quorum of voters is alive',
   withNodes(async ({ network }) => {
     const nodes = await network(5, { flags: ['--repair-delay', '1s'] })
     await met(nodes)
@@ -161,7 +161,7 @@ refs(
 )
 
 refs(
-  'without a majority nothing is acknowledged; when it is back, the same update is',
+  'an update is not acknowledged without a quorum, and succeeds once the quorum is back',
   withNodes(async ({ network, restart }) => {
     const nodes = await network(3)
     await met(nodes)

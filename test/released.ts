@@ -1,6 +1,6 @@
 /**
- * Data compatibility: the current code opens the cluster that each release made, returns every byte, accepts
- * an update of each name, and loses nothing when a node is killed.
+ * Data compatibility: the current code opens a cluster from each release, returns every byte, accepts an
+ * update of each name, and loses nothing when a node is killed.
  */
 // limit: 300 s
 // beside others

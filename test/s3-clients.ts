@@ -1,4 +1,4 @@
-/** What people use S3 by, against three nodes of the command: AWS's SDK, rclone and restic where they are. */
+/** Real S3 clients against three nodes: the AWS SDK and, if installed, the AWS CLI, rclone and restic. */
 // limit: 300 s
 // beside others
 import { execFile, spawnSync } from 'node:child_process'
@@ -21,7 +21,7 @@ import { cairn, clientOf, kill, type Node, type World, withNodes } from './suppo
 import { s3ClientOf, s3Of, WITH_S3 } from './support/s3.ts'
 
 const clients = suite('S3 clients')
-/** For one run of a client, on a busy machine. */
+/** Deadline for one client run on a busy machine. */
 const RUN_MS = 120_000
 
 interface Site {
@@ -42,7 +42,7 @@ const lacks = (program: string, debian = program): boolean => {
 }
 
 async function run(program: string, args: readonly string[], env: Record<string, string>): Promise<string> {
-  // nothing of the tester's own settings: AWS_CA_BUNDLE alone keeps rclone 1.60 from any S3
+  // Drop the user's settings: AWS_CA_BUNDLE alone stops rclone 1.60 from using any S3 service.
   const own = Object.entries(process.env).filter(([name]) => !/^(AWS|RCLONE|RESTIC)_/.test(name))
   const options = {
     env: { ...Object.fromEntries(own), ...env },
@@ -53,7 +53,7 @@ async function run(program: string, args: readonly string[], env: Record<string,
 }
 
 clients(
-  "AWS's SDK puts through one node and reads through the others, and the command sees the same",
+  'the AWS SDK writes through one node and reads through the others, and the CLI sees the same data',
   withNodes(async (world) => {
     const { nodes, key } = await siteOf(world)
     const all = await Promise.all(nodes.map((node) => s3ClientOf(node, key)))
@@ -114,7 +114,7 @@ clients(
 )
 
 clients(
-  'the aws command, as it is installed, copies a directory in and out, and makes a URL that opens a file',
+  'the AWS CLI with default settings copies a directory in and out, and presigns a working URL',
   withNodes(async (world) => {
     if (lacks('aws', 'awscli')) return
     const { nodes, key, folder } = await siteOf(world)
@@ -140,7 +140,7 @@ clients(
 )
 
 clients(
-  'restic backs up while a node is killed, finds all data whole, and restores it through another node',
+  'restic backs up while a node is killed, verifies all data, and restores through another node',
   withNodes(async (world) => {
     if (lacks('restic')) return
     const { nodes, key, folder } = await siteOf(world)

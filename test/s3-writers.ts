@@ -1,8 +1,7 @@
 /**
- * Several writers change a few S3 objects through all nodes at once, each write on a condition: create
- * what is not there, replace or remove what was read. Meanwhile each node is killed and comes back, and in
- * the end all are killed together. Checked is what the writers were told: no acknowledged write is lost,
- * and of two that asked for the same object one has won.
+ * Linearizability of conditional S3 writes. Several writers create, replace and delete a few objects through
+ * all nodes, while each node is killed and restarted, and finally all at once. No acknowledged write may be
+ * lost, and only one of two competing writes may succeed.
  */
 // limit: 300 s
 // beside others
@@ -25,34 +24,34 @@ import { type Operation, unexplained } from './support/linear.ts'
 import { clientOf, kill, met, type Node, type World, withNodes } from './support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-/** `CAIRN_ROUNDS=20` kills each node so often, `CAIRN_SEED` draws what the writers do. */
+/** `CAIRN_ROUNDS=20` kills each node 20 times. `CAIRN_SEED` seeds the writers. */
 const ROUNDS = Number(process.env.CAIRN_ROUNDS ?? 1)
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const NODES = 3
 const WRITERS = 6
 const KEYS = ['counter', 'a lock', 'état/ü']
 const BUCKET = 'shared'
-/** Acknowledged while a node is down, before it comes back; and after that, before the next is killed. */
+/** Writes to acknowledge while a node is down, and again after its restart. */
 const WRITES_BETWEEN = 5
-/** For so many writes, also with the one dead who ordered them. */
+/** Deadline for those writes, even if the bucket leader is dead. */
 const WRITES_MS = 90_000
-/** After it a request counts as not answered. */
+/** Request timeout, after which the outcome counts as unknown. */
 const ANSWER_MS = 20_000
-/** After a request without an answer, as clients do. */
+/** Back-off after a request without a response, as real clients do. */
 const PAUSE_MS = 100
-/** One write of so many removes the object. */
+/** One in this many writes is a delete. */
 const REMOVED_OF = 5
 
 interface Site {
   world: World
   key: S3Key
   nodes: Node[]
-  /** A client for each node, and a new one after its restart. */
+  /** One client per node, replaced when the node restarts. */
   clients: S3Client[]
   told: Map<string, Operation[]>
-  /** How often each reason for no answer came up since the last fault. */
+  /** Unknown outcomes since the last fault, counted by cause. */
   open: Map<string, number>
-  /** No fault is to come. */
+  /** True once there will be no more faults. */
   calm: boolean
 }
 
@@ -61,7 +60,7 @@ const all = ({ told }: Site) => [...told.values()].flat()
 const acknowledged = (site: Site) =>
   all(site).filter(({ kind, outcome }) => kind !== 'read' && outcome === 'done').length
 
-/** What a request came to. @throws what is neither a refusal nor a node that is down or lacks a majority */
+/** A request's outcome. @throws any error other than a rejection, an offline node or a lost quorum */
 async function outcomeOf({ open }: Site, work: Promise<unknown>): Promise<Operation['outcome']> {
   try {
     await work
@@ -72,7 +71,7 @@ async function outcomeOf({ open }: Site, work: Promise<unknown>): Promise<Operat
       if (status === 412 || error.name === 'NoSuchKey') return 'refused'
       if (status !== 503) throw error
     }
-    const { name, message } = error as Error // without an answer, or with half of one: the connection's
+    const { name, message } = error as Error // a missing or partial response is a connection error
     const why = `${name} ${message}`
     open.set(why, (open.get(why) ?? 0) + 1)
     await pause(PAUSE_MS)
@@ -106,7 +105,7 @@ async function read(site: Site, client: S3Client, Key: string): Promise<string |
 
 const limited = () => ({ abortSignal: AbortSignal.timeout(ANSWER_MS) })
 
-/** Creates, replaces or removes the object, if it is still the one of the etag. */
+/** Creates, replaces or deletes the object, provided that its ETag still matches. */
 async function change(
   site: Site,
   client: S3Client,
@@ -130,7 +129,7 @@ async function change(
   })
 }
 
-/** Reads through one node and writes through the next, so that others can come between. */
+/** Reads through one node and writes through the next, so that other writers can interleave. */
 async function write(site: Site, writer: number, random: Random): Promise<void> {
   for (let i = 0; !site.calm; i++) {
     const Key = KEYS[pick(random, KEYS.length)] as string
@@ -176,7 +175,7 @@ async function harass(site: Site): Promise<void> {
 
 const writers = suite('writers of S3 objects')
 
-writers('the checker finds a lost write, two winners and an old answer', () => {
+writers('the checker finds a lost write, two winners and a stale read', () => {
   const base = { kind: 'put', startedMs: 0, endedMs: 1, outcome: 'done' } as const
   const [a, b] = [
     { ...base, expected: '', left: 'a' },
@@ -199,7 +198,7 @@ writers('the checker finds a lost write, two winners and an old answer', () => {
 })
 
 writers(
-  'no acknowledged write is lost, and no two win, while nodes die and come back',
+  'no acknowledged write is lost, and no two writers both win, while nodes crash and restart',
   withNodes(async (world) => {
     const nodes = await world.network(NODES, { flags: [...WITH_S3, '--repair-delay', '1s'] })
     const key = await clientOf(nodes).s3Keys.add()

@@ -1,8 +1,8 @@
 /**
- * Five real nodes under faults drawn from a seed: killed, ended, stopped for a while, given an empty disk,
- * two at a time. Files are put all along; when the faults are over, each that was acknowledged is there, to
- * the last byte, and all is on three again. `CAIRN_SEEDS=200` for so many, `17-17` for one, in four networks
- * side by side, since most of it is waiting.
+ * Seeded fault schedules on five real nodes: kills, clean stops, pauses and wiped disks, two at a time,
+ * during continuous puts. Afterwards every acknowledged file is intact and has three replicas.
+ * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Four networks run in parallel, because they mostly
+ * wait.
  */
 // limit: 300 s
 // beside others
@@ -29,23 +29,23 @@ import {
 import { overAndOver } from './support/rounds.ts'
 
 const NODES = 5
-/** Under a fault at one time: with three of five, each block has a holder that is well. */
+/** Concurrent faults. With three replicas, each block then still has a healthy holder. */
 const AT_ONCE = 2
-/** Before a fault, and how long it lasts, at most. A silent member is found dead within some 4 s. */
+/** Maximum delay before a fault, and its maximum duration. A silent node is declared dead in about 4 s. */
 const GAP_MS = 1_500
 const FAULT_MS = 5_000
-/** Converged so soon after the last fault: a minute, and as much again for the networks beside. */
+/** Deadline for convergence after the last fault: one minute, doubled for the parallel networks. */
 const HEAL_MS = 120_000
-/** Networks at one time. */
+/** Number of parallel networks. */
 const LANES = 4
-/** The time between puts: the test is about faults in the midst of them, not about load. */
+/** Interval between puts. The test is about faults, not load. */
 const PUT_GAP_MS = 250
-/** How often to look whether a network has healed. */
+/** Polling interval while a network heals. */
 const LOOK_MS = 500
 const FILE_BYTES = 20_000
-/** The time that one put may take: the node that takes it may be stopped. */
+/** Timeout of one put, whose coordinator may be paused. */
 const PUT_MS = 30_000
-/** Copies that a file was acknowledged with, at the least, to outlive the one disk that a schedule takes. */
+/** Replicas that a put must have confirmed in order to survive the one disk that a schedule wipes. */
 const OUTLIVES = 2
 
 const FAULTS = ['kill', 'end', 'freeze', 'disk'] as const
@@ -70,7 +70,7 @@ function seedsOf(text: string): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i)
 }
 
-/** What happens, side by side: the same for the same seed. Each node once at most, and one disk. */
+/** Generates parallel tracks of faults from a seed. Each node fails at most once, and at most one disk. */
 function drawSchedule(seed: number): Step[][] {
   const random = seeded(Math.imul(seed, 7_919) + 1)
   const nodes = shuffle(random, [...new Array(NODES).keys()])
@@ -84,7 +84,7 @@ function drawSchedule(seed: number): Step[][] {
   return Array.from({ length: AT_ONCE }, () => Array.from({ length: 1 + pick(random, 2) }, draw))
 }
 
-/** One fault from its beginning to its end; the node is up again then. */
+/** Runs one fault to completion, after which the node is online again. */
 async function suffer(world: World, nodes: Node[], { afterMs, node, fault, forMs }: Step): Promise<void> {
   await wait(afterMs)
   const victim = nodes[node] as Node
@@ -100,7 +100,7 @@ async function suffer(world: World, nodes: Node[], { afterMs, node, fault, forMs
   nodes[node] = await world.restart(victim)
 }
 
-/** Plays a schedule while files are put; what was acknowledged so that it must outlive it. */
+/** Runs a schedule during puts. Returns the files that were acknowledged with enough replicas to survive. */
 async function play(world: World, nodes: Node[], steps: Step[][]): Promise<Acked[]> {
   const acked: Acked[] = []
   const putting = overAndOver(async (i) => {
@@ -119,14 +119,14 @@ async function play(world: World, nodes: Node[], steps: Step[][]): Promise<Acked
     )
     await eventually('something is acknowledged', PUT_MS + HEAL_MS, () => acked.length > 0 || undefined)
   } finally {
-    await putting.end() // one that fails was not acknowledged, and promised nothing
+    await putting.end() // a failed put was not acknowledged and guarantees nothing
   }
   return acked
 }
 
 const schedules = suite('schedules')
 
-schedules('a schedule follows from its seed, and takes each node once and one disk at most', () => {
+schedules('a schedule is deterministic, hits each node at most once and wipes at most one disk', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const all = drawSchedule(seed).flat()
     assert.equal(all, drawSchedule(seed).flat())
@@ -135,7 +135,7 @@ schedules('a schedule follows from its seed, and takes each node once and one di
   }
 })
 
-/** All see each other and all is on three; asked seldom, since each asks all. */
+/** Waits for full membership and three replicas. Polls slowly, because each node surveys all others. */
 async function over(nodes: readonly Node[]): Promise<void> {
   await eventually('all see each other, and all is on three', HEAL_MS, async (tell) => {
     await wait(LOOK_MS)
@@ -150,7 +150,7 @@ async function over(nodes: readonly Node[]): Promise<void> {
   })
 }
 
-/** One network, and the seeds that fall to it, one after another. */
+/** Runs one network's share of the seeds in sequence. */
 async function playAll(world: World, lane: number): Promise<void> {
   const nodes = await world.network(NODES, { flags: ['--repair-delay', '1s'] })
   for (const seed of SEEDS.filter((_, i) => i % LANES === lane)) {
@@ -180,6 +180,6 @@ const outlives = async (): Promise<void> => {
   for (const one of played) if (one.status === 'rejected') throw one.reason
 }
 
-if (SEEDS.length > 0) schedules('what was acknowledged outlives the faults', outlives)
+if (SEEDS.length > 0) schedules('acknowledged data survives the faults', outlives)
 
 schedules.run()

@@ -1,6 +1,8 @@
 // limit: 120 s
 // beside others
-/** Runs the public suite for blockstores over Cairn's, from a small workspace that it installs first. */
+/**
+ * Runs the IPFS blockstore conformance suite against Cairn's stores, from a separately installed workspace.
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +15,7 @@ const MOCHA = join(WORKSPACE, 'node_modules/mocha/bin/mocha.js')
 
 const blockstore = suite('interface-blockstore-tests')
 
-/** False where there is no network, and nothing kept of an earlier time. */
+/** Returns false if there is neither a network nor a cached copy. */
 function install(): boolean {
   if (existsSync(MOCHA)) return true
   try {

@@ -1,8 +1,8 @@
 /**
- * A process that uses a store until it is killed or its disk fails, and says line by line what was
- * acknowledged. Deterministic for a seed, so that the Nth system call is the same each time. With `-` for
- * a seed it uses the store once for each line of its stdin, a seed and perhaps `plain`, and says `over` then.
- * With CAIRN_TEST_RESUME it tries again after a refusal until it is taken.
+ * Workload process for crash tests. Uses a store until it is killed or the disk fails, and prints each
+ * acknowledgement. It is deterministic for a seed, so the Nth system call is always the same. With `-` as the
+ * seed, it runs once per line of stdin (a seed, optionally followed by `plain`) and then prints `over`. With
+ * CAIRN_TEST_RESUME it retries rejected writes until they succeed.
  */
 import fs from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -12,16 +12,16 @@ import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 
 const [directory = '', seed = '1', rounds = '8'] = process.argv.slice(2)
 const CAPACITY_BYTES = 32 * 1024 * 1024
-/** Within ten seconds and more. */
+/** Enough for at least ten seconds. */
 const RESUME_ATTEMPTS = 500
 
-/** Synchronous: what was said stays said, whatever happens next. */
+/** Writes synchronously, so that the line survives a crash. */
 function say(line: string): void {
   for (let rest = Buffer.from(`${line}\n`); rest.length > 0; ) {
     try {
       rest = rest.subarray(fs.writeSync(1, rest))
     } catch (cause) {
-      if ((cause as NodeJS.ErrnoException).code !== 'EAGAIN') throw cause // who listens is busy
+      if ((cause as NodeJS.ErrnoException).code !== 'EAGAIN') throw cause // the reader is busy
     }
   }
 }
@@ -51,7 +51,7 @@ class Use {
     }
   }
 
-  /** What a store still does once it has refused: reads, and refuses again. */
+  /** After a rejection, checks that the store still serves reads and keeps rejecting writes. */
   async afterRefusal(cause: unknown): Promise<void> {
     say(`refused ${CairnError.is(cause) ? cause.code : cause}`)
     for (const block of this.#held.slice(0, 3)) {
@@ -116,6 +116,6 @@ if (seed === '-') {
     say('over')
   }
 } else {
-  // long writes go past the page cache, where the file system has that
+  // Large writes bypass the page cache if the file system supports it.
   await use(Number(seed), process.env.CAIRN_TEST_PLAIN === undefined)
 }

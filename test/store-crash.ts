@@ -1,13 +1,13 @@
 // limit: 600 s
 // beside others
 /**
- * A store's process is stopped at each write, sync, rename and unlink of its protocol, and once more while it
- * recovers. What is on disk then is what a kill there would leave. A copy of it must hold what was
- * acknowledged and nothing that was deleted. (To start a process for each place takes seven times as long.)
- * At one place of each call it is really killed.
+ * Crash consistency of the store. Its process is paused at each write, sync, rename and unlink, and again
+ * during recovery. The disk then holds what a kill would leave, and a copy of it must contain all
+ * acknowledged data and nothing deleted. Starting a process per crash point would take seven times as long,
+ * so the process is really killed at only one point per system call.
  *
- * One place in `ONE_IN` is looked at, others on each day: `CAIRN_SEED` draws them. `CAIRN_PLACES=all` looks
- * at all of them, which takes five minutes.
+ * One in `ONE_IN` crash points is checked. The sample changes daily, or with `CAIRN_SEED`. `CAIRN_PLACES=all`
+ * checks all of them, which takes five minutes.
  */
 import { spawn } from 'node:child_process'
 import { createReadStream } from 'node:fs'
@@ -28,16 +28,16 @@ import { hasStrace } from './support/strace.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 const CAPACITY_BYTES = 32 * 1024 * 1024
-/** Only the first so many calls of a recovery are cut off. */
+/** Only this many calls at the start of a recovery are interrupted. */
 const AGAIN_CALLS = 20
 const ONE_IN = process.env.CAIRN_PLACES === 'all' ? 1 : 10
 const SEED = Number(process.env.CAIRN_SEED ?? Math.floor(Date.now() / 86_400_000))
 
 const crash = suite('a store that is killed')
 
-/** System calls that change what is on disk; `write` is LevelDB's. */
+/** System calls that modify the disk. LevelDB uses `write`. */
 const CALLS = ['pwrite64', 'fdatasync', 'fsync', 'rename', 'unlink', 'write']
-/** Groups of several buffers are written with pwritev only where they go through the page cache. */
+/** Groups of several buffers use pwritev only when they go through the page cache. */
 const CACHE_CALLS = ['pwritev']
 const AGAIN = ['pwrite64', 'pwritev', 'ftruncate', 'unlink', 'fdatasync', 'fsync', 'rename']
 const ELSEWHERE = ''
@@ -47,7 +47,7 @@ const KILLS = ['pwritev:5', 'pwrite64:17', 'fdatasync:12', 'fsync:5', 'rename:4'
 interface Work {
   directory: string
   seed: number
-  /** Not past the page cache, even where the file system has that. */
+  /** Use the page cache even if O_DIRECT is available. */
   plain?: boolean
 }
 
@@ -56,7 +56,7 @@ interface Run {
   killed: boolean
 }
 
-/** Its process under strace. One pool thread, so that strace, which counts by thread, counts all calls. */
+/** Starts the workload under strace. Uses one pool thread, because strace counts calls per thread. */
 function traced({ directory, seed, plain }: Work, trace: readonly string[], stdio: (number | 'pipe')[]) {
   const command = [process.execPath, '--conditions=cairn-src', CHILD, directory, String(seed)]
   return spawn('strace', ['-f', '-q', ...trace, ...command], {
@@ -65,7 +65,7 @@ function traced({ directory, seed, plain }: Work, trace: readonly string[], stdi
   })
 }
 
-/** With a kill or an error injected. */
+/** Runs the workload with an injected kill or error. */
 function run(work: Work, inject: string): Promise<Run> {
   const trace = ['-o', '/dev/null', '-e', `trace=${inject.split(':')[0]}`, '-e', `inject=${inject}`]
   const child = traced(work, trace, ['pipe'])
@@ -80,15 +80,15 @@ function run(work: Work, inject: string): Promise<Run> {
 }
 
 /**
- * Stops it at each of `calls`; `look` is called with what it has said by then, while no thread of it runs,
- * and tells whether it is to go on.
+ * Pauses the workload at each of `calls`. While all its threads are stopped, `look` receives its output so
+ * far and decides whether it continues.
  */
 async function stopping(
   work: Work,
   calls: readonly string[],
   look: (reached: readonly string[], said: string) => Promise<boolean>
 ): Promise<void> {
-  const lines = join(work.directory, '..', 'said') // a file: what waits in a pipe would not be seen
+  const lines = join(work.directory, '..', 'said') // a file, because output waiting in a pipe would be missed
   const said = await open(lines, 'w')
   const trace = ['-o', '|cat >&3', '-y', '-s', '0', '-e', `trace=${calls}`, '-e', 'signal=SIGSTOP']
   const child = traced(work, [...trace, '-e', `inject=${calls}:signal=STOP:when=1+`], [said.fd, 'pipe'])
@@ -103,7 +103,7 @@ async function stopping(
     for await (const line of createInterface({ input: output })) {
       const [, thread = '', what = ''] = /^(\d+) +(.*)/.exec(line) ?? []
       const [, call] = /^(\w+)\(/.exec(what) ?? []
-      // a line of its own, or to wake a thread, changes nothing on the disk
+      // Printing a line or waking a thread does not modify the store.
       const isElsewhere = call === 'write' && !what.includes(work.directory)
       if (call !== undefined) last.set(thread, isElsewhere ? ELSEWHERE : call)
       if (what.startsWith('--- SIGSTOP')) reached.push(last.get(thread) ?? '')
@@ -131,7 +131,7 @@ async function processOf(thread: string): Promise<number> {
   return Number(/^Tgid:\s+(\d+)/m.exec(await readFile(`/proc/${thread}/status`, 'utf8'))?.[1])
 }
 
-/** Opened as it is and rebuilt from its segments. */
+/** Checks the store both as it is and after a rebuild from its segments. */
 async function recovered(directory: string, said: string): Promise<void> {
   const blocks = expectations(said)
   for (const rebuild of [false, true]) {
@@ -151,7 +151,7 @@ async function recovered(directory: string, said: string): Promise<void> {
   await readsAsCar(directory)
 }
 
-/** Every segment is a CAR file to its last byte, and all in it is what it is called. */
+/** Asserts that every segment is a complete CAR file whose sections match their CIDs. */
 async function readsAsCar(directory: string): Promise<void> {
   for (const name of (await readdir(directory)).filter((name) => name.endsWith('.car'))) {
     const car = await readCar(createReadStream(join(directory, name)))
@@ -159,7 +159,7 @@ async function readsAsCar(directory: string): Promise<void> {
   }
 }
 
-/** Calls `body` with a directory that is gone afterwards. */
+/** Calls `body` with a temporary directory. */
 async function within(body: (path: string) => Promise<void>): Promise<void> {
   const path = await mkdtemp(join(tmpdir(), 'cairn-crash-'))
   try {
@@ -169,7 +169,7 @@ async function within(body: (path: string) => Promise<void>): Promise<void> {
   }
 }
 
-/** Recovers copies of the store as it is at some of `calls`. Returns how often each call was reached. */
+/** Recovers copies of the store taken at a sample of `calls`. Returns how often each call was reached. */
 async function atCalls(work: Work, calls: readonly string[]): Promise<Record<string, number>> {
   const counts: Record<string, number> = {}
   const random = seeded(SEED)
@@ -193,7 +193,7 @@ async function copyRecovers({ directory }: Work, said: string, where: string): P
   })
 }
 
-/** Kills it at the Nth `call`, then recovers copies of what is there while it is opened again. */
+/** Kills the workload at the Nth `call`, then recovers copies taken while the store reopens. */
 async function killedTwice(path: string, call: string, nth: number): Promise<void> {
   const first: Work = { directory: join(path, 'store'), seed: 3, plain: call === 'pwritev' }
   const { said, killed } = await run(first, `${call}:signal=KILL:when=${nth}`)
@@ -220,7 +220,7 @@ if (hasStrace()) {
   }
 
   for (const kill of KILLS) {
-    crash(`for good, at ${kill}, keeps what it acknowledged`, () =>
+    crash(`with SIGKILL at ${kill} keeps what it acknowledged`, () =>
       within(async (path) => {
         const [call = '', nth] = kill.split(':')
         const work = { directory: join(path, 'store'), seed: 1, plain: call === 'pwritev' }
@@ -240,7 +240,7 @@ if (hasStrace()) {
     )
   }
 
-  crash('acknowledges nothing after a sync that failed, and goes on reading', () =>
+  crash('acknowledges nothing after a failed sync, and keeps serving reads', () =>
     within(async (path) => {
       const directory = join(path, 'store')
       const { said } = await run({ directory, seed: 1 }, 'fdatasync:error=EIO:when=20+')

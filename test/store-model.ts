@@ -1,6 +1,6 @@
 /**
- * What a store may hold after a crash, from what its process said before: what was acknowledged is there,
- * what was deleted is gone, anything under way is whole or absent.
+ * Model of a store after a crash, built from the workload's output. Acknowledged blocks are present, deleted
+ * blocks are absent, and writes in progress are complete or absent.
  */
 import assert from 'node:assert/strict'
 import type { BlockKey } from '@cairn/core'
@@ -15,7 +15,7 @@ interface Expected {
   deleted: boolean
 }
 
-/** Reads the lines that `store-child.ts` wrote; a last line cut short says nothing. */
+/** Parses the output of `store-child.ts`, ignoring a truncated last line. */
 export function expectations(said: string): Map<number, Expected> {
   const blocks = new Map<number, Expected>()
   const lines = said.split('\n').slice(0, -1)
@@ -32,7 +32,7 @@ export function expectations(said: string): Map<number, Expected> {
   return blocks
 }
 
-/** How many blocks of one run are kept: the same are looked for after each of its calls. */
+/** Number of sample blocks that are cached, since the same ones are checked at every crash point. */
 const SAMPLES_MAX = 300
 const samples = new Map<string, ReturnType<typeof sampleBlock>>()
 
@@ -44,7 +44,7 @@ function sample(block: number, size: number): ReturnType<typeof sampleBlock> {
   return made
 }
 
-/** Compares, and returns the keys that are held. */
+/** Checks the store against the model, and returns the keys that it holds. */
 export async function check(store: DiskStore, blocks: ReadonlyMap<number, Expected>): Promise<BlockKey[]> {
   const present: BlockKey[] = []
   for (const [block, { size, put, sequence, deleting, deleted }] of blocks) {

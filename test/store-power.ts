@@ -1,9 +1,9 @@
 // limit: 600 s
 // beside others
 /**
- * The power fails under a store: ext4 on a loop device is shut down without flushing its log, mounted
- * again, sometimes cut off once more while the store is opened, and must hold what was acknowledged. Then
- * with a sync that lies, and with one that fails.
+ * Power failure tests. ext4 on a loop device is shut down without flushing its journal and remounted,
+ * sometimes with a second cut while the store opens. All acknowledged data must survive. Also covers syncs
+ * that do nothing and syncs that fail.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
@@ -18,15 +18,15 @@ import { canMount, type Disk, onDisk, ownMounts } from './support/disk.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 const CAPACITY_BYTES = 32 * 1024 * 1024
-/** How many in the test: 500 were run with CAIRN_POWER_CUTS=500; each takes half a second. */
+/** Number of power cuts, half a second each. Set CAIRN_POWER_CUTS=500 for a long run. */
 const CUTS = Number(process.env.CAIRN_POWER_CUTS ?? 20)
 const power = suite('a store whose power fails')
 
-/** A process that uses the store once for each seed, so that a cut need not wait for one to start. */
+/** A workload process that is reused for each seed, to save a process start per cut. */
 class User {
   readonly #process: ChildProcess
   #rest = ''
-  /** What it said since the last `use`. */
+  /** Its output since the last `use`. */
   lines: string[] = []
   #look = (): void => {}
 
@@ -46,18 +46,18 @@ class User {
     })
   }
 
-  /** Every other one writes through the page cache, as where there is no O_DIRECT. */
+  /** Every second run writes through the page cache, as on a file system without O_DIRECT. */
   use(seed: number): void {
     this.lines = []
     this.#process.stdin?.write(`${seed} ${seed % 2 === 0 ? 'plain' : 'direct'}\n`)
   }
 
-  /** Once it said so many lines, or all. */
+  /** Resolves once it has printed this many lines, or has finished. */
   reached(count: number): Promise<void> {
     return this.#when(() => this.lines.length >= count || this.lines.at(-1) === 'over')
   }
 
-  /** Once it has closed the store, or ended. */
+  /** Resolves once it has closed the store or exited. */
   over(): Promise<void> {
     return this.#when(() => this.lines.at(-1) === 'over')
   }
@@ -78,10 +78,10 @@ class User {
   }
 }
 
-/** Most openings after a cut take fewer turns of the event loop. */
+/** Opening after a cut usually takes fewer event loop turns than this. */
 const OPENING_TURNS = 20_000
 
-/** The power fails again while the store is being opened. */
+/** Cuts the power again while the store is opening. */
 async function cutAgain(disk: Disk, directory: string, turns: number): Promise<void> {
   const opening = openStore({ directory, capacity: CAPACITY_BYTES }).catch(() => undefined)
   for (let i = 0; i < turns; i++) await new Promise((resolve) => setImmediate(resolve))
@@ -96,7 +96,7 @@ async function verify(directory: string, said: string, rebuild: boolean): Promis
   try {
     const present = await check(store, expectations(said))
     assert.is(store.usage().blocks, present.length)
-    await store.delete(present) // the next round begins small
+    await store.delete(present) // the next round starts with a small store
     await store.compactNow()
   } finally {
     await store.close()
@@ -131,7 +131,7 @@ if (canMount()) {
     })
   )
 
-  power('under a sync that lies, serves no wrong byte and finds all that is missing', () =>
+  power('with a sync that does nothing, serves no corrupt data and detects all missing blocks', () =>
     onDisk(async (disk) => {
       const directory = join(disk.path, 'store')
       const lie = ['strace', '-f', '-qq', '-o', '/dev/null', '-e', 'trace=fdatasync,fsync', '-e']
@@ -162,7 +162,7 @@ if (canMount()) {
     })
   )
 
-  power('fences itself once the disk takes nothing more', () =>
+  power('fences itself once the disk rejects writes', () =>
     onDisk(async (disk) => {
       const directory = join(disk.path, 'store')
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })

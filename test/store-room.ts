@@ -1,8 +1,9 @@
 // limit: 240 s
 // beside others
 /**
- * A disk that refuses: no blocks, no inodes, no descriptors, files too large, mounted read-only. Each is
- * a typed error; reads and deletes go on; writes resume by themselves; nothing acknowledged is lost.
+ * Resource exhaustion in the store: no space, inodes or descriptors, a file size limit, a read-only mount.
+ * Each gives a typed error. Reads and deletes continue, writes resume automatically, and no acknowledged data
+ * is lost.
  */
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,17 +21,17 @@ import { check, expectations } from './store-model.ts'
 const CAPACITY_BYTES = 64 * 1024 * 1024
 const CHILD_CAPACITY_BYTES = 32 * 1024 * 1024
 const BLOCK_BYTES = 200_000
-/** Descriptors that others take. */
+/** Descriptors used by the rest of the process. */
 const OTHERS_MAX = 200
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 
-const room = suite('a disk that refuses')
+const room = suite('a disk that rejects writes')
 
 function run(command: string, ...args: string[]): void {
   execFileSync(command, args, { stdio: ['ignore', 'ignore', 'pipe'] })
 }
 
-/** A file system in memory with these limits. */
+/** Runs `work` on a tmpfs with these mount options. */
 async function onTmpfs(options: string, work: (mount: string) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-room-'))
   const mount = join(directory, 'mnt')
@@ -44,7 +45,7 @@ async function onTmpfs(options: string, work: (mount: string) => Promise<void>):
   }
 }
 
-/** Puts until one is refused. Returns how many were taken, and the refusal. */
+/** Puts blocks until one is rejected. Returns the accepted blocks and the error. */
 async function fill(store: DiskStore, from: number): Promise<{ taken: number[]; error: unknown }> {
   const taken: number[] = []
   for (let seed = from; seed < from + 1000; seed++) {
@@ -65,7 +66,7 @@ async function allThere(store: DiskStore, seeds: readonly number[]): Promise<voi
   }
 }
 
-/** Tries every 50 ms, at most a minute. */
+/** Retries a put every 50 ms for up to a minute. */
 async function resumes(store: DiskStore, seed: number): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -78,7 +79,7 @@ async function resumes(store: DiskStore, seed: number): Promise<void> {
   }
 }
 
-/** That there is room again, though nobody puts: a look every 10 s, and after a deletion. */
+/** Waits for the store to notice free space without a put. It checks every 10 s and after a deletion. */
 async function noticed(store: DiskStore, gone: readonly number[]): Promise<void> {
   for (let look = 1; store.usage().full; look++) {
     if (look > 1_200) throw new Error('still full')
@@ -97,7 +98,7 @@ async function fullThenFree(mount: string, free: () => void): Promise<void> {
     assert.is(store.usage().full, true)
     await allThere(store, taken)
     const gone = taken.splice(0, 3)
-    // What is deleted is known to have ended first, which is written too.
+    // A deletion is preceded by a tombstone, which also has to be written.
     const claims = [sampleClaim('01', { sequence: 2, live: false })]
     const over = gone.map((seed) => ({ key: sampleBlock(seed, BLOCK_BYTES).key, claims }))
     await store.put(over)
@@ -129,7 +130,7 @@ function mayMount(): boolean {
 }
 
 if (mayMount()) {
-  room('without blocks is FULL, and takes more once there are some', () =>
+  room('is FULL when out of space, and recovers when space is freed', () =>
     onTmpfs('size=24m', async (mount) => {
       const other = join(mount, 'other')
       writeFileSync(other, Buffer.alloc(6 * 1024 * 1024))
@@ -137,7 +138,7 @@ if (mayMount()) {
     })
   )
 
-  room('without inodes is FULL, and takes more once there are some', () =>
+  room('is FULL when out of inodes, and recovers when inodes are freed', () =>
     onTmpfs('size=200m,nr_inodes=40', async (mount) => {
       const others = Array.from({ length: 22 }, (_, i) => join(mount, `other${i}`))
       for (const other of others) writeFileSync(other, '')
@@ -147,7 +148,7 @@ if (mayMount()) {
     })
   )
 
-  room('mounted read-only is READ_ONLY, and takes more once it is not', () =>
+  room('is READ_ONLY when mounted read-only, and recovers when remounted', () =>
     onTmpfs('size=100m', async (mount) => {
       const directory = join(mount, 'store')
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })
@@ -168,7 +169,7 @@ if (mayMount()) {
   console.log('SKIPPED: disks without room need root, to mount a tmpfs')
 }
 
-/** Limits this process, and returns the earlier limit. */
+/** Sets a resource limit of this process, and returns the previous limit. */
 function limit(what: 'fsize' | 'nofile', value: string): string {
   const [own, name] = [['--pid', String(process.pid)], `--${what}`]
   const was = execFileSync('prlimit', [...own, name, '-o', 'SOFT', '--noheadings'], { encoding: 'utf8' })
@@ -176,7 +177,7 @@ function limit(what: 'fsize' | 'nofile', value: string): string {
   return was.trim()
 }
 
-/** Opens as many descriptors as there may be. */
+/** Opens descriptors until the limit is reached. */
 function openAll(): number[] {
   const opened: number[] = []
   while (opened.length < 2 * OTHERS_MAX) {
@@ -200,7 +201,7 @@ async function inTemporary(work: (directory: string) => Promise<void>): Promise<
 }
 
 if (spawnSync('prlimit', ['--version']).status === 0) {
-  room('with files that may grow no more is FULL, and takes more once they may', () =>
+  room('is FULL at the file size limit, and recovers when the limit is raised', () =>
     inTemporary(async (directory) => {
       const was = limit('fsize', '2000000')
       try {
@@ -211,7 +212,7 @@ if (spawnSync('prlimit', ['--version']).status === 0) {
     })
   )
 
-  room('without descriptors is TOO_MANY_FILES, and takes more once there are some', () =>
+  room('is TOO_MANY_FILES when out of descriptors, and recovers when some are closed', () =>
     inTemporary(async (directory) => {
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })
       const open = readdirSync('/proc/self/fd').length
@@ -239,12 +240,12 @@ if (spawnSync('prlimit', ['--version']).status === 0) {
   console.log('SKIPPED: limits on files need prlimit')
 }
 
-/** What a process says that uses a store while its writes from the 30th to the 32nd are refused. */
+/** The output of a workload whose 30th to 32nd writes fail. */
 function refusedFor(directory: string, errno: string): Promise<string[]> {
   const calls = 'pwrite64,pwritev'
   const inject = ['-f', '-qq', '-o', '/dev/null', '-e', `trace=${calls}`, '-e']
   const child = [process.execPath, '--conditions=cairn-src', CHILD, directory, '1', '16']
-  // one pool thread: strace counts by thread
+  // One pool thread, because strace counts calls per thread.
   const env = { ...process.env, UV_THREADPOOL_SIZE: '1', CAIRN_TEST_RESUME: '1' }
   const args = [...inject, `inject=${calls}:error=${errno}:when=30..32`, ...child]
   return new Promise((resolve, reject) => {
@@ -256,7 +257,7 @@ function refusedFor(directory: string, errno: string): Promise<string[]> {
 }
 
 if (spawnSync('strace', ['-qq', '-o', '/dev/null', 'true']).status === 0) {
-  room('that says so for a while is what it says, and takes more afterwards', async () => {
+  room('temporarily gives the matching error code, and recovers afterwards', async () => {
     const means = { EDQUOT: 'FULL', ENOSPC: 'FULL', EROFS: 'READ_ONLY' }
     const tries = Object.entries(means).map(([errno, code]) =>
       inTemporary(async (directory) => {

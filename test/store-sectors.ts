@@ -1,8 +1,8 @@
 // limit: 120 s
 // beside others
 /**
- * Sectors that can't be read (EIO) in one segment: the store opens, rebuilds, scrubs and compacts all the
- * same, and loses at most what lies there. strace plays the disk, for a process of this very file.
+ * Unreadable sectors (EIO) in one segment. The store still opens, rebuilds, scrubs and compacts, and loses at
+ * most that segment's data. strace injects the errors into a child process that runs this same file.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -16,7 +16,7 @@ import * as assert from 'uvu/assert'
 import { hasStrace } from './support/strace.ts'
 
 const CAPACITY_BYTES = 32 * 1024 * 1024
-/** The least that there is; the blocks fill two and more. */
+/** The minimum segment size. The blocks fill more than two segments. */
 const SEGMENT_BYTES = 4 * 1024 * 1024
 const BLOCKS = Array.from({ length: 70 }, (_, i) => sampleBlock(i, i % 2 === 0 ? 300_000 : 9_000))
 
@@ -36,7 +36,7 @@ const WORKS: Record<string, (store: DiskStore) => Promise<void>> = {
   }
 }
 
-/** Says which blocks are left. */
+/** Runs one operation and prints which blocks remain. */
 async function use(name: string): Promise<void> {
   const store = await openStore({ directory, capacity: CAPACITY_BYTES, rebuild: name === 'rebuild' })
   await WORKS[name]?.(store)
@@ -45,12 +45,12 @@ async function use(name: string): Promise<void> {
   console.log(JSON.stringify(held))
 }
 
-/** Every second read of the first segment fails. */
+/** Runs the child with every second read of the first segment failing. */
 function onBadSectors(store: string, name: string): boolean[] {
   const path = ['-P', join(store, '00000001.car')]
   const inject = ['-e', 'trace=pread64', '-e', 'inject=pread64:error=EIO:when=1+2']
   const child = [process.execPath, '--conditions=cairn-src', fileURLToPath(import.meta.url), name, store]
-  // One pool thread, since strace counts by thread.
+  // One pool thread, because strace counts calls per thread.
   const env = { ...process.env, UV_THREADPOOL_SIZE: '1' }
   return JSON.parse(
     execFileSync('strace', ['-f', '-qq', '-o', '/dev/null', ...path, ...inject, ...child], {
@@ -64,7 +64,7 @@ function tests(): void {
   const sectors = suite('a segment with sectors that cannot be read')
   if (!hasStrace()) console.log('SKIPPED: sectors that cannot be read need strace that may trace')
   for (const name of hasStrace() ? Object.keys(WORKS) : []) {
-    sectors(`does not keep a store from its ${name}`, async () => {
+    sectors(`does not prevent the store's ${name}`, async () => {
       const store = await mkdtemp(join(tmpdir(), 'cairn-sectors-'))
       try {
         const opened = await openStore({ directory: store, capacity: CAPACITY_BYTES })

@@ -1,4 +1,4 @@
-/** A copy on a node that is no holder, kept for a reason of its own: its claim reaches the holders, once. */
+/** A surplus replica with a claim of its own: the claim reaches the block's holders exactly once. */
 // limit: 240 s
 // beside others
 import { randomBytes } from 'node:crypto'
@@ -27,7 +27,7 @@ const CAPACITY_BYTES = 1024 * 1024 * 1024
 
 const strays = suite('strays')
 
-/** Bytes whose one block this node alone must hold, with one copy of everything. */
+/** Finds a block that is placed only on this node when the replication factor is one. */
 async function bytesFor(nodes: readonly Node[], holder: Node): Promise<Uint8Array> {
   const peers = await clientOf(nodes).peers()
   for (;;) {
@@ -47,7 +47,7 @@ function blocksFetched({ said }: Node): number {
   return said.reduce((sum, { event, blocks }) => (event === 'repair' ? sum + Number(blocks) : sum), 0)
 }
 
-/** How many live claims the disk of a stopped node has on these bytes' block. */
+/** The number of live claims on this block on the disk of a stopped node. */
 async function claimsOn({ home }: Node, bytes: Uint8Array): Promise<number | undefined> {
   const store = await openStore({ directory: join(home, 'store'), capacity: CAPACITY_BYTES })
   try {
@@ -58,20 +58,20 @@ async function claimsOn({ home }: Node, bytes: Uint8Array): Promise<number | und
 }
 
 strays(
-  'the holder takes the claim of a copy held elsewhere without the block, and says so',
+  'the holder adopts the claim of a surplus replica without refetching the block, and confirms it',
   withNodes(async (world: World) => {
     const [other, holder] = (await world.network(2, { flags: ['--replicas', '1'] })) as [Node, Node]
     const bytes = await bytesFor([other, holder], holder)
     assert.is((await clientOf([holder]).put(bytes)).replicas, 1)
     await kill([holder])
     await aliveAt(other, 1)
-    // the same again, by a node that is the only one left, under a name: another claim, where no holder is
+    // Put the same data under a name through the only node online. This adds a claim on a non-holder.
     const { cid } = await clientOf([other]).put(bytes)
     await clientOf([other]).refs.set('strays', cid)
     const again = await world.restart(holder)
     await met([other, again])
     await healed([other, again], MEET_MS)
-    // it leaves once the holder has all that it holds: the block's other claim too
+    // It can leave once the holder has all of its data, including the second claim.
     const left = await cairn(['leave', '--home', other.home])
     assert.is(left.exit, 0, left.stderr)
     assert.ok(blocksFetched(again) <= 1, `fetched ${blocksFetched(again)} times`)

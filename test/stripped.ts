@@ -10,9 +10,9 @@ import { ROOT } from './structure/tree.ts'
 
 const COMMAND = 'packages/cli/src/main.ts'
 
-const stripped = suite('sources without their types')
+const stripped = suite('type-stripping cache')
 
-/** A clone of the hooks alone; `run` gives what a source prints there. */
+/** A clone that contains only the loader hooks. `run` executes a source there and returns its output. */
 async function withClone(
   test: (folder: string, run: (text: string) => Promise<string>) => Promise<void>,
   path = 'source.ts'
@@ -36,7 +36,7 @@ async function withClone(
   }
 }
 
-stripped('the command runs in one piece until a source of it changes', () =>
+stripped('the CLI runs from its bundle until a source changes', () =>
   withClone(async (folder, run) => {
     const [own, piece] = [
       "console.log('source')\n",
@@ -61,7 +61,7 @@ stripped('the command runs in one piece until a source of it changes', () =>
   }, COMMAND)
 )
 
-stripped('what was made of a source is used again until it changes, and one for each is kept', () =>
+stripped('a stripped source is reused until it changes, with one cache entry per source', () =>
   withClone(async (folder, run) => {
     const says = (what: string) => run(`const what: string = '${what}'\nconsole.log(what)\n`)
     const kept = async () => {
@@ -79,7 +79,7 @@ stripped('what was made of a source is used again until it changes, and one for 
   })
 )
 
-stripped('where a package was found is known until something else is installed', () =>
+stripped('package resolutions are cached until the next install', () =>
   withClone(async (folder, run) => {
     const modules = join(folder, 'node_modules')
     await mkdir(join(modules, 'thing'), { recursive: true })

@@ -1,4 +1,4 @@
-/** `npm start -- --once`: every step holds, and nothing is left behind. */
+/** `npm start -- --once`: every step passes, and nothing is left behind. */
 // limit: 480 s
 // beside others
 import { execFile } from 'node:child_process'
@@ -9,7 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
 
-/** Under two minutes on two idle cores; the runner kills what takes eight. */
+/** It takes under two minutes on two idle cores. The runner kills the file after eight. */
 const LIMIT_MS = 460_000
 
 const testnet = suite('npm start')
@@ -45,7 +45,7 @@ testnet('-- --once shows all six steps, exits with 0 and leaves nothing', async 
   }
 })
 
-testnet('what it does not understand is refused, with how to call it', async () => {
+testnet('an unknown argument is rejected with a usage hint', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'testnet-'))
   try {
     const { code, output } = await start(['--twice'], folder)

@@ -1,6 +1,6 @@
 /**
- * A private network is upgraded node by node: nodes of the first release and of today put, read, lose a node
- * and repair together, and the last old one becomes new. Needs git with the history, and npm.
+ * Rolling upgrade of a private network. Nodes of the first release and the current code put, read and repair
+ * together until the last old node is upgraded. Needs the git history and npm.
  */
 // limit: 400 s
 // beside others
@@ -27,7 +27,7 @@ async function putAndRead(nodes: readonly Node[], through: Node, path: string, s
 }
 
 upgrade(
-  'old and new nodes put, read, lose one and repair together while one after another is upgraded',
+  'old and new nodes put, read and repair together during a rolling upgrade',
   withNodes(async (world) => {
     const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
@@ -62,7 +62,7 @@ upgrade(
 )
 
 upgrade(
-  'an old node is told to update by a network for strangers, by its invite and by the address of a member',
+  'a public network tells an old node to update, whether it joins by invite or by address',
   withNodes(async (world) => {
     const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)

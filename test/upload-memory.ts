@@ -1,6 +1,6 @@
 /**
- * An upload from a page takes bounded memory. The browser runs without DevTools, and so without a driver of
- * tests: they keep the body of each request for whoever may look at it, which is as much as the file has.
+ * A browser upload uses bounded memory. The browser runs without DevTools or a test driver, because they
+ * retain every request body, which adds up to the size of the file.
  */
 // limit: 240 s
 // beside others
@@ -25,12 +25,12 @@ import { browserHere } from './support/browser.ts'
 const upload = suite('upload')
 const MIB = 1024 * 1024
 const FILE_BYTES = 384 * MIB
-/** The browser took up to 180 MiB between garbage collections, of which 50 are an empty page's. */
+/** Measured: up to 180 MiB between garbage collections, including 50 MiB for an empty page. */
 const MEMORY_BYTES_MAX = 320 * MIB
-/** How often to look at the memory, ms. */
+/** Memory sampling interval in ms. */
 const LOOK_MS = 200
 
-/** Gets a file, which the browser keeps on disk, and uploads it. */
+/** Downloads a file, which the browser keeps on disk, and uploads it. */
 const PROGRAM = `
 import { createClient } from '@cairn/client'
 const say = (text) => fetch('/said', { method: 'POST', body: text })
@@ -52,7 +52,7 @@ async function programOf(): Promise<Uint8Array> {
   return outputFiles?.[0]?.contents as Uint8Array
 }
 
-/** Each MiB is another one. */
+/** Every MiB is different. */
 function* fileBytes(): Generator<Uint8Array> {
   for (let i = 0; i < FILE_BYTES / MIB; i++) {
     const bytes = Buffer.alloc(MIB, 'upload')
@@ -61,7 +61,7 @@ function* fileBytes(): Generator<Uint8Array> {
   }
 }
 
-/** The memory of its own that the largest page of the browser has, bytes. */
+/** Private memory of the browser's largest renderer process, in bytes. */
 function pageBytes({ pid }: ChildProcess): number {
   const all = execFileSync('ps', ['-eo', 'pid=,ppid=,args='], { encoding: 'utf8' }).split('\n')
   const processes = all.map((line) => /^ *(\d+) +(\d+) (.*)/.exec(line) ?? [])
@@ -77,11 +77,11 @@ function ownBytes(pid: string): number {
     const [, kilobytes = '0'] = /RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? []
     return Number(kilobytes) * 1024
   } catch {
-    return 0 // it has ended
+    return 0 // the process has exited
   }
 }
 
-upload('of a file from a page takes far less memory than the file has bytes', async () => {
+upload('from a browser uses far less memory than the size of the file', async () => {
   const browserPath = browserHere()
   if (browserPath === undefined) return console.log('SKIPPED: there is no chromium')
   if (process.platform !== 'linux') return console.log('SKIPPED: only Linux tells the memory of others')
@@ -101,12 +101,12 @@ upload('of a file from a page takes far less memory than the file has bytes', as
   const nothing = new Uint8Array(0)
   const { blocks } = node
   const keep = blocks.set.bind(blocks)
-  blocks.set = (key) => keep(key, nothing) // it checked them, and that is enough here
+  blocks.set = (key) => keep(key, nothing) // the node verified the bytes and need not keep them
   const serving = await serveNode(node, { onStop: () => {}, origins: [site.url] })
   told = JSON.stringify({ url: serving.url, token: node.token })
   const folder = await mkdtemp(join(tmpdir(), 'cairn-upload-'))
   const flags = ['--headless', '--no-sandbox', '--disable-gpu', '--no-first-run', `--user-data-dir=${folder}`]
-  // it leaves files behind when it is ended
+  // The browser leaves temporary files behind when it is killed.
   const env = { ...process.env, TMPDIR: folder }
   const browser = spawn(browserPath, [...flags, site.url], { stdio: 'ignore', env })
   const ended = once(browser, 'exit')

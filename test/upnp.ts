@@ -1,8 +1,7 @@
 /**
- * A node at home in a public network: its router is Debian's miniupnpd with nftables. The node notices that
- * nobody can dial it, has the router open its port, and tells others the address at which they reach it. When
- * it ends, the port is closed. Home, router and outside are network namespaces of the test's own: no packet
- * leaves them.
+ * UPnP port mapping against Debian's miniupnpd with nftables. A node in a public network detects that it is
+ * unreachable, has the router forward its port, and advertises the external address. The mapping is removed
+ * when the node stops. Home, router and outside are network namespaces that no packet leaves.
  */
 // limit: 240 s
 // beside others
@@ -18,12 +17,10 @@ import { cairn, lastJson, stop, withNodes } from './support/nodes.ts'
 import { withRouter } from './support/router.ts'
 
 const ROUTER = '/usr/sbin/miniupnpd'
-/** Addresses of the internet, as a node sees them. Nothing beyond the namespaces has them here. */
+/** Addresses that a node treats as public. Here they exist only inside the namespaces. */
 const NET = '11.77.0'
 const PORT = 4001
-/**
- * The first look at how others see a node may come before it has met them, and the next is a minute later.
- */
+/** The first reachability check may run before the node has peers, and the next runs a minute later. */
 const OPEN_MS = 120_000
 
 const RULES = `table inet filter {
@@ -47,7 +44,7 @@ allow 1024-65535 192.168.77.0/24 1024-65535
 deny 0-65535 0.0.0.0/0 0-65535
 `
 
-/** Starts the router's service. Returns what ends it. */
+/** Starts miniupnpd. Returns a function that stops it. */
 async function serveUpnp(router: string, folder: string): Promise<() => Promise<void>> {
   const settings = join(folder, 'router.conf')
   await writeFile(settings, SETTINGS)
@@ -63,7 +60,7 @@ async function serveUpnp(router: string, folder: string): Promise<() => Promise<
 
 const upnp = suite('upnp')
 
-upnp('a node behind a router has its port opened, and closed when it ends', async () => {
+upnp('a node behind NAT maps its port, and removes the mapping when it stops', async () => {
   if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
   if (!existsSync(ROUTER)) return console.log('SKIPPED: miniupnpd is not installed')
   await withRouter(({ outside, router, home }) => {
@@ -97,7 +94,7 @@ upnp('a node behind a router has its port opened, and closed when it ends', asyn
   }, NET)
 })
 
-/** What the router lets in. */
+/** The router's port forwarding rules. */
 async function openIn(router: string): Promise<string> {
   const list = ['netns', 'exec', router, 'nft', 'list', 'chain', 'inet', 'filter', 'prerouting_miniupnpd']
   const child = spawn('ip', list, { stdio: ['ignore', 'pipe', 'inherit'] })

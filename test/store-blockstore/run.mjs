@@ -1,7 +1,6 @@
 /**
- * The public suite that every IPFS blockstore runs, over Cairn's disk store and the one in memory. It comes
- * with 100 packages, so it is installed beside the project, not with it: `npm ci` here, then
- * test/store-blockstore.ts runs it.
+ * The IPFS blockstore conformance suite, run against Cairn's disk and memory stores. It needs 100 packages,
+ * so it is installed separately with `npm ci` in this directory. test/store-blockstore.ts runs it.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { registerHooks } from 'node:module'
@@ -9,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { blockstoreOf, memoryStore, openStore } from '../../packages/store/src/index.ts'
 
-// The one file of aegir that the suite imports; the whole of it would be 1,500 packages.
+// Replaces the one file of aegir that the suite imports. All of aegir would be 1,500 packages.
 registerHooks({
   resolve: (specifier, context, next) =>
     specifier === 'aegir/chai'
