@@ -45,9 +45,8 @@ export function emptyBucket(): Block {
 }
 
 /**
- * The bucket with the changes made, of which the last of a key counts.
- *
- * @throws CairnError BAD_NAME for a key that is none, TOO_LARGE for too many facts; what `getBlock` throws
+ * Applies the changes. The last change of a key wins.
+ * @throws CairnError BAD_NAME for an invalid key, TOO_LARGE for oversized metadata; what `getBlock` throws
  */
 export async function applyChanges(
   root: CID,
@@ -152,9 +151,8 @@ function removes(edit: Edit | undefined, key: string | undefined): boolean {
 }
 
 /**
- * Cuts a node with its edits into nodes anew, and those after it, up to one that begins where it did.
- *
- * @returns how many of the edits are done
+ * Re-chunks a node with its edits, and its successors until a boundary is unchanged.
+ * @returns the number of edits applied
  */
 async function cutAnew(
   tree: Tree,

@@ -38,7 +38,8 @@ export async function treeOfBase(
   let count = 0
   const objects = async function* (): AsyncGenerator<ObjectChange, void> {
     for await (const { key, ...object } of objectsOfBase(base, getBlock, isNone)) {
-      if (++count > OBJECTS_MAX) throw new CairnError('TOO_LARGE', `a directory of over ${OBJECTS_MAX} files`)
+      if (++count > OBJECTS_MAX)
+        throw new CairnError('TOO_LARGE', `the directory has over ${OBJECTS_MAX} files`)
       yield { key, object }
     }
   }
@@ -49,13 +50,12 @@ export async function treeOfBase(
 
 /** Fails on an entry that flattening would lose. */
 function isNone(name: string, why: string): void {
-  throw new CairnError('UNSAFE_PATH', `${JSON.stringify(name)} can be no object: ${why}`)
+  throw new CairnError('UNSAFE_PATH', `${JSON.stringify(name)} cannot be an object: ${why}`)
 }
 
 /**
- * The same bucket over no base, with all blocks that are new.
- *
- * @param root has the base of which `tree` was made, else undefined comes back
+ * The equivalent bucket without a base, and its new blocks.
+ * @param root must overlay the base that `tree` was built from, or the result is undefined
  */
 export async function withoutBase(
   root: CID,

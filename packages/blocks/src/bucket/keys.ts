@@ -6,10 +6,7 @@ import { badDag, textLength } from '../dag/dag-pb.ts'
 
 /** The longest key, bytes. S3 has the same limit. */
 export const KEY_BYTES_MAX = 1024
-/**
- * Keys that begin with this are listed only for those who ask for them. There a user's key may be a part of a
- * key.
- */
+/** Prefix of internal keys, which are listed only on request. They may embed a user's key. */
 export const HIDDEN = '\0'
 const HIDDEN_BYTES_MAX = 1100
 
@@ -32,15 +29,15 @@ function rank(unit: number): number {
 export function checkKey(key: string): void {
   const why = badKey(key)
   if (why === undefined) return
-  throw new CairnError('BAD_NAME', `${JSON.stringify(key.slice(0, 100))} is no key for an object: ${why}`, {
+  throw new CairnError('BAD_NAME', `invalid object key ${JSON.stringify(key.slice(0, 100))}: ${why}`, {
     hint: `a key is text of 1 to ${KEY_BYTES_MAX} bytes of UTF-8`
   })
 }
 
 function badKey(key: string): string | undefined {
   if (key === '') return 'it is empty'
-  if (key === HIDDEN) return 'it leads to what lies below a bucket'
-  if (!key.isWellFormed()) return 'it holds half a character'
+  if (key === HIDDEN) return 'it is reserved'
+  if (!key.isWellFormed()) return 'it contains an unpaired surrogate'
   const max = key.startsWith(HIDDEN) ? HIDDEN_BYTES_MAX : KEY_BYTES_MAX
   return textLength(key) > max ? `it has more than ${max} bytes` : undefined
 }
@@ -53,7 +50,7 @@ export function nameOfKey(key: string): string {
 
 const SPELLED: Readonly<Record<string, string>> = { '%': '%25', '/': '%2F', '\0': '%00' }
 
-/** @throws CairnError BAD_DAG for a name that spells no key, or one in another way than `nameOfKey` */
+/** @throws CairnError BAD_DAG unless the name is the canonical encoding of a key */
 export function keyOfName(name: string): string {
   if (!name.includes('%')) return name
   const key = name.replace(/%(25|2F|00|2E)/g, (_, code: string) => {

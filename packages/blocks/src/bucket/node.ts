@@ -17,8 +17,8 @@ export const ENTRIES_MAX = 128
 /** Between these limits, one key in this many is a chunk boundary. */
 const ENDS_BEFORE_ONE_IN = 32
 /**
- * A node whose keys and facts have so many bytes takes no more. With these numbers a node has 7 KB as a
- * rule, and a put into 100,000 objects writes four; with twice the entries three, and 30 KB instead of 18.
+ * A node is closed once its keys and metadata reach this size. A typical node has 7 KB, and a put into
+ * 100,000 objects writes four nodes (18 KB); with twice the entries it would write three (30 KB).
  */
 const FULL_BYTES = 64 * 1024
 /** The most levels of a tree. With 16 entries a node, there is room for more objects than there will be. */
@@ -64,10 +64,7 @@ export function nodeBlock({ level, entries }: TreeNode): Block {
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
 
-/**
- * Nodes that were read last, by their bytes: whoever keeps the same bytes and looks up many keys in them has
- * them read once. With keys and facts of the usual length, 6 MB.
- */
+/** Cache of decoded nodes by their bytes, for repeated lookups. About 6 MB with typical keys and metadata. */
 const latest = new Map<Uint8Array, TreeNode>()
 const LATEST_MAX = 128
 /** Larger nodes are rare and are not cached. */
@@ -82,7 +79,7 @@ export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
     return known
   }
   const part = readNode(cid, bytes)
-  if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type} where a part of a bucket belongs`)
+  if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type}, not a bucket node`)
   const node = treeNodeOf(part)
   if (bytes.length <= LATEST_BYTES_MAX) latest.set(bytes, node)
   if (latest.size > LATEST_MAX) latest.delete(latest.keys().next().value as Uint8Array)
@@ -98,9 +95,10 @@ function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Arra
     else if (field === 2 && typeof value !== 'number') facts.push(value)
     else if (field === ENCRYPTED_FIELD) throw noKey()
   })
-  if (level < 0 || level > LEVEL_MAX) badDag(`a part of a bucket of level ${level}`)
-  if (facts.length !== (level === 0 ? links.length : 0)) badDag('a bucket whose objects and facts differ')
-  if (level > 0 && links.length === 0) badDag('a part of a bucket with nothing in it')
+  if (level < 0 || level > LEVEL_MAX) badDag(`a bucket node with invalid level ${level}`)
+  if (facts.length !== (level === 0 ? links.length : 0))
+    badDag('a bucket node whose objects and metadata do not match')
+  if (level > 0 && links.length === 0) badDag('an empty inner node of a bucket')
   const entries = links.map((link, i): NodeEntry => {
     return { key: keyOfName(link.name), link, facts: facts[i] ?? NOTHING }
   })
@@ -109,7 +107,7 @@ function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Arra
 
 export function noKey(): CairnError {
   return new CairnError('WRONG_SECRET', 'this bucket is encrypted, and no available key decrypts it', {
-    hint: 'cairn key recover, with the phrase of its owner, on the machine that is to read it'
+    hint: "on the machine that should read it, enter the owner's recovery phrase: cairn key recover"
   })
 }
 
@@ -142,7 +140,7 @@ export function childPosition({ to }: NodePosition, { level, entries }: TreeNode
   return { cid: cidOfLink(link), level: level - 1, from: key, to: entries[i + 1]?.key ?? to }
 }
 
-/** The first entry from `start` on that `isBefore` does not hold for; nor does it for any after that. */
+/** Binary search: the first index from `start` on at which `isBefore` is false. */
 export function countBefore(
   entries: readonly NodeEntry[],
   isBefore: (key: string) => boolean,

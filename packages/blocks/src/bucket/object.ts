@@ -56,7 +56,7 @@ export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: Objec
   const bytes = facts.end()
   if (bytes.length <= FACTS_BYTES_MAX) return bytes
   throw new CairnError('TOO_LARGE', `an object with ${bytes.length} bytes of headers and metadata`, {
-    hint: `${FACTS_BYTES_MAX} are the limit: keep the rest in an object of its own`
+    hint: `the limit is ${FACTS_BYTES_MAX} bytes: store the rest in a separate object`
   })
 }
 
@@ -90,6 +90,6 @@ export function decodeFacts(bytes: Uint8Array): ObjectFacts {
 }
 
 function giveValue(pairs: [string, string][], value: Uint8Array): void {
-  const last = pairs.at(-1) ?? badDag('a value without a name among the facts of an object')
+  const last = pairs.at(-1) ?? badDag('object metadata with a value but no name')
   last[1] = text.decode(value)
 }

@@ -171,8 +171,8 @@ function etagOf(cid: CID): string {
 }
 
 /**
- * What the base has in the range, in the order of keys; what is no object is told to `leaveOut`. Only the
- * directories are read in which the range lies.
+ * The base's entries in the range, in key order. Reads only the directories that overlap the range, and
+ * reports entries that are not objects to `leaveOut`.
  */
 export async function* entriesInBase(
   base: Base,
@@ -186,7 +186,7 @@ export async function* entriesInBase(
     yield objectIn(base, base.name, { cid: base.cid, what, getBlock })
 
   async function* below(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
-    if (depth > NESTING_MAX) badDag(`more than ${NESTING_MAX} directories in one another`)
+    if (depth > NESTING_MAX) badDag(`directories nested more than ${NESTING_MAX} deep`)
     const places = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why))
     if (places.length === 0 && path !== '' && !isBefore(path, range))
       yield objectIn(base, path, { cid: EMPTY_FILE, what: NO_BYTES, getBlock })
@@ -203,7 +203,7 @@ export async function* entriesInBase(
           whatIs(places.at(asked).entry, getBlock).catch(() => {}) // whoever awaits it gets the error
       }
       const what = await whatIs(entry, getBlock)
-      if (what.type === 'other' && !isFolder) leaveOut(key, 'it is no file')
+      if (what.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
       if (what.type === 'file' && !isFolder) yield objectIn(base, key, { cid: entry.cid, what, getBlock })
       else if (what.type === 'bucket' && isFolder) yield { key, bucket: entry.cid }
       else if (what.type === 'directory' && isFolder) yield* below(entry.cid, key, depth + 1)

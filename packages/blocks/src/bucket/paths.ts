@@ -35,7 +35,7 @@ export async function* pathsOf(
   function* passed(next: string | undefined): Generator<PathEntry, void> {
     for (let last = waiting.at(-1); last !== undefined; last = waiting.at(-1)) {
       const folder = `${last.key}/`
-      if (next?.startsWith(folder)) leaveOut(last.key, 'a directory has its name')
+      if (next?.startsWith(folder)) leaveOut(last.key, 'a directory has the same name')
       else if (next !== undefined && compareKeys(next, folder) < 0) return
       else yield* placed(last)
       waiting.pop()
@@ -46,7 +46,7 @@ export async function* pathsOf(
     const path = object.key.split('/')
     const isFolder = path.at(-1) === '' && path.length > 1 && object.size === 0
     if (isFolder) path.pop()
-    if (!isPath(path)) return leaveOut(object.key, 'its key is no path')
+    if (!isPath(path)) return leaveOut(object.key, 'its key is not a valid path')
     const directories = isFolder ? path : path.slice(0, -1)
     let depth = 0
     while (depth < open.length && open[depth] === directories[depth]) depth++
@@ -81,7 +81,7 @@ export function leftOut(): { add: LeaveOut; check(): void } {
       const more = count > named.length ? `, and ${count - named.length} more` : ''
       const message = `left out: ${named.join(', ')}${more}`
       throw new CairnError('UNSAFE_PATH', message, {
-        hint: 'all others are there; a key of a bucket is fetched by itself: cairn cat NAME/KEY'
+        hint: 'all other objects were read; fetch a skipped one by its key: cairn cat NAME/KEY'
       })
     }
   }

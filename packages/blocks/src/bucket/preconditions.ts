@@ -62,8 +62,8 @@ function failure(
   if ((ifMatch === undefined || matches(ifMatch)) && (ifNoneMatch === undefined || !matches(ifNoneMatch))) {
     return undefined
   }
-  const is = etag === undefined ? 'there is none' : `its etag is ${etag}`
+  const is = etag === undefined ? 'it does not exist' : `its etag is ${etag}`
   return new CairnError('PRECONDITION_FAILED', `${JSON.stringify(key)} was not changed: ${is}`, {
-    hint: 'read it again, and change what it is now'
+    hint: 'read the object again and retry'
   })
 }

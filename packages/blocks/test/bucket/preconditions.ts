@@ -4,7 +4,7 @@ import { type Condition, cidOf, type ObjectChange, type StoredObject, settle } f
 
 type Change = ObjectChange & Condition
 
-const settling = suite('which changes are made')
+const settling = suite('write preconditions')
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(32)) as [string, string, string]
 const cid = cidOf(Uint8Array.of(1))

@@ -78,8 +78,8 @@ async function secretToPut(
 ): Promise<Uint8Array | undefined> {
   if (!isThere) return await secretFor(encryption)()
   if (secret === undefined && encryption.byDefault !== false && (await encryption.isAmongStrangers())) {
-    throw new CairnError('BAD_REQUEST', 'strangers could read this: the bucket is not encrypted', {
-      hint: 'put it into another one, or say { encrypt: false } to createClient'
+    throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
+      hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
     })
   }
   return secret

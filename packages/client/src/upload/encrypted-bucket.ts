@@ -77,8 +77,8 @@ async function secretAt(
   if (root.code === CODECS.raw) return undefined
   const bytes = await fetchBlock(root)
   if (encryptedRoot(root, bytes) !== undefined) {
-    throw new CairnError('WRONG_SECRET', 'this was put encrypted, and is no bucket', {
-      hint: 'read it with get and ls, and put it again to change it'
+    throw new CairnError('WRONG_SECRET', 'this name holds encrypted files and is not a bucket', {
+      hint: 'read it with get and ls, or replace it with another put'
     })
   }
   return (await openPart(secrets, root, bytes))?.secret
@@ -226,7 +226,7 @@ const isConflict = (error: unknown): boolean =>
 
 function notEncrypted(name: string): CairnError {
   return new CairnError('REF_STALE', `${fromRefName(name)} was re-created without encryption`, {
-    hint: 'put it again'
+    hint: 'retry the write'
   })
 }
 

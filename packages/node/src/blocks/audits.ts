@@ -52,7 +52,7 @@ export async function prove(shell: Shell, action: Of<'prove'>): Promise<void> {
 
 /** The store verifies the copy. If the disk can't be read, the answer is that there is none. */
 async function own(shell: Shell, key: BlockKey): Promise<Uint8Array | undefined> {
-  const what = `${cidOfKey(key, 'raw')} can't be read, as another member asked`
+  const what = `cannot read ${cidOfKey(key, 'raw')} for another node's audit`
   return attempt(shell, what, () => shell.store.get(key))
 }
 
@@ -63,7 +63,7 @@ async function anybodys(shell: Shell, key: BlockKey): Promise<Uint8Array | undef
     if (CairnError.is(error, 'NO_PROVIDER') || CairnError.is(error, 'BLOCK_CORRUPT')) return undefined
     shell.log(
       'warn',
-      `${cidOfKey(key, 'raw')} can't be read to see which member is wrong: ${asCairnError(error).message}`
+      `cannot read ${cidOfKey(key, 'raw')} to verify an audit: ${asCairnError(error).message}`
     )
     return undefined
   }

@@ -74,7 +74,7 @@ export function bulkServer(shell: () => Shell): BulkServer {
   }
 }
 
-/** If a block has more claims than fit, each turn sends others, so that in the end all were sent. */
+/** If a block has more claims than fit, consecutive calls return different windows of them. */
 function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, turn: number): Uint8Array[] {
   const windows = Math.max(1, Math.ceil(claims.length / PROOFS_MAX))
   // The last window overlaps the one before: the receiver takes a short window for the complete list.
@@ -88,10 +88,10 @@ async function receive(
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {
   if (new Set(pushed.map(({ key }) => key)).size !== pushed.length) {
-    throw new CairnError('BAD_MESSAGE', 'a block twice in one frame') // one receipt would name both claims
+    throw new CairnError('BAD_MESSAGE', 'duplicate block in a frame') // one receipt would name both claims
   }
   if (shell.core.placed.state !== 'alive') {
-    const reason = 'this member is leaving' // so that the sender tries another node at once
+    const reason = 'this node is leaving' // so that the sender tries another node at once
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }
   const good: Entry[] = []
@@ -106,7 +106,7 @@ async function receive(
     }
   }
   if (refused.size > 0)
-    shell.log('warn', `${shell.nameOf(from)} sent ${counted(refused.size, 'block')} without a good claim`)
+    shell.log('warn', `${shell.nameOf(from)} sent ${counted(refused.size, 'block')} without a valid claim`)
   const over = quotas.refuse(good)
   for (const [key, why] of over) refused.set(key, why)
   const entries = good.filter(({ key }) => !over.has(key))

@@ -45,7 +45,7 @@ export async function dropExpired(shell: Shell, { copies }: ActionOf<'drop-lapse
   const what = 'cannot delete blocks with expired leases'
   await attempt(shell, what, () => shell.store.letGo(copies))
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size
-  shell.log('info', `let go of ${counted(copies.length, 'block')} of ${counted(owners, 'member')} long gone`)
+  shell.log('info', `deleted ${counted(copies.length, 'block')} of ${counted(owners, 'node')}: lease expired`)
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()
 }

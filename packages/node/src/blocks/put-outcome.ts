@@ -42,11 +42,11 @@ export function outcomeOf(
 
 const WAITING = 'waiting for a member'
 
-/** A reason from the core, with names in place of ids. */
+/** Replaces node ids with names in a reason from core. */
 function said(shell: Shell, reason = WAITING): string {
   const newcomers = reason === WAITING ? newcomersOf(shell) : []
   if (newcomers.length > 0)
-    return `no seat yet, so that copies there do not count: ${namesOf(shell, newcomers)}`
+    return `replicas on nodes without a seat do not count yet: ${namesOf(shell, newcomers)}`
   return reason.replace(PEER_ID, (id) => shell.nameOf(id as PeerId))
 }
 
@@ -57,7 +57,7 @@ function tooFew(shell: Shell, failed: readonly SettledBlock[], cidOf: (key: Bloc
     const isDiskFull = shell.store.usage().diskFull === true && !why.includes('disk')
     const disk = isDiskFull ? `; the disk of ${shell.nameOf(shell.id)} is full` : ''
     const hours = Math.max(1, Math.round(shell.core.config.uploadIdleFullMs / HOUR_MS))
-    return new CairnError('FULL', `there is no room for all of it: ${why}${disk}`, {
+    return new CairnError('FULL', `not enough free space for the upload: ${why}${disk}`, {
       hint:
         'delete data, free disk space, add a node or raise its capacity, then put again to resume. ' +
         `Otherwise the partial upload is removed after ${hours === 1 ? 'an hour' : `${hours} hours`}`
@@ -69,7 +69,7 @@ function tooFew(shell: Shell, failed: readonly SettledBlock[], cidOf: (key: Bloc
   const more = failed.length > named.length ? ` and ${failed.length - named.length} more` : ''
   return new CairnError(
     'TOO_FEW_REPLICAS',
-    `too few copies were confirmed of ${named.join(', ')}${more}: ${said(shell, first.reason)}`,
-    { hint: 'put again: what was stored is not sent twice' }
+    `too few replicas were confirmed for ${named.join(', ')}${more}: ${said(shell, first.reason)}`,
+    { hint: 'put again to resume: stored blocks are not sent twice' }
   )
 }

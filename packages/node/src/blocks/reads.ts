@@ -57,9 +57,9 @@ interface State {
   transfers: Map<number, AbortController>
   repaired: ReturnType<typeof repairs>
   keep(entry: Entry): Promise<Answer['items'][number]>
-  /** Reads a block from this disk, … */
+  /** Reads and verifies a local block. */
   look(key: BlockKey): Promise<Uint8Array | undefined>
-  /** … or does so without verifying it. */
+  /** Reads a local block without verifying it. */
   lookOnly(key: BlockKey): Promise<Uint8Array | undefined>
   /** Asks core to fetch a block from other nodes. */
   want(block: Wanted): void
@@ -184,7 +184,7 @@ function startTransfer(state: State, action: Fetch): void {
   }
   // The store has no free space.
   if (purpose === 'repair' && isOutOfSpace(shell().store.usage())) {
-    ended('no room on this disk')
+    ended('no free space on this node')
     return
   }
   const abort = new AbortController()
@@ -234,8 +234,8 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
     await verifySoon(key, bytes, purpose === 'read')
   } catch (error) {
     if (CairnError.is(error, 'BUSY')) return say('failed', error.message)
-    shell.log('warn', `${shell.nameOf(from)} sent other bytes than those of ${cidOfKey(key, 'raw')}`)
-    return say('corrupt', `${size} bytes that are not the block`)
+    shell.log('warn', `${shell.nameOf(from)} sent corrupt bytes for ${cidOfKey(key, 'raw')}`)
+    return say('corrupt', `${size} bytes that do not match the CID`)
   }
   deliver(state, key, bytes)
   if (purpose === 'read') {
@@ -248,7 +248,7 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
   blockBuffers.give(bytes)
   if (item.outcome !== 'held') return say('failed', item.reason)
   state.repaired.add(size)
-  // First of all, so that the core notes from which member the claims were taken.
+  // Reported first, so that core records which node supplied the claims.
   say('held')
   shell.dispatch({ type: 'stored', keys: [key] })
 }
@@ -337,7 +337,7 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
 
 function whyNobody(shell: Shell, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
-  return names.length === 0 ? 'nobody to ask' : `it is not on ${names.join(', ')}`
+  return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
 function nobodyHas(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
@@ -349,10 +349,10 @@ function nobodyHas(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError 
   const isDamagedHere = shell.damage.isDamaged(keyOf(cid))
   const isAlone = shell.core.holders.standing.size <= 1
   const corrupt = isAllDamaged(tried) || (isDamagedHere && isAlone)
-  if (isDamagedHere) told.push(`${shell.nameOf(shell.id)}: the copy here was damaged`)
+  if (isDamagedHere) told.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
   return new CairnError(
     corrupt ? 'BLOCK_CORRUPT' : 'NO_PROVIDER',
-    `no member gave ${cid}: ${told.length > 0 ? told.join('; ') : whyNobody(shell, tried)}`,
-    { hint: `cairn status ${cid} tells who should hold it; try again later` }
+    `no node could provide ${cid}: ${told.length > 0 ? told.join('; ') : whyNobody(shell, tried)}`,
+    { hint: `cairn status ${cid} lists its holders; retry later` }
   )
 }

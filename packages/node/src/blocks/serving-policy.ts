@@ -25,6 +25,6 @@ export function checkServed({ home }: Pick<Shell, 'home'>, cid: CID): void {
   const key = keyOf(cid)
   if (!home.refused.has(key)) return
   throw new CairnError('FORBIDDEN', `this node refuses to serve ${cid}`, {
-    hint: 'its owner can take that back: cairn refuse --undo CID'
+    hint: 'its operator can allow it again: cairn refuse --undo CID'
   })
 }

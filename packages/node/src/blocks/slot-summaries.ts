@@ -53,9 +53,9 @@ function shortOfRoom(usage: Usage): boolean {
 type State = 'room' | 'full' | 'read-only'
 
 const SAID: Record<State, ['info' | 'warn' | 'error', string]> = {
-  room: ['info', 'there is room again: new blocks are taken'],
-  full: ['warn', 'full: what is held is kept, the other members take what is new'],
-  'read-only': ['error', 'the disk takes no writes: what is held is kept, nothing new is taken']
+  room: ['info', 'space is available again: accepting new blocks'],
+  full: ['warn', 'full: stored blocks are kept, and new blocks go to other nodes'],
+  'read-only': ['error', 'the disk is read-only: stored blocks are kept, and new blocks are refused']
 }
 
 function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {

@@ -38,6 +38,6 @@ export async function keepEntries(shell: Shell, entries: readonly Entry[]): Prom
   shell.dispatch({ type: 'stored', keys: held.map(({ key }) => key) })
   if (staying.length === entries.length) return answer
   const kept = new Map(answer.items.map((item) => [item.key, item]))
-  const going = { outcome: 'failed' as const, reason: 'this copy is being let go of' }
+  const going = { outcome: 'failed' as const, reason: 'this replica is being deleted' }
   return { items: entries.map(({ key }) => kept.get(key) ?? { key, ...going }) }
 }

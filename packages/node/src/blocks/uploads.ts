@@ -63,9 +63,8 @@ interface Put {
 }
 
 /**
- * Bytes that are kept for transfers that go on after their put was answered, to slow members that others
- * stood in for. Beyond it the oldest are given up. Comparing then brings those members what they lack. A
- * guess.
+ * Limit on bytes retained for transfers to slow nodes after their put was acknowledged. Beyond it the oldest
+ * are aborted, and anti-entropy repairs those nodes. A guess.
  */
 const LINGERING_BYTES_MAX = 32 * 1024 * 1024
 const UPLOAD_ID = /^[0-9a-f]{32}$/
@@ -141,13 +140,13 @@ interface Asked {
   blocks: readonly Pending[]
 }
 
-/** N of a put. @throws CairnError BAD_REQUEST */
+/** The replication factor of a put. @throws CairnError BAD_REQUEST */
 export function replicasOf(
   shell: Shell,
   { upload, keys }: Pick<Asked, 'upload' | 'keys'>,
   options: Options
 ): number {
-  if (!UPLOAD_ID.test(upload)) throw new CairnError('BAD_REQUEST', `not an upload's id: ${upload}`)
+  if (!UPLOAD_ID.test(upload)) throw new CairnError('BAD_REQUEST', `invalid upload id: ${upload}`)
   if (keys.length === 0) throw new RangeError('a put needs a block')
   options.signal?.throwIfAborted()
   shell.usable()
@@ -244,7 +243,7 @@ function boundLingering(puts: State['puts']): void {
   for (const put of answered) {
     if (lingering <= LINGERING_BYTES_MAX) return
     lingering -= put.bytes
-    put.abort.abort(new CairnError('TIMEOUT', 'others have the blocks, and this member is slow'))
+    put.abort.abort(new CairnError('TIMEOUT', 'the node is slow, and other nodes have the blocks'))
   }
 }
 

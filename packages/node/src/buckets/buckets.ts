@@ -64,7 +64,9 @@ export function createBuckets(shell: Shell): NodeBuckets {
       const { root, getBlock } = await contents.open(ref)
       const { entries } = await pageOf(root, getBlock, { limit: 1 })
       if (entries.length > 0) {
-        throw new CairnError('NOT_EMPTY', `${typed} has objects`, { hint: 'remove them first' })
+        throw new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
+          hint: 'delete its objects first'
+        })
       }
       await refs.set(name, { root: undefined, ifSequence: ref.sequence }, claimer)
     },
@@ -95,8 +97,8 @@ async function newBucket(
   }
   const [secret] = await secrets()
   if (secret !== undefined) return await emptySealedBucket(secret)
-  throw new CairnError('WRONG_SECRET', 'this node has no secret to encrypt with', {
-    hint: 'cairn key phrase, on its machine, makes one and shows it'
+  throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {
+    hint: 'create one on its machine: cairn key phrase'
   })
 }
 

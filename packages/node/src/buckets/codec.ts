@@ -21,7 +21,7 @@ import type { Batch, Reply } from './batch.ts'
 const KEY_BYTES_MAX = 2_048
 const CID_CHARS_MAX = 160
 const ETAG_CHARS_MAX = 256
-/** The most bytes of an ETag in UTF-8. */
+/** Size limit of an ETag in UTF-8, bytes. */
 const ETAG_BYTES_MAX = 4 * ETAG_CHARS_MAX
 const CHANGES_MAX = 20_000
 const MESSAGE_BYTES_MAX = 4_096
@@ -84,11 +84,14 @@ export function checkChanges(changes: readonly Change[]): void {
     if (object !== undefined) encodeFacts(object)
     if (carried === undefined) continue
     if (carried.length > CARRIED_BYTES_MAX)
-      throw new CairnError('TOO_LARGE', `a change carries ${CARRIED_BYTES_MAX} bytes at most`, {
+      throw new CairnError('TOO_LARGE', `an inlined file can have at most ${CARRIED_BYTES_MAX} bytes`, {
         hint: 'store the file before the change'
       })
     if (object === undefined || !cidOf(carried).equals(keptAs(object.cid)))
-      throw new CairnError('BLOCK_CORRUPT', `the bytes that came for ${JSON.stringify(key)} are not its file`)
+      throw new CairnError(
+        'BLOCK_CORRUPT',
+        `the inlined bytes of ${JSON.stringify(key)} do not match its CID`
+      )
   }
 }
 

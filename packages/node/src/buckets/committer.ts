@@ -215,7 +215,7 @@ export function createCommitter(
 function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {
   if (found?.root !== undefined) return { ...found, root: found.root }
   throw new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
-    hint: 'cairn ref ls lists the names there are'
+    hint: 'list the names: cairn ref ls'
   })
 }
 

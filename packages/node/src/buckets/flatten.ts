@@ -42,7 +42,7 @@ export function createFlattener(shell: Shell, contents: BucketTrees, votes: Comm
     } catch (error) {
       if (hasStopped(shell) || CairnError.is(error, 'NOT_FOUND')) return
       if (CairnError.is(error, 'TOO_FEW_REPLICAS') || CairnError.is(error, 'NO_PROVIDER')) return due(name)
-      shell.log('warn', `${fromRefName(name)} stays over its directory: ${asCairnError(error).message}`)
+      shell.log('warn', `cannot flatten bucket ${fromRefName(name)}: ${asCairnError(error).message}`)
       if (impossible.size >= IMPOSSIBLE_MAX) impossible.clear()
       impossible.add(name)
     }

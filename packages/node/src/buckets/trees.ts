@@ -24,28 +24,25 @@ import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** How many bytes of nodes are remembered. They are enough for those above some millions of objects. */
+/** Size limit of the node cache: enough for the inner nodes of a few million objects. */
 const REMEMBERED_BYTES_MAX = 16 * 1024 * 1024
 
-/** For how many directories it is remembered what a bucket over them begins with. */
+/** Limit on cached overlay roots. */
 const OVERS_MAX = 100
 
-/**
- * The key in the metadata of a name that files were put under. It has the root, its bytes, and when it was
- * put.
- */
+/** Metadata key that a put writes: the root, its size and the time of the put. */
 const PUT = 'put'
-/** The last time that a date can be, ms. */
+/** The latest valid date, ms. */
 const DATE_MS_MAX = 8.64e15
 
-/** When the name was made, and when its files were put: each stands in for the other, 0 for both. */
+/** Creation time and put time of a name. Each defaults to the other, or to 0. */
 export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs: number; putMs: number } {
   const createdMs = dateMs(metadata[BUCKET_CREATED])
   const putMs = dateMs(metadata[PUT]?.split(' ')[2])
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
 }
 
-/** The time in a text. 0 if it is no date, because people write metadata, too. */
+/** Parses a time. Returns 0 if it is invalid, because users can write metadata too. */
 function dateMs(text: string | undefined): number {
   const ms = Number(text)
   return Number.isInteger(ms) && ms > 0 && ms <= DATE_MS_MAX ? ms : 0
@@ -55,39 +52,33 @@ export interface BucketTree {
   /** The root of the bucket. */
   readonly root: CID
   readonly getBlock: GetBlock
-  /** Whether its objects are those of a directory, as far as they were not changed. */
+  /** True if the bucket overlays a directory. */
   readonly isOverBase: boolean
-  /** The secret that encrypts the bucket. Undefined for a plain one. */
+  /** The encryption key. Undefined for a plain bucket. */
   readonly secret: Uint8Array | undefined
 }
 
 export interface BucketTrees {
-  /** @throws WRONG_SECRET where this node can't read it */
+  /** @throws WRONG_SECRET if this node cannot decrypt it */
   open(ref: BucketRef, signal?: AbortSignal): Promise<BucketTree>
-  /** The secret that encrypts what the ref points to. Undefined for anything plain. @throws WRONG_SECRET */
+  /** The key that encrypts the ref's content. Undefined if it is plain. @throws WRONG_SECRET */
   secretOf(ref: BucketRef): Promise<Uint8Array | undefined>
-  /**
-   * Makes the changes, and returns the new bucket. Its new nodes are remembered, because they will be read
-   * next.
-   */
+  /** Applies the changes and returns the new tree. Its new nodes are cached, because they are read next. */
   change(of: BucketTree, changes: readonly ObjectChange[]): Promise<{ root: CID; blocks: readonly Block[] }>
 }
 
 export type BucketRef = RefRecordView & { root: CID }
 
 export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'secrets'>): BucketTrees {
-  /** For nodes that were encrypted, by their plain bytes, the secret that opened them. */
+  /** The encryption key of each decrypted node, by its plain bytes. */
   const openedWith = new WeakMap<Uint8Array, Uint8Array>()
   const nodes = new Map<string, Uint8Array>()
-  /**
-   * Reads of nodes that are under way. Callers share them, because after each change all who ask for objects
-   * want the same few.
-   */
+  /** Node reads in flight. Callers share them, because after a commit all readers need the same few nodes. */
   const underWay = new Map<string, Promise<Uint8Array>>()
   let bytesRemembered = 0
-  /** Nodes that were found to be roots of buckets, because each request asks for that. */
+  /** Nodes known to be bucket roots, so that a request need not decode them again. */
   const roots = new WeakSet<Uint8Array>()
-  /** Roots of buckets whose base is all that they have, by what is told of that. */
+  /** Roots of empty overlays, by their base. */
   const overs = new Map<string, Block>()
 
   const remember = (cid: CID, bytes: Uint8Array): void => {
@@ -102,7 +93,7 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const kept = new Uint8Array(await reads.get(cid, signal))
-    // Secrets are read from their files each time.
+    // Encryption keys are read from disk each time.
     const part = sealedIn(cid, kept) && (await openPart(await secrets(), cid, kept))
     if (part !== undefined) openedWith.set(part.bytes, part.secret)
     const bytes = part?.bytes ?? kept
@@ -115,7 +106,7 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
       const id = `${cid}`
       const known = nodes.get(id)
       if (known !== undefined) {
-        nodes.delete(id) // and in again as the latest
+        nodes.delete(id) // re-inserted as the most recent
         nodes.set(id, known)
         return known
       }
@@ -171,7 +162,7 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
   }
 }
 
-/** @throws CairnError REF_STALE: the bucket was an encrypted one when the file was stored */
+/** @throws CairnError REF_STALE if the bucket was still encrypted when the file was stored */
 function checkPlain(changes: readonly ObjectChange[]): void {
   const found = changes.find(({ object }) => object !== undefined && isEncrypted(object.cid))
   if (found === undefined) return
@@ -179,14 +170,14 @@ function checkPlain(changes: readonly ObjectChange[]): void {
     'REF_STALE',
     `the file for ${JSON.stringify(found.key)} is encrypted, and the bucket is not`,
     {
-      hint: 'put it again'
+      hint: 'retry the write'
     }
   )
 }
 
 function noBucket({ name }: RefRecordView): CairnError {
-  return new CairnError('WRONG_SECRET', `${fromRefName(name)} was put encrypted, and is no bucket`, {
-    hint: 'a file of it: cairn cat NAME/KEY'
+  return new CairnError('WRONG_SECRET', `${fromRefName(name)} holds encrypted files and is not a bucket`, {
+    hint: 'read a file with: cairn cat NAME/KEY'
   })
 }
 

@@ -3,8 +3,7 @@ import type { Block, Root } from '@cairn/blocks'
 import type { MemoryShare } from './memory-share.ts'
 
 /**
- * Bytes and blocks of one put to the holders. It is two frames of a push, and waits for the disks of all
- * holders: the other batches keep these busy meanwhile.
+ * Limits of one batch: two push frames. While it waits for the holders' disks, other batches keep them busy.
  */
 const BATCH_BYTES = 6 * 1024 * 1024
 const BATCH_BLOCKS = 512
@@ -14,7 +13,10 @@ export interface Batches {
   place: Pick<MemoryShare, 'bytes'>
 }
 
-/** Puts `first` and what follows. Once one batch fails no other is sent, and those under way are over. */
+/**
+ * Uploads `first` and the remaining blocks. After a failure it sends nothing more and awaits the batches in
+ * flight.
+ */
 export async function putInBatches(
   first: readonly Block[],
   blocks: AsyncIterator<Block, Root>,
@@ -58,7 +60,7 @@ export async function putInBatches(
     }
   }
   try {
-    // one race for the whole file: a promise keeps the results of all races that it was in until it settles
+    // One race for the whole file: a pending promise retains the result of every race that it was in.
     return await Promise.race([sendAll(), failed.promise])
   } catch (error) {
     isOver = true

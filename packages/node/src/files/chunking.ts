@@ -5,17 +5,17 @@ import type { PutFileOptions } from '../api/files.ts'
 import type { MemoryShare } from './memory-share.ts'
 
 export interface ChunkedFile {
-  /** As `fileBlocks`. */
+  /** See `fileBlocks`. */
   blocks: AsyncGenerator<Block, Root>
-  /** Of the whole file, once its last block came. */
+  /** The file's MD5, available after its last block. */
   md5(): Promise<Uint8Array>
 }
 
 export interface ChunkOptions {
   place: Pick<MemoryShare, 'grow' | 'ahead'>
-  /** As of `put` of `Files`. */
+  /** See `Files.put`. */
   beside: PutFileOptions['beside']
-  /** As of `leavesAhead`. */
+  /** See `leavesAhead`. */
   reuse: boolean
 }
 
@@ -31,7 +31,7 @@ export function chunkFile(source: ByteSource, { place, reuse, beside }: ChunkOpt
       yield* leavesAhead(source, { sha256: sha256Soon, ahead: place.ahead, beside: all, reuse })
     } finally {
       md5 = sum.end()
-      md5.catch(() => {}) // nobody asks for it once the file has failed
+      md5.catch(() => {}) // not awaited if the file fails
     }
   }
   return {

@@ -33,10 +33,10 @@ import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
 import { grouped, type KeepBlocks } from './small-files.ts'
 
 const UPLOAD_ID_BYTES = 16
-/** Other readers may look at the same encrypted block: nothing is decrypted where it lies. */
+/** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
 
-/** The upload is over: what it claimed is let go of. Nobody waits for the room that this frees. */
+/** Ends an upload. Its claims are released in the background. */
 export async function endUpload(shell: Shell, id: string): Promise<void> {
   await shell.uploads.finish(id)
   const swept = shell.during(shell.uploads.sweep())
@@ -47,9 +47,9 @@ interface Keeping extends PutFileOptions {
   place: MemoryShare
 }
 
-/** @param secret encrypts all that is put: such files are for encrypted buckets alone */
+/** @param secret encrypts every file, for use in an encrypted bucket */
 export function createFiles(shell: Shell, secret?: Uint8Array): Files {
-  /** Blocks claimed by an upload of their own, until that is let go of. */
+  /** Starts an upload, which claims its blocks until it is released. */
   const openUpload = () => {
     const id = randomBytes(UPLOAD_ID_BYTES).toString('hex')
     const put = (blocks: readonly Block[], options: FileOptions) =>
@@ -68,7 +68,7 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
   }
   const keepSmall = grouped(keep)
 
-  /** What fails lets go of all that was put. */
+  /** A failure releases all blocks stored so far. */
   const keepLarge = async (
     first: readonly Block[],
     blocks: AsyncIterator<Block, Root>,
@@ -95,16 +95,16 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
     const { cid, size } = second.value
     if (options.carried !== true || first.bytes.length > CARRIED_BYTES_MAX)
       return { cid, size, release: await keepSmall(first, options) }
-    const bytes = new Uint8Array(first.bytes) // kept for long, so in memory of its own
+    const bytes = new Uint8Array(first.bytes) // long-lived, so copied out of the pool
     giveBack([first])
     return { cid, size, bytes, release: async () => {} }
   }
 
-  /** Files of the other kind have to be read, to be encrypted or not. */
+  /** Streams the parts, for a join that must encrypt or decrypt them. */
   async function* inOrder(parts: readonly { cid: CID }[], { signal }: FileOptions) {
     for (const { cid } of parts) yield* files.get(cid, signal === undefined ? {} : { signal })
   }
-  /** A plain block. Whoever has the CID of an encrypted file was let into its bucket. */
+  /** Reads and decrypts a block. A caller with an encrypted file's CID already had access to its bucket. */
   const plainBlock = async (cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array> => {
     checkServed(shell, cid)
     if (!isEncrypted(cid)) return await shell.reads.get(cid, signal)
@@ -121,7 +121,7 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
     try {
       return { ...(await keepAll(blocks, { ...options, place })), md5: await md5() }
     } catch (error) {
-      // nobody waits for a source that may have nothing to give
+      // Not awaited, because the source may be stalled.
       blocks.return(undefined as never).catch(() => {})
       throw error
     } finally {

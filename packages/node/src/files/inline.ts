@@ -7,7 +7,7 @@ import { type ByteSource, cidOf } from '@cairn/blocks'
 import { concat, pieceBytes } from '@cairn/core'
 import { CARRIED_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 
-/** The whole source if it is short, else all of it to be read from its beginning. */
+/** Returns a small source whole, or else a stream that replays it from the start. */
 export async function readIfInlinable(
   source: ByteSource
 ): Promise<{ whole: Uint8Array } | { longer: AsyncIterable<Uint8Array> }> {
@@ -35,7 +35,7 @@ async function* joined(
   }
 }
 
-/** Stored nowhere yet: whoever puts it into a bucket gives its bytes along. */
+/** The file is not stored yet: the caller passes its bytes to the bucket commit. */
 export async function inlinedFile(
   bytes: Uint8Array,
   { beside }: Pick<PutFileOptions, 'beside'>

@@ -4,23 +4,23 @@
  */
 
 const MIB = 1024 * 1024
-/** Bytes of one file on their way to the holders, and of all files together. */
+/** Bytes in flight to the holders, per file and in total. */
 const ONE_BYTES_MAX = 24 * MIB
 const ALL_BYTES_MAX = 64 * MIB
-/** With more files than this, threads have enough to hash with one chunk of each. */
+/** With more files than this, one chunk per file keeps the hashing threads busy. */
 const FEW = 8
-/** Chunks that wait for their hashes, of so few files together. One alone has use for sixteen at most. */
+/** Chunks being hashed, in total for up to `FEW` files. A single file uses at most 16. */
 const AHEAD_MAX = 32
 
-/** Of one file. */
+/** The share of one file. */
 export interface MemoryShare {
-  /** The file is longer than one chunk. Shorter ones are many, and take no share. */
+  /** Marks the file as longer than one chunk. Shorter files take no share. */
   grow(): void
-  /** How many of its bytes may be on their way now. One block always may. */
+  /** The current limit on its bytes in flight. One block is always allowed. */
   bytes(): number
-  /** How many of its chunks may be hashed at once now. */
+  /** The current limit on its chunks being hashed. */
   ahead(): number
-  /** The file has come, or was given up. */
+  /** Returns the share, after success or failure. */
   leave(): void
 }
 

@@ -14,7 +14,7 @@ import { scoped } from '../support/scope.ts'
 const receive = suite('receive')
 
 receive(
-  'claims are checked, wrong bytes and a block twice get no receipt, and what is good gets one',
+  'only valid blocks with valid claims get a receipt, and duplicates in a frame are refused',
   scoped(async (use) => {
     const net = use(await openNodes(1))
     const { path } = use(await temporary())

@@ -9,7 +9,7 @@ import { scoped } from '../support/scope.ts'
 const keeping = suite('keep')
 
 keeping(
-  'of blocks that are new nothing is claimed',
+  'new blocks are not claimed',
   scoped(async (use) => {
     const net = use(await openNodes(1))
     const upload = net.at(0).upload('cd'.repeat(16))

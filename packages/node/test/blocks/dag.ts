@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { isLeaf, reachable } from '../../src/blocks/dag.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
-const dag = suite('what hangs on a block')
+const dag = suite('DAG traversal')
 
 /** A file of three leaves, the last of which is short; the root comes last. */
 async function aFile(): Promise<Block[]> {

@@ -32,7 +32,7 @@ async function pin(net: Nodes, i: number, blocks: readonly Block[]): Promise<voi
 }
 
 collect(
-  'what is unpinned leaves every disk, what a name keeps stays, and the members agree on what is left',
+  'unpinned blocks are collected from every disk, named ones stay, and the nodes converge',
   scoped(async (use) => {
     const net = use(await openNodes(4, { config }))
     const [mine, shared] = [blocksOf(BLOCKS), blocksOf(BLOCKS)]
@@ -50,7 +50,7 @@ collect(
 )
 
 collect(
-  'a member that was away while it ended hears of it, and brings nothing back',
+  'a node that was offline learns the tombstones and resurrects nothing',
   scoped(async (use) => {
     const net = use(await openNodes(4, { config }))
     const blocks = blocksOf(BLOCKS)
@@ -79,7 +79,7 @@ collect(
 )
 
 collect(
-  'a person in a hurry has it collected at once, and it is told how much there was',
+  'collection on demand skips the grace period and reports the amount',
   scoped(async (use) => {
     const patient = { ...config, collectGraceMs: 3_600_000 }
     const net = use(await openNodes(1, { config: patient }))
@@ -99,7 +99,7 @@ collect(
 )
 
 collect(
-  'where every member is full, what is unpinned makes room, and puts go on by themselves',
+  'in a full cluster, unpinning frees space and puts resume without a command',
   scoped(async (use) => {
     const small = { config, capacity: 40 * 1024 * 1024 }
     const net = use(await openNodes(1, small))
@@ -123,7 +123,7 @@ collect(
 )
 
 collect(
-  'what is put again while it is collected is kept',
+  'a block that is put again during its collection is retained',
   scoped(async (use) => {
     const net = use(await openNodes(4, { config }))
     const blocks = blocksOf(BLOCKS)
@@ -141,7 +141,7 @@ collect(
 )
 
 collect(
-  'what was collected is told to the holders, and in the end nobody knows of it any more',
+  'tombstones reach the holders and eventually expire',
   scoped(async (use) => {
     const ends = { forgetMs: 3_000, keepEndedMs: 4_000, collectedTellMs: 500 }
     const net = use(await openNodes(1, { config: { ...config, ...ends } }))

@@ -15,7 +15,7 @@ const ABOUT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas:
 
 const lapses = suite('lapses')
 
-lapses('only what nobody else claims goes, and not what was claimed in the last moment', async () => {
+lapses('lease expiry spares blocks with other claims, including last-moment ones', async () => {
   const store = memoryStore({ capacity: 2 ** 24 })
   const blocks = blocksOf(6)
   const claimed = (by: typeof GONE, n: number, change: Partial<Change> = {}) => {

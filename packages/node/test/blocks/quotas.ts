@@ -12,29 +12,26 @@ const ABOUT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas:
 
 const quotas = suite('quotas')
 
-quotas(
-  'what each owner keeps is counted over all its claims, however few claimants are remembered',
-  async () => {
-    const store = memoryStore({ capacity: 2 ** 24 })
-    for (const [i, { cid, bytes }] of blocksOf(9).entries()) {
-      const by = OWNERS[i % 3 === 0 ? 0 : 1] as (typeof OWNERS)[number]
-      const change = { ...ABOUT, id: `${i % 6}`.padStart(64, '0'), owner: by.id, live: true }
-      const key = keyOf(cid)
-      await store.put([{ key, bytes, claims: [...signChange(change, [key], cryptoOf(by)).values()] }])
-    }
-    const least = chargeOf(0)
-    const expected = OWNERS.map(({ id }, i) => [id, (i === 0 ? 3 : 6) * least])
-    let known: Awaited<ReturnType<typeof countAll>>['owners'] = new Map()
-    for (const most of [2, 2, 100, 100]) {
-      const { owners, charged } = await countAll(store, known, most)
-      assert.is(owners.size, Math.min(6, most))
-      assert.equal(
-        OWNERS.map(({ id }) => [id, charged.get(id)]),
-        expected
-      )
-      known = owners
-    }
+quotas('usage per owner covers all its claims, however small the claimant cache', async () => {
+  const store = memoryStore({ capacity: 2 ** 24 })
+  for (const [i, { cid, bytes }] of blocksOf(9).entries()) {
+    const by = OWNERS[i % 3 === 0 ? 0 : 1] as (typeof OWNERS)[number]
+    const change = { ...ABOUT, id: `${i % 6}`.padStart(64, '0'), owner: by.id, live: true }
+    const key = keyOf(cid)
+    await store.put([{ key, bytes, claims: [...signChange(change, [key], cryptoOf(by)).values()] }])
   }
-)
+  const least = chargeOf(0)
+  const expected = OWNERS.map(({ id }, i) => [id, (i === 0 ? 3 : 6) * least])
+  let known: Awaited<ReturnType<typeof countAll>>['owners'] = new Map()
+  for (const most of [2, 2, 100, 100]) {
+    const { owners, charged } = await countAll(store, known, most)
+    assert.is(owners.size, Math.min(6, most))
+    assert.equal(
+      OWNERS.map(({ id }) => [id, charged.get(id)]),
+      expected
+    )
+    known = owners
+  }
+})
 
 quotas.run()

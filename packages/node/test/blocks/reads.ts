@@ -43,7 +43,7 @@ function gated(blocks: readonly Block[]) {
 }
 
 reads(
-  'a hundred that ask for a block at once cause one fetch',
+  'a hundred concurrent reads of a block cause one fetch',
   scoped(async (use) => {
     const net = use(await openNodes(1, ONE_COPY))
     const [block] = blocksOf(1) as [Block]
@@ -59,7 +59,7 @@ reads(
 )
 
 reads(
-  'what is given belongs to who asked, also where long blocks lie in shared memory',
+  'each reader owns its bytes, also for large blocks in shared memory',
   scoped(async (use) => {
     const net = use(await openNodes(1, ONE_COPY))
     const bytes = randomBytes(300_000)
@@ -74,7 +74,7 @@ reads(
 )
 
 reads(
-  'of two readers one may go, the last takes the wish along, and no listener stays',
+  'a fetch is cancelled only with its last reader, and leaves no listener',
   scoped(async (use) => {
     const net = use(await openNodes(1, ONE_COPY))
     const [block, other] = blocksOf(2) as [Block, Block]
@@ -102,7 +102,7 @@ reads(
 )
 
 reads(
-  'a holder that gives wrong bytes is passed over, and the reader sees nothing of it',
+  'a holder that returns corrupt bytes is skipped transparently',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
     const [reader, holder] = net.nodes as [CairnNode, CairnNode]
@@ -123,7 +123,7 @@ reads(
 )
 
 reads(
-  'a block that nobody has is an error that names who was asked',
+  'the error for a missing block names the nodes that were asked',
   scoped(async (use) => {
     const net = use(await openNodes(2, ONE_COPY))
     const [block] = blocksOf(1) as [Block]
@@ -138,7 +138,7 @@ reads(
 )
 
 reads(
-  'a stop ends the reads under way, and those to come',
+  'stopping the node rejects current and later reads',
   scoped(async (use) => {
     const net = use(await openNodes(1, ONE_COPY))
     const [block] = blocksOf(1) as [Block]
@@ -155,7 +155,7 @@ reads(
 )
 
 reads(
-  'wrong bytes fetched to be kept are told as corrupt, whoever finds it, and are not kept',
+  'corrupt bytes fetched for repair are reported and not stored',
   scoped(async (use) => {
     const store = memoryStore({ capacity: 2 ** 24 })
     use({ [Symbol.asyncDispose]: () => store.close() })

@@ -9,7 +9,7 @@ import { scoped } from '../support/scope.ts'
 const receipts = suite('receipts')
 
 receipts(
-  'who puts and asks is given what each holder signed, its own node among them, to be checked anywhere',
+  'a put returns each holder’s receipt on request, including the local one, verifiable anywhere',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const blocks = blocksOf(20)

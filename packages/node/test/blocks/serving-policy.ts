@@ -10,26 +10,23 @@ const HOUR_MS = 3_600_000
 
 const serving = suite('serving')
 
-serving(
-  'what goes to others ends at the limit of the hour and of the day, and goes on when they are over',
-  () => {
-    const lending = createLending({}, { hourBytes: 100, dayBytes: 250 })
-    const at = (hour: number) => 500_000 * HOUR_MS + hour * HOUR_MS + 1
-    lending.sent(99, at(0))
-    assert.is(lending.refusal(at(0)), undefined)
-    lending.sent(51, at(0)) // a block is never cut in two
-    assert.match(lending.refusal(at(0)) ?? '', 'for this hour: try again in 60 min')
-    assert.is(lending.refusal(at(1)), undefined)
-    lending.sent(100, at(1))
-    assert.match(lending.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
-    const again = createLending(JSON.parse(JSON.stringify(lending.hours(at(2)))), { dayBytes: 250 })
-    assert.match(again.refusal(at(23)) ?? '', 'last 24 h', 'a restart does not forget')
-    assert.equal(again.told(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
-    assert.is(again.refusal(at(24)), undefined)
-    assert.is(again.told(at(24)).sentInDay, 100)
-    assert.is(again.told(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
-  }
-)
+serving('egress stops at the hourly and daily limits, and resumes in the next period', () => {
+  const lending = createLending({}, { hourBytes: 100, dayBytes: 250 })
+  const at = (hour: number) => 500_000 * HOUR_MS + hour * HOUR_MS + 1
+  lending.sent(99, at(0))
+  assert.is(lending.refusal(at(0)), undefined)
+  lending.sent(51, at(0)) // a block is never cut in two
+  assert.match(lending.refusal(at(0)) ?? '', 'for this hour: try again in 60 min')
+  assert.is(lending.refusal(at(1)), undefined)
+  lending.sent(100, at(1))
+  assert.match(lending.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
+  const again = createLending(JSON.parse(JSON.stringify(lending.hours(at(2)))), { dayBytes: 250 })
+  assert.match(again.refusal(at(23)) ?? '', 'last 24 h', 'a restart does not forget')
+  assert.equal(again.told(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
+  assert.is(again.refusal(at(24)), undefined)
+  assert.is(again.told(at(24)).sentInDay, 100)
+  assert.is(again.told(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
+})
 
 /** Two members and one copy: what one holds, the other has to ask it for. */
 async function openOneCopy() {
@@ -51,7 +48,7 @@ const codeAndReason = (work: Promise<unknown>) =>
   )
 
 serving(
-  'what the owner refuses no reader gets, here or elsewhere, until it is taken back',
+  'a refused block is served to no reader, local or remote, until the refusal is undone',
   scoped(async (use) => {
     const { nodes, one, other, cids } = await openOneCopy()
     use(nodes)
@@ -72,7 +69,7 @@ serving(
 )
 
 serving(
-  'what goes to others is counted, and no more than the owner lends',
+  'egress is counted and stays within the operator’s limit',
   scoped(async (use) => {
     const { nodes, one, other, cids } = await openOneCopy()
     use(nodes)
@@ -92,7 +89,7 @@ serving(
 )
 
 serving(
-  'others say where they see a node, and whether a new connection reaches it',
+  'peers report a node’s observed address and whether it is reachable',
   scoped(async (use) => {
     const nodes = use(await openNodes(2))
     const { ports, seen, told, isPublic } = await nodes.at(1).outlook()
@@ -105,7 +102,7 @@ serving(
   })
 )
 
-serving('where most of those that answered reached it is its address, and one liar changes nothing', () => {
+serving('the address is decided by a majority of responders, so one liar changes nothing', () => {
   const by = 'x' as never
   const good = { by, host: '/ip4/8.8.8.8', reached: [4_001] }
   const other = { by, host: '/ip4/9.9.9.9', reached: [80] }

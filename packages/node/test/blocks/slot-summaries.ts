@@ -11,115 +11,106 @@ const CLAIM = { claimant: '01', sequence: 1, live: true, replicas: 3, proof: new
 
 const summaries = suite('startSummaries')
 
-summaries(
-  'a disk that fills, then takes no writes, then does is told to the owner and to the others',
-  async () => {
-    const store = memoryStore({ capacity: 1_000_000 })
-    const [told, said]: [CoreEvent[], string[]] = [[], []]
-    let state = { full: false, readOnly: false }
-    const started = startSummaries(
-      { ...store, usage: () => ({ ...store.usage(), ...state }) },
-      (event) => told.push(event),
-      (level) => said.push(level)
-    )
-    const facts = (): unknown[] => told.flatMap((event) => (event.type === 'describe' ? [event.facts] : []))
-    try {
+summaries('full, read-only and recovered disks are logged and advertised', async () => {
+  const store = memoryStore({ capacity: 1_000_000 })
+  const [told, said]: [CoreEvent[], string[]] = [[], []]
+  let state = { full: false, readOnly: false }
+  const started = startSummaries(
+    { ...store, usage: () => ({ ...store.usage(), ...state }) },
+    (event) => told.push(event),
+    (level) => said.push(level)
+  )
+  const facts = (): unknown[] => told.flatMap((event) => (event.type === 'describe' ? [event.facts] : []))
+  try {
+    await started.flush()
+    assert.equal([facts(), said], [[], []], 'with room nothing is said')
+    for (const next of [
+      { full: true, readOnly: false },
+      { full: true, readOnly: true },
+      { full: false, readOnly: true },
+      { full: false, readOnly: false }
+    ]) {
+      state = next
       await started.flush()
-      assert.equal([facts(), said], [[], []], 'with room nothing is said')
-      for (const next of [
-        { full: true, readOnly: false },
-        { full: true, readOnly: true },
-        { full: false, readOnly: true },
-        { full: false, readOnly: false }
-      ]) {
-        state = next
-        await started.flush()
-        await started.flush()
-      }
-    } finally {
-      await started.stop()
+      await started.flush()
     }
-    assert.equal(facts(), [{ full: true }, { full: false }])
-    assert.equal(said, ['warn', 'error', 'info'])
+  } finally {
+    await started.stop()
   }
-)
+  assert.equal(facts(), [{ full: true }, { full: false }])
+  assert.equal(said, ['warn', 'error', 'info'])
+})
 
-summaries(
-  'what has waited is summed up before a member compares with it, once for each of its hashes',
-  async () => {
-    const store = memoryStore({ capacity: 1_000_000 })
-    const told: CoreEvent[] = []
-    let nowMs = 0
-    const started = startSummaries(
-      store,
-      (event) => told.push(event),
-      () => undefined,
-      () => nowMs
-    )
-    const slots = (): number => told.filter(({ type }) => type === 'summaries').length
-    const by = '12D3KooWA' as PeerId
-    try {
-      await store.put(blocksOf(1).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] })))
-      started.changed()
-      assert.is(started.compared(by, 'one'), undefined, 'what came a moment ago may wait')
-      nowMs = 3_000
-      assert.is(started.compared(by, 'one'), undefined, 'nothing is new there')
-      assert.is(slots(), 0)
-      await started.compared(by, 'two')
-      assert.is(slots(), 1)
-      assert.is(started.compared(by, 'three'), undefined, 'nothing waits any more')
-    } finally {
-      await started.stop()
-    }
+summaries('pending changes are summarized before anti-entropy, once per peer root hash', async () => {
+  const store = memoryStore({ capacity: 1_000_000 })
+  const told: CoreEvent[] = []
+  let nowMs = 0
+  const started = startSummaries(
+    store,
+    (event) => told.push(event),
+    () => undefined,
+    () => nowMs
+  )
+  const slots = (): number => told.filter(({ type }) => type === 'summaries').length
+  const by = '12D3KooWA' as PeerId
+  try {
+    await store.put(blocksOf(1).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] })))
+    started.changed()
+    assert.is(started.compared(by, 'one'), undefined, 'what came a moment ago may wait')
+    nowMs = 3_000
+    assert.is(started.compared(by, 'one'), undefined, 'nothing is new there')
+    assert.is(slots(), 0)
+    await started.compared(by, 'two')
+    assert.is(slots(), 1)
+    assert.is(started.compared(by, 'three'), undefined, 'nothing waits any more')
+  } finally {
+    await started.stop()
   }
-)
+})
 
-summaries(
-  'in a long put a pause is not taken for its end, unless somebody asks how safe the data is',
-  async () => {
-    const store = memoryStore({ capacity: 100_000_000 })
-    const by = '12D3KooWA' as PeerId
-    let asked = 0
-    const put = async (count: number): Promise<void> => {
-      await store.put(
-        blocksOf(count, 16).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] }))
-      )
-    }
-    mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
-    const started = startSummaries(
-      store,
-      () => undefined,
-      () => undefined,
-      () => 0
+summaries('a pause in a long put does not trigger a summary, unless status is requested', async () => {
+  const store = memoryStore({ capacity: 100_000_000 })
+  const by = '12D3KooWA' as PeerId
+  let asked = 0
+  const put = async (count: number): Promise<void> => {
+    await store.put(
+      blocksOf(count, 16).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] }))
     )
-    const reading = (): Promise<void> | undefined => started.compared(by, `${++asked}`)
-    try {
-      await put(1)
-      started.changed()
-      mock.timers.tick(400)
-      const first = reading()
-      assert.ok(first, 'a short one has ended')
-      await first
-      await put(2_000)
-      await started.flush()
-      started.changed()
-      mock.timers.tick(1_900)
-      assert.not(reading(), 'a long one may go on')
-      mock.timers.tick(100)
-      const second = reading()
-      assert.ok(second)
-      await second
-      await put(2_000)
-      await started.flush()
-      started.changed()
-      started.hasten()
-      mock.timers.tick(400)
-      assert.ok(reading(), 'somebody has asked')
-    } finally {
-      await started.stop()
-      mock.timers.reset()
-    }
   }
-)
+  mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
+  const started = startSummaries(
+    store,
+    () => undefined,
+    () => undefined,
+    () => 0
+  )
+  const reading = (): Promise<void> | undefined => started.compared(by, `${++asked}`)
+  try {
+    await put(1)
+    started.changed()
+    mock.timers.tick(400)
+    const first = reading()
+    assert.ok(first, 'a short one has ended')
+    await first
+    await put(2_000)
+    await started.flush()
+    started.changed()
+    mock.timers.tick(1_900)
+    assert.not(reading(), 'a long one may go on')
+    mock.timers.tick(100)
+    const second = reading()
+    assert.ok(second)
+    await second
+    await put(2_000)
+    await started.flush()
+    started.changed()
+    started.hasten()
+    mock.timers.tick(400)
+    assert.ok(reading(), 'somebody has asked')
+  } finally {
+    await started.stop()
+    mock.timers.reset()
+  }
+})
 
 summaries.run()

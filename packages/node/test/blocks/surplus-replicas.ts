@@ -8,10 +8,10 @@ import { scoped } from '../support/scope.ts'
 const BLOCKS = 60
 const config = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
 
-const release = suite('letting go')
+const release = suite('surplus replicas')
 
 release(
-  'a sixth node takes its share, and the copies that it displaces go, for good',
+  'a sixth node takes its share, and the displaced replicas are deleted permanently',
   scoped(async (use) => {
     const net = use(await openNodes(5, { config }))
     const blocks = blocksOf(BLOCKS)

@@ -10,7 +10,7 @@ import { scoped } from '../support/scope.ts'
 const uploads = suite('uploads')
 
 uploads(
-  'a receipt means that the block is on that disk, and every node gives it back',
+  'a receipt means that the block is on that disk, and every node can read it',
   scoped(async (use) => {
     const net = use(await openNodes(5))
     const blocks = blocksOf(40)
@@ -61,7 +61,7 @@ uploads(
 )
 
 uploads(
-  'bytes are released once no member is sent them any more, however early the put is answered',
+  'bytes are released when their last transfer ends, however early the put is acknowledged',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const blocks = blocksOf(20, 300_000)
@@ -82,7 +82,7 @@ uploads(
 )
 
 uploads(
-  'keep claims what is held and names what must be sent',
+  'keep claims the stored blocks and lists the missing ones',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const [held, fresh] = [blocksOf(5), blocksOf(2)]
@@ -103,7 +103,7 @@ uploads(
 )
 
 uploads(
-  'fewer members than N give what they can, and the rest is made up when one joins',
+  'with fewer than N nodes a put succeeds, and is repaired when a node joins',
   scoped(async (use) => {
     const net = use(await openNodes(2))
     const blocks = blocksOf(10)
@@ -124,7 +124,7 @@ uploads(
 )
 
 uploads(
-  'blocks below an N of their own, above the network’s, are short of copies and not lost',
+  'blocks with an N above the network’s are under-replicated, not lost',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 1 } }))
     assert.is((await uploadOn(net.at(0)).put(blocksOf(5), { replicas: 3 })).replicas, 2)
@@ -135,7 +135,7 @@ uploads(
 )
 
 uploads(
-  'a put that is given up rejects with its reason and leaves no listener',
+  'an aborted put rejects with its reason and leaves no listener',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const upload = uploadOn(net.at(0))
@@ -158,7 +158,7 @@ uploads(
 )
 
 uploads(
-  'members that are full are passed over, known to be so, and a put says when there is no room at all',
+  'full nodes are skipped, and a put fails with FULL when all are full',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: false, replicas: 1 }, capacity: 40 * 1024 * 1024 }))
     const upload = uploadOn(net.at(0))
@@ -170,7 +170,7 @@ uploads(
       )
     }
     assert.ok(CairnError.is(refused, 'FULL'), String(refused))
-    assert.match(refused.message, /^there is no room for all of it: /)
+    assert.match(refused.message, /^not enough free space for the upload: /)
     assert.not.match(refused.message, /bafk|full: /)
     await eventually(async () => net.at(0).peers()[0]?.full === true, 'it says that it is full')
     await net.add()

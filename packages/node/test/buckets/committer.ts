@@ -5,7 +5,7 @@ import { createCommitter } from '../../src/buckets/committer.ts'
 import type { BucketTrees } from '../../src/buckets/trees.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
-const votes = suite('votes on buckets')
+const votes = suite('bucket committer')
 
 votes('the last committed version of 1,000 buckets is cached', async () => {
   const asked: string[] = []

@@ -6,7 +6,7 @@ const VOTE_MS = 40
 const WRITERS = 8
 const ROUNDS = 6
 
-const queue = suite('changes that wait')
+const queue = suite('bucket write queue')
 
 queue('writers that return with their next write share a commit', async () => {
   const votes: number[] = []
@@ -22,7 +22,7 @@ queue('writers that return with their next write share a commit', async () => {
     }
   }
   await write(0)
-  assert.equal(votes.splice(0), Array(ROUNDS).fill(1), 'who writes alone waits for nobody')
+  assert.equal(votes.splice(0), Array(ROUNDS).fill(1), 'a lone writer does not wait')
   const first = write(0)
   await new Promise((resolve) => setTimeout(resolve, VOTE_MS / 2))
   await Promise.all([first, ...Array.from({ length: WRITERS - 1 }, (_, i) => write(i + 1))])

@@ -5,9 +5,9 @@ import type { CairnNode } from '../../src/api/node.ts'
 import { copiesIn, eventually, openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
-const room = suite('what buckets keep')
+const room = suite('garbage collection of buckets')
 
-/** Above two looks at what is claimed for nothing, on a busy machine. */
+/** Longer than two checks for unneeded claims, on a busy machine. */
 const HOLDS_MS = 120_000
 const config = { collectGraceMs: 500, collectIntervalMs: 200 }
 
@@ -37,9 +37,9 @@ room(
     await put(one, { a: 'first', b: 'second', c: 'third', twin: 'first' })
     await holds(4, 'three files and a node')
     await put(two, { a: 'fourth' })
-    await holds(5, 'the twin still has what was first')
+    await holds(5, 'the twin still references the first content')
     for (let i = 0; i < 20; i++) await put(i % 2 === 0 ? one : three, { c: `${i}` })
-    await holds(5, 'of twenty contents the last is left, and one node')
+    await holds(5, 'only the last of twenty versions remains, and one tree node')
     await three.buckets.change('photos', [{ key: 'twin' }, { key: 'b' }, { key: 'c' }])
     await holds(2, 'one file and a node')
     assert.is((await two.buckets.get('photos', 'a'))?.size, 'fourth'.length)

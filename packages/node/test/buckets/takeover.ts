@@ -7,14 +7,17 @@ import type { CairnNode } from '../../src/api/node.ts'
 import { openNodes, uploadOn } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
-const takeover = suite('changes while members die')
+const takeover = suite('bucket writes during node failures')
 
 const bytes = new TextEncoder().encode('content')
 const cid = cidOf(bytes)
 const etagOf = (count: number) => count.toString(16).padStart(32, '0')
 const numberOf = (etag: string) => Number.parseInt(etag, 16)
 
-/** Counts up by one until `isOver`, on condition of what was read. @returns what is known, and what is not */
+/**
+ * Increments a counter by compare-and-swap until `isOver`. @returns the acknowledged values, and those in
+ * doubt
+ */
 async function countUp(node: CairnNode, isOver: () => boolean): Promise<{ made: number[]; open: number[] }> {
   const made: number[] = []
   const open: number[] = []

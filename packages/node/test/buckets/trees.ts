@@ -16,7 +16,7 @@ import * as assert from 'uvu/assert'
 import type { RefRecordView } from '../../src/api/refs.ts'
 import { createBucketTrees, timesOf } from '../../src/buckets/trees.ts'
 
-const contents = suite('what a name points to, as objects')
+const contents = suite('bucket trees')
 
 /** Blocks in memory, and how often each was asked for. */
 function memory() {

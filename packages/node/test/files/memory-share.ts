@@ -4,7 +4,7 @@ import { takeMemoryShare } from '../../src/files/memory-share.ts'
 
 const places = suite('places')
 
-places('long files share the chunks that wait for their hashes', () => {
+places('large files share the limit on chunks being hashed', () => {
   const all = Array.from({ length: 9 }, takeMemoryShare)
   try {
     const shares = all.map((place) => {

@@ -90,8 +90,8 @@ damage(
     const first = await refusal()
     assert.is(first.code, 'BLOCK_CORRUPT')
     for (const i of [1, 2])
-      assert.match(first.message, new RegExp(`${net.at(i).name}: \\d+ bytes that are not`))
-    assert.match(first.message, `${net.at(0).name}: the copy here was damaged`)
+      assert.match(first.message, new RegExp(`${net.at(i).name}: \\d+ bytes that do not match`))
+    assert.match(first.message, `${net.at(0).name}: the local replica was corrupt`)
     await eventually(async () => {
       const { code, message } = await refusal()
       const isTold = [1, 2].every((i) => message.includes(`${net.at(i).name}: its copy was damaged`))

@@ -294,7 +294,10 @@ strangers(
     try {
       const { short } = await uploadOn(joiner).put(blocksOf(3))
       assert.equal([founder.stored().blocks, joiner.stored().blocks], [3, 0])
-      assert.match(short[0]?.reason ?? '', `no seat yet, so that copies there do not count: ${joiner.name}`)
+      assert.match(
+        short[0]?.reason ?? '',
+        `replicas on nodes without a seat do not count yet: ${joiner.name}`
+      )
       const waits = `1 of 2 nodes have a seat: 3 blocks to copy once a new node gets one (${joiner.name})`
       assert.is((await founder.status()).reason, waits)
       // A twentieth of the founder's disk is for members without a seat.
