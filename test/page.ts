@@ -133,11 +133,11 @@ page(
       )
     })
     await looking(link, async ({ page }) => {
-      await page.getByText('this link was used already').waitFor()
+      await page.getByText('this sign-in link was already used').waitFor()
       await page.getByRole('button', { name: 'Sign in' }).click()
       await page.getByLabel('Token').fill('wrong')
       await page.keyboard.press('Enter')
-      await page.getByText('the token is not one of this node').waitFor()
+      await page.getByText('the token is not valid on this node').waitFor()
       await page.getByLabel('Token').fill(node.token)
       await page.keyboard.press('Enter')
       await page.getByText('Add files').waitFor()

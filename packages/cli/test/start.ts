@@ -205,7 +205,7 @@ start('on an external address, reads need the token unless --free-reads is given
       assert.is((await ended).exit, 0)
     }
     const wrong = await run('one', 'start', '--host', '203.0.113.7')
-    assert.match(wrong.stderr, /no address of this machine/)
+    assert.match(wrong.stderr, /not an address of this machine/)
   })
 })
 

@@ -25,7 +25,7 @@ token('a token is printed once, listed with its rights, and removed', async () =
     assert.is((await cairn('token', 'rm', id)).exit, 4)
     const wrong = await cairn('token', 'add', '--may', 'write')
     assert.is(wrong.exit, 2)
-    assert.match(wrong.stderr, /"write" is nothing that a token may.*\n.*name:photos/)
+    assert.match(wrong.stderr, /"write" is not a token scope.*\n.*name:NAME/)
   })
 })
 

@@ -241,7 +241,7 @@ function preflight(res: ServerResponse): void {
 /** The code is the same for a path and for a method that there is not; the status tells them apart. */
 function noRoute(req: IncomingMessage, res: ServerResponse, methods: readonly string[]): void {
   const allow = methods.join(', ')
-  const hint = allow === '' ? 'GET / says what there is' : `this path takes ${allow}`
+  const hint = allow === '' ? 'GET / lists the routes' : `this path accepts ${allow}`
   const error = new CairnError('NOT_FOUND', `no route ${req.method} of this path`, { hint })
   if (allow === '') throw error
   res.setHeader('allow', allow)

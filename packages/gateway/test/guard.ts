@@ -145,7 +145,7 @@ guard(
     const wrongMethod = await ask(`${at.url}/v1/status`, { method: 'PUT' })
     assert.is(wrongMethod.status, 405)
     assert.is(wrongMethod.headers.allow, 'GET, HEAD')
-    assert.match(wrongMethod.body, /this path takes GET/)
+    assert.match(wrongMethod.body, /this path accepts GET/)
     assert.is(errorOf(wrongMethod), 'NOT_FOUND', 'as programs know it')
     const both = await ask(`${at.url}/v1/gc`, { method: 'DELETE' })
     assert.is(both.headers.allow, 'GET, HEAD, POST')
@@ -191,7 +191,7 @@ guard(
   during(async (at) => {
     const wrong = await ask(`${at.url}/v1/events?types=member,repairs`)
     assert.is(wrong.status, 400)
-    assert.match(wrong.body, /repairs.*there are member, repair,/)
+    assert.match(wrong.body, /repairs.*the types are member, repair,/)
     assert.is((await ask(`${at.url}/v1/events?types=member,%20repair`)).status, 200)
   })
 )

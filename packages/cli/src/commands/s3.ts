@@ -18,27 +18,29 @@ const TEMPORARY_BYTES = 64 * 2 ** 30
 export function addS3(root: Command, program: Program): void {
   const s3 = root
     .command('s3')
-    .summary('S3: buckets and keys for its clients, and a throw-away one for tests')
+    .summary('manage S3 buckets and access keys, or run a temporary S3 server')
     .description(
-      'A node serves names as S3 buckets when it was started with `cairn start --s3`. Every node of the ' +
-        'network takes the same keys.'
+      'A node started with `cairn start --s3` serves names as S3 buckets. Access keys work on every ' +
+        'node, except private keys, which need the encryption key.'
     )
     .helpCommand(false)
-    .option('--temporary', 'run an S3 of its own until Ctrl-C or its parent ends; it leaves nothing behind')
-    .option('--port <PORT>', 'of the temporary one (any free one)', (text) => parsePort(text))
+    .option('--temporary', 'run a temporary S3 server until Ctrl-C or its parent exits, then delete its data')
+    .option('--port <PORT>', 'port of the temporary server (default: any free port)', (text) =>
+      parsePort(text)
+    )
     .action(act(program, temporary))
   s3.command('bucket')
     .argument('<NAME>')
-    .summary('make a bucket, which S3 clients can do, too')
-    .option('--encrypt', 'no member can read it but nodes with the secret of the home of this one')
-    .option('--no-encrypt', 'every member can read it, whatever cairn.toml says')
+    .summary('create a bucket')
+    .option('--encrypt', 'encrypt it, so that only nodes with the encryption key can read it')
+    .option('--no-encrypt', 'do not encrypt it, even if cairn.toml says so')
     .action(act(program, addBucket))
-  const keys = s3.command('keys').summary('keys with which S3 clients sign').helpCommand(false)
+  const keys = s3.command('keys').summary('manage S3 access keys').helpCommand(false)
   keys
     .command('add')
-    .summary('make a key')
-    .option('--bucket <NAME>', 'for this bucket alone; again for more', collect)
-    .option('--read-only', 'for reading alone')
+    .summary('create an access key')
+    .option('--bucket <NAME>', 'restrict the key to this bucket (repeatable)', collect)
+    .option('--read-only', 'allow only reads')
     .option('--private', 'open encrypted buckets; works only on nodes with the encryption key')
     .option('--no-private', 'work on every node, but open no encrypted bucket')
     .action(act(program, addKey))
@@ -49,9 +51,9 @@ export function addS3(root: Command, program: Program): void {
     .action(act(program, makePrivate))
   keys
     .command('ls', { isDefault: true })
-    .summary('all keys, with their secrets')
+    .summary('list the access keys and their secrets')
     .action(act(program, listKeys))
-  keys.command('rm').argument('<ID>').summary('end a key').action(act(program, removeKey))
+  keys.command('rm').argument('<ID>').summary('revoke an access key').action(act(program, removeKey))
 }
 
 async function addBucket(session: Session, name: string, command: Command): Promise<void> {
@@ -59,8 +61,8 @@ async function addBucket(session: Session, name: string, command: Command): Prom
   const encrypt = await encrypts(session, command)
   const created = await (await session.client()).bucket(name).create({ encrypt, signal })
   if (!created) {
-    throw new CairnError('BAD_REQUEST', `there is a bucket ${safe(name)} already`, {
-      hint: 'it stays as it is: make another, and copy the objects'
+    throw new CairnError('BAD_REQUEST', `the bucket ${safe(name)} already exists`, {
+      hint: 'it was not changed; to change its encryption, create another bucket and copy the objects'
     })
   }
   out.result({ name, encrypted: encrypt }, () => name)
@@ -69,8 +71,8 @@ async function addBucket(session: Session, name: string, command: Command): Prom
 async function temporary({ out, signal }: Session, command: Command): Promise<void> {
   const { temporary, port = 0 } = command.opts<{ temporary?: boolean; port?: number }>()
   if (temporary !== true) {
-    throw new CairnError('BAD_REQUEST', 'a command is missing', {
-      hint: 'cairn s3 keys ls · cairn s3 --temporary · a node with S3: cairn start --s3'
+    throw new CairnError('BAD_REQUEST', 'cairn s3 needs a subcommand or --temporary', {
+      hint: 'list keys: cairn s3 keys ls · test server: cairn s3 --temporary · serve S3: cairn start --s3'
     })
   }
   const parents = startedBy()
@@ -91,7 +93,7 @@ async function temporary({ out, signal }: Session, command: Command): Promise<vo
           `export AWS_SECRET_ACCESS_KEY=${secret}`
         ].join('\n')
       )
-      out.note('It runs until Ctrl-C, or until what started it ends, and then all that was put is gone.')
+      out.note('Running until Ctrl-C or until the parent process exits. All data is then deleted.')
       await Promise.race(parents.map((pid) => untilOrphan(pid, signal)))
     } finally {
       await s3.close()
@@ -136,7 +138,7 @@ async function listKeys(session: Session): Promise<void> {
   const { out, signal } = session
   const keys = await (await session.client()).s3Keys.list({ signal })
   await out.list(keys, ['KEY', 'SECRET', 'MAY'], (key) => [key.id, key.secret, mayOf(key)])
-  if (keys.length === 0) out.note('no keys yet: cairn s3 keys add')
+  if (keys.length === 0) out.note('no keys yet; create one with: cairn s3 keys add')
 }
 
 function mayOf({ readOnly, buckets }: S3Key): string {
@@ -148,5 +150,5 @@ async function removeKey(session: Session, id: string): Promise<void> {
   const { out, signal } = session
   await (await session.client()).s3Keys.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
-  out.note('Nodes that knew it may take it for ten more seconds.')
+  out.note('Other nodes may accept the key for up to ten more seconds.')
 }

@@ -66,6 +66,6 @@ export async function reportS3({ url, region, key }: RunningS3, out: Output): Pr
   const first = await key
   if (first === undefined) return
   const isSeen = out.streams.stderr.isTTY === true
-  const secret = isSeen ? `secret ${first.secret}` : 'its secret: cairn s3 keys'
+  const secret = isSeen ? `secret ${first.secret}` : 'show the secret: cairn s3 keys'
   out.note(`  S3 key     ${first.id}   ${secret}`)
 }

@@ -84,8 +84,8 @@ export function createPlaces(total: number, nowMs: () => number): Places {
     if (idlest.idleSinceMs > lastMs) return
     idlest.idleSinceMs = Number.POSITIVE_INFINITY
     idlest.lose(
-      new CairnError('TIMEOUT', `nothing was sent or read for ${IDLE_MS / 1_000} s while others waited`, {
-        hint: 'ask again: what was acknowledged need not be sent twice'
+      new CairnError('TIMEOUT', `the transfer was idle for ${IDLE_MS / 1_000} s while others waited`, {
+        hint: 'retry; acknowledged blocks need not be sent again'
       })
     )
   }
@@ -117,8 +117,8 @@ export function createPlaces(total: number, nowMs: () => number): Places {
       const turns = (running.size + before + 1 - total) / total
       const waitMs = Math.min(Math.max(RETRY_MS_MIN, turns * tookMs), RETRY_MS_MAX)
       if (line.has(who) || line.size < LINE_MAX) line.set(who, now + waitMs + LATE_MS)
-      const error = new CairnError('BUSY', `${total} transfers are under way`, {
-        hint: `ask again in ${Math.ceil(waitMs / 1_000)} s`
+      const error = new CairnError('BUSY', `${total} transfers are in progress`, {
+        hint: `retry in ${Math.ceil(waitMs / 1_000)} s`
       })
       waits.set(error, waitMs)
       throw error

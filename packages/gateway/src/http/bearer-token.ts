@@ -31,7 +31,7 @@ export function createTokenCheck(
   const failures = countFailures(nowMs)
   return ({ authorization, address }) => {
     const given = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
-    if (given === undefined) throw new CairnError('UNAUTHORIZED', 'this needs a token of the node', { hint })
+    if (given === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     if (!failures.allows(address)) {
       // not compared at all, or a flood of guesses would still find the right one
       throw new CairnError('BUSY', 'too many wrong tokens from this address', { hint: 'wait a few seconds' })
@@ -41,7 +41,7 @@ export function createTokenCheck(
     const found = access.tokens.find(given)
     if (found === undefined) {
       failures.add(address)
-      throw new CairnError('UNAUTHORIZED', 'the token is not one of this node', { hint })
+      throw new CairnError('UNAUTHORIZED', 'the token is not valid on this node', { hint })
     }
     checkAge(found)
     return found
@@ -49,14 +49,14 @@ export function createTokenCheck(
 }
 
 const hint =
-  'send "authorization: Bearer TOKEN"; `cairn token add` makes one, and that which may all is in the file ' +
-  "`token` of the node's home"
+  'send "authorization: Bearer TOKEN"; `cairn token add` creates one, and the full-access token is in ' +
+  'the file `token` of the data directory'
 
 function checkAge({ id, expiresMs }: AccessToken): void {
   if (expiresMs === undefined || expiresMs > Date.now()) return
   const day = new Date(expiresMs).toISOString()
   throw new CairnError('UNAUTHORIZED', `the token ${id} expired at ${day}`, {
-    hint: 'make another: cairn token add'
+    hint: 'create a new one: cairn token add'
   })
 }
 

@@ -30,7 +30,7 @@ export function originOf(text: string): string {
   if (url !== null && /^https?:$/.test(url.protocol)) return url.origin
   const [hint, what] =
     written === '*'
-      ? ['every page in the world could read what this node holds: name those that may', '"*"']
-      : ['write it as the browser does: https://app.example or http://localhost:5173', JSON.stringify(text)]
-  throw new CairnError('BAD_REQUEST', `${what} is no origin of a page`, { hint })
+      ? ['it would let every website read the data of this node; list the allowed origins instead', '"*"']
+      : ['use a form such as https://app.example or http://localhost:5173', JSON.stringify(text)]
+  throw new CairnError('BAD_REQUEST', `${what} is not a valid origin`, { hint })
 }

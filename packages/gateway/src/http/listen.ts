@@ -85,13 +85,13 @@ export async function listen(
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException
     if (code === 'EADDRNOTAVAIL') {
-      const hint = 'name one that it has, or leave it out'
-      throw new CairnError('BAD_CONFIG', `${host} is no address of this machine`, { cause, hint })
+      const hint = 'use one of its addresses, or omit the address'
+      throw new CairnError('BAD_CONFIG', `${host} is not an address of this machine`, { cause, hint })
     }
     if (code !== 'EADDRINUSE') throw cause
     throw new CairnError('PORT_IN_USE', `port ${port} of ${host} is in use`, {
       cause,
-      hint: `stop what uses it, or choose another with ${flag} (0 takes a free one)`
+      hint: `stop the program that uses it, or choose another port with ${flag} (0 picks a free one)`
     })
   }
   server.off('error', reject)
@@ -110,10 +110,10 @@ export function inBrackets(host: string): string {
  */
 const BROKEN: Readonly<Record<string, readonly [status: number, error: CairnError]>> = {
   HPE_HEADER_OVERFLOW: [431, new CairnError('BAD_REQUEST', 'the headers are too long')],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, new CairnError('BUSY', 'the head of the request did not come in time')]
+  ERR_HTTP_REQUEST_TIMEOUT: [408, new CairnError('BUSY', 'the request headers did not arrive in time')]
 }
-const NO_HTTP = new CairnError('BAD_REQUEST', 'this is no HTTP request', {
-  hint: 'does it speak HTTP/1.1, without TLS?'
+const NO_HTTP = new CairnError('BAD_REQUEST', 'this is not an HTTP request', {
+  hint: 'use HTTP/1.1 without TLS'
 })
 
 /** Answers what can't be read as a request, in the form of all other errors. */

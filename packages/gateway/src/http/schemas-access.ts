@@ -25,8 +25,8 @@ function rightIn(text: string): Right {
   const right = text.trim()
   if (right === 'read' || right === 'put') return right
   if (right.startsWith('name:')) return `name:${toRefName(right.slice(5))}`
-  throw new CairnError('BAD_REQUEST', `${JSON.stringify(text)} is nothing that a token may`, {
-    hint: 'read, put, or name:photos for what is under the name photos'
+  throw new CairnError('BAD_REQUEST', `${JSON.stringify(text)} is not a token scope`, {
+    hint: 'use read, put, or name:NAME for write access to one name'
   })
 }
 

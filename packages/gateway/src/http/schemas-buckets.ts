@@ -9,7 +9,7 @@ const KEY = z
   .string()
   .min(1)
   .max(1_024)
-  .refine((key) => !key.startsWith('\0'), 'a key does not begin with U+0000')
+  .refine((key) => !key.startsWith('\0'), 'a key must not begin with U+0000')
 const ETAG = z.string().max(100)
 const CHANGE = z.strictObject({
   key: KEY,
@@ -18,7 +18,7 @@ const CHANGE = z.strictObject({
     .strictObject({
       cid: z.string().max(160),
       size: z.int().nonnegative(),
-      etag: z.string().regex(/^[0-9a-f]{32}$/, 'the MD5 of the bytes'),
+      etag: z.string().regex(/^[0-9a-f]{32}$/, 'must be an MD5 in hexadecimal'),
       type: z.string().max(1_024).exactOptional()
     })
     .exactOptional(),
@@ -40,7 +40,7 @@ export function parseObjectChange(body: unknown, nowMs: number): Change {
 export const CHANGED_BODY_BYTES_MAX = 16 * 1024 * 1024
 const CID_TEXT = z.string().max(160)
 const CHANGED = z.strictObject({
-  id: z.string().regex(/^[A-Za-z0-9_-]{8}$/, 'eight letters of base64url'),
+  id: z.string().regex(/^[A-Za-z0-9_-]{8}$/, 'must be eight base64url characters'),
   /** The root from which the change was made. Without it the bucket is new. */
   before: CID_TEXT.exactOptional(),
   /** The ref version that had this root. The commit applies to no other. */

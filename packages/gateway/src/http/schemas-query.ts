@@ -8,11 +8,11 @@ const flag = text
 
 export const QUERIES = {
   unpin: z.object({
-    name: text.describe('the label of the pin that is meant, where there are several'),
-    all: flag.describe('if it is there, all pins of the CID go')
+    name: text.describe('label of the pin, if the CID has several'),
+    all: flag.describe('if present, removes all pins of the CID')
   }),
   refs: z.object({ owner: text.describe('self, or the id of a key'), name: text }),
-  ref: z.object({ latest: text.describe('1: a majority of the voters is asked') }),
-  scrub: z.object({ network: flag.describe('if it is there, all members read their disks') }),
-  leave: z.object({ force: flag.describe('if it is there, nothing is handed over') })
+  ref: z.object({ latest: text.describe('1: read from a quorum of the voters') }),
+  scrub: z.object({ network: flag.describe('if present, all nodes scrub their disks') }),
+  leave: z.object({ force: flag.describe('if present, leaves without handing over data') })
 }

@@ -44,8 +44,8 @@ export const SET_BODY_BYTES_MAX = CAR_CHARS_MAX + SMALL_BODY_BYTES_MAX
 const SET = ASKED.extend({
   car: HEX.max(CAR_CHARS_MAX)
     .exactOptional()
-    .describe('for a new name: a CAR of all that it is to keep, as hexadecimal digits'),
-  ack: z.enum(['all', 'quorum', 'one']).exactOptional().describe('which receipts that needs first')
+    .describe('for a new name: a CAR of all its blocks, in hexadecimal'),
+  ack: z.enum(['all', 'quorum', 'one']).exactOptional().describe('the receipts to wait for')
 })
 const PIN = z.strictObject({
   /** As long as a path may be (PATH_MAX). */
@@ -100,7 +100,7 @@ export function parseOwner(text: string | undefined, self: PeerId): PeerId {
   if (text === 'self') return self
   if (text !== undefined && isLikePeerId(text)) return text
   throw new CairnError('BAD_REQUEST', 'not the id of an Ed25519 key', {
-    hint: 'self for the key of the node, or 12D3KooW…'
+    hint: 'use self for the key of the node, or an id such as 12D3KooW…'
   })
 }
 

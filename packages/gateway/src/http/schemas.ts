@@ -51,7 +51,7 @@ const BLOCKS_QUERY = z.object({
   verify: z
     .enum(['node', 'reader'])
     .optional()
-    .describe('reader: copies on this disk come as they are; ask again without it where one is wrong')
+    .describe('reader: local blocks are sent unverified; repeat without it if one is corrupt')
 })
 
 /** Whether the reader verifies the blocks, so that the node need not. @throws BAD_REQUEST */
@@ -122,8 +122,8 @@ export function parsePrefixQuery(query: URLSearchParams): { prefix?: string } {
 /** @throws BAD_REQUEST */
 export function parseUploadId(id: string | undefined): string {
   if (id !== undefined && /^[0-9a-f]{32}$/.test(id)) return id
-  throw new CairnError('BAD_REQUEST', 'not the id of an upload', {
-    hint: 'choose 32 hexadecimal digits at random'
+  throw new CairnError('BAD_REQUEST', 'the upload id is not valid', {
+    hint: 'use 32 random hexadecimal digits'
   })
 }
 
@@ -148,8 +148,8 @@ export function parseEventTypes(query: URLSearchParams): ReadonlySet<string> | u
     .filter((type) => type !== '')
   const unknown = types.find((type) => !Object.hasOwn(EVENT_TYPES, type))
   if (unknown === undefined) return new Set(types)
-  throw new CairnError('BAD_REQUEST', `no event is of the type ${JSON.stringify(unknown.slice(0, 100))}`, {
-    hint: `there are ${Object.keys(EVENT_TYPES).join(', ')}`
+  throw new CairnError('BAD_REQUEST', `unknown event type ${JSON.stringify(unknown.slice(0, 100))}`, {
+    hint: `the types are ${Object.keys(EVENT_TYPES).join(', ')}`
   })
 }
 
@@ -159,7 +159,7 @@ export function check<T>(schema: z.ZodType<T>, value: unknown): T {
   const issue = parsed.error.issues[0]
   const where = issue?.path.join('.') || 'the request'
   throw new CairnError('BAD_REQUEST', `${where}: ${issue?.message ?? 'not understood'}`, {
-    hint: 'see the HTTP API for what this route takes'
+    hint: 'see the HTTP API reference for this route'
   })
 }
 
@@ -183,13 +183,13 @@ const S3_KEY = z.strictObject({
 })
 
 const WITHOUT = z.object({
-  without: LOSSES.exactOptional().describe('supposed lost: node:NAME, zone:ZONE; again for more')
+  without: LOSSES.exactOptional().describe('assume that node:NAME or zone:ZONE is lost (repeatable)')
 })
 const TYPES = z.object({
   types: z
     .string()
     .exactOptional()
-    .describe(`only these, with commas between: ${Object.keys(EVENT_TYPES).join(', ')}`)
+    .describe(`comma-separated event types: ${Object.keys(EVENT_TYPES).join(', ')}`)
 })
 
 /** The schemas, for the description of the API. */

@@ -32,8 +32,8 @@ export function createSignIns(nowMs: () => number): SignIns {
     },
     use(code) {
       if (codes.peek(code)) return codes.delete(code)
-      throw new CairnError('UNAUTHORIZED', 'this link was used already, or is older than an hour', {
-        hint: 'cairn open gives another'
+      throw new CairnError('UNAUTHORIZED', 'this sign-in link was already used, or is older than an hour', {
+        hint: 'run cairn open for a new link'
       })
     }
   }

@@ -38,12 +38,12 @@ const OF_DISK: readonly ErrorCode[] = ['FULL', 'READ_ONLY', 'TOO_MANY_FILES']
  */
 export function toCairnError(error: unknown, onBug: (error: unknown) => void): CairnError {
   if (CairnError.is(error)) return error
-  const ofDisk = diskError(error, 'the node that was asked')
+  const ofDisk = diskError(error, 'the node')
   if (CairnError.is(ofDisk) && OF_DISK.includes(ofDisk.code)) return ofDisk
   onBug(error)
-  return new CairnError('INTERNAL', 'something unexpected went wrong in the node', {
+  return new CairnError('INTERNAL', 'internal error in the node', {
     cause: error,
-    hint: "the node's own output has the details"
+    hint: "the node's log has the details"
   })
 }
 
@@ -247,7 +247,7 @@ export function parseJson(text: string): unknown {
 
 export function tooLarge(bytesMax: number): CairnError {
   return new CairnError('TOO_LARGE', `the body is larger than ${bytesMax} bytes`, {
-    hint: 'send several smaller ones'
+    hint: 'split it into smaller requests'
   })
 }
 
@@ -255,7 +255,7 @@ export function tooLarge(bytesMax: number): CairnError {
 export function disconnectSignal(res: ServerResponse): AbortSignal {
   const gone = new AbortController()
   res.once('close', () => {
-    if (!res.writableFinished) gone.abort(new CairnError('UNREACHABLE', 'who asked has gone'))
+    if (!res.writableFinished) gone.abort(new CairnError('UNREACHABLE', 'the client has disconnected'))
   })
   return gone.signal
 }
@@ -279,7 +279,7 @@ function stalling(
     }
     const leave = (): void => end(() => reject(signal.reason))
     const timer = setTimeout(() => {
-      end(() => reject(new CairnError('TIMEOUT', `too little was read for ${limitMs / 1_000} s`)))
+      end(() => reject(new CairnError('TIMEOUT', `the client read too slowly for ${limitMs / 1_000} s`)))
     }, limitMs)
     signal.addEventListener('abort', leave)
     const unlisten = listen(() => end(resolve))

@@ -25,10 +25,14 @@ export function checkRight({ may }: Principal, needs: readonly Need[], name?: st
   }
   if (may.some(opens)) return
   const wanted = needs.map((need) => (need === 'name' ? `name:${name ?? 'NAME'}` : need))
-  throw new CairnError('FORBIDDEN', `this token may not do that: it may ${may.join(', ')}`, {
-    hint:
-      wanted.length === 0
-        ? "only the node's own token may; it is in the file `token` of its home"
-        : `make one that may: cairn token add --may ${wanted.join(' (or ')}${')'.repeat(wanted.length - 1)}`
-  })
+  throw new CairnError(
+    'FORBIDDEN',
+    `this token does not allow the request; its scopes are ${may.join(', ')}`,
+    {
+      hint:
+        wanted.length === 0
+          ? 'use the full-access token, in the file `token` of the data directory'
+          : `create another: cairn token add --may ${wanted.join(' (or ')}${')'.repeat(wanted.length - 1)}`
+    }
+  )
 }

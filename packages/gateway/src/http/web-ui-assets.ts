@@ -24,7 +24,7 @@ export async function sendAsset(
   { name, media }: Part
 ): Promise<void> {
   const file = (await builtPage()).find((one) => one.name === name)
-  if (file === undefined) throw new CairnError('NOT_FOUND', 'the page has no such part', { hint: 'open /' })
+  if (file === undefined) throw new CairnError('NOT_FOUND', 'the web UI has no such file', { hint: 'open /' })
   const isPacked = /\bgzip\b/.test(String(req.headers['accept-encoding'] ?? ''))
   const body = isPacked ? await promisify(gzip)(file.text) : Buffer.from(file.text)
   res.writeHead(200, {

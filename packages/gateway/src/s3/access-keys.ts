@@ -129,8 +129,8 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     async add({ buckets: only, readOnly = false, private: isPrivate } = {}) {
       await buckets.create(KEYS_BUCKET, SEALED)
       if ((await list()).length >= KEYS_MAX)
-        throw new CairnError('BAD_REQUEST', `there are ${KEYS_MAX} keys`, {
-          hint: 'remove one that nobody uses'
+        throw new CairnError('BAD_REQUEST', `the limit of ${KEYS_MAX} S3 keys is reached`, {
+          hint: 'remove an unused key'
         })
       for (const name of only ?? []) await buckets.page(name, { limit: 1 })
       const key = createKey(now(), { readOnly, ...(only === undefined ? {} : { buckets: only }) })

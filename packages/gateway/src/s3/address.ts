@@ -29,14 +29,13 @@ export function parseAddress(url: string, hostBucket?: string): Address {
   const mark = url.indexOf('?')
   const rawPath = mark < 0 ? url : url.slice(0, mark)
   const rawQuery = mark < 0 ? '' : url.slice(mark + 1)
-  if (!rawPath.startsWith('/'))
-    throw new S3Error('InvalidURI', 'The URL has no path that begins with a slash.')
+  if (!rawPath.startsWith('/')) throw new S3Error('InvalidURI', 'The URL path must begin with a slash.')
   const slash = hostBucket === undefined ? rawPath.indexOf('/', 1) : 0
   const bucket =
     hostBucket ?? unescapeBucketName(decode(slash < 0 ? rawPath.slice(1) : rawPath.slice(1, slash)))
   const key = slash < 0 ? '' : decode(rawPath.slice(slash + 1))
   if (Buffer.byteLength(key) > KEY_BYTES_MAX)
-    throw new S3Error('KeyTooLongError', `A key has up to ${KEY_BYTES_MAX} bytes.`)
+    throw new S3Error('KeyTooLongError', `The key is longer than ${KEY_BYTES_MAX} bytes.`)
   const query = rawQuery.split('&').flatMap((part): [string, string][] => {
     if (part === '') return []
     const at = part.indexOf('=')

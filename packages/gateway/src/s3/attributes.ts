@@ -52,7 +52,7 @@ function namesOf(asked: S3Request): string[] {
   const names = text.split(',').map((name) => name.trim())
   if (names.every((name) => Object.hasOwn(ATTRIBUTES, name))) return names
   const known = Object.keys(ATTRIBUTES).join(', ')
-  throw new S3Error('InvalidArgument', `${NAMES_HEADER} names one or more of ${known}.`, {
+  throw new S3Error('InvalidArgument', `${NAMES_HEADER} must list one or more of ${known}.`, {
     ArgumentName: NAMES_HEADER,
     ArgumentValue: text
   })

@@ -31,8 +31,8 @@ export async function* readChunked(
   try {
     yield* readPieces(source, chain)
     if (trailer) await readTrailers(source, chain, trailers)
-    else if ((await source.line()) !== '') throw incomplete('something follows the last piece')
-    if (!(await source.ended())) throw incomplete('something follows the end')
+    else if ((await source.line()) !== '') throw incomplete('data follows the last chunk')
+    if (!(await source.ended())) throw incomplete('data follows the end of the body')
   } finally {
     await source.close()
   }
@@ -50,7 +50,7 @@ async function* readPieces(source: Source, chain: Chain | undefined): AsyncGener
     }
     if (hash !== undefined) checkSignature(chain?.next('PAYLOAD', hash.digest('hex')), signature)
     if (size === 0) return
-    if ((await source.line()) !== '') throw incomplete('a piece is longer than it says')
+    if ((await source.line()) !== '') throw incomplete('a chunk is longer than its declared size')
   }
 }
 
@@ -67,7 +67,7 @@ async function readTrailers(
     const at = line.indexOf(':')
     const [name, value] = [line.slice(0, at).trim().toLowerCase(), line.slice(at + 1).trim()]
     if (at < 1 || lines > TRAILER_LINES_MAX)
-      throw new S3Error('MalformedTrailerError', 'What follows the body are not its headers.')
+      throw new S3Error('MalformedTrailerError', 'The trailer of the body is malformed.')
     if (name !== 'x-amz-trailer-signature') signed += `${name}:${value}\n`
     trailers.set(name, value)
   }
@@ -78,17 +78,17 @@ async function readTrailers(
 
 function parseHead(line: string): { size: number; signature: string | undefined } {
   const [, size, signature] = /^([0-9a-f]{1,12})(?:;chunk-signature=([0-9a-f]{64}))?$/i.exec(line) ?? []
-  if (size === undefined) throw incomplete('a piece begins with no length')
+  if (size === undefined) throw incomplete('a chunk header has no size')
   return { size: Number.parseInt(size, 16), signature }
 }
 
 function checkSignature(expected: string | undefined, actual: string | undefined): void {
   if (expected !== undefined && actual !== undefined && constantTimeEqual(expected, actual)) return
-  throw new S3Error('SignatureDoesNotMatch', 'A piece of the body is not signed as the request was.')
+  throw new S3Error('SignatureDoesNotMatch', 'A chunk signature does not match.')
 }
 
 function incomplete(why: string): S3Error {
-  return new S3Error('IncompleteBody', `The body is not in the pieces that its headers announce: ${why}.`)
+  return new S3Error('IncompleteBody', `The aws-chunked body is malformed: ${why}.`)
 }
 
 interface Source {
@@ -115,7 +115,7 @@ function createSource(body: AsyncIterable<Uint8Array>): Source {
     ended: async () => !(await more()),
     close: async () => pieces.return?.(),
     async some(bytesMax) {
-      if (!(await more())) throw incomplete('it ends too early')
+      if (!(await more())) throw incomplete('it is truncated')
       const taken = rest.subarray(0, bytesMax)
       rest = rest.subarray(taken.length)
       return taken
@@ -127,7 +127,8 @@ function createSource(body: AsyncIterable<Uint8Array>): Source {
         if (!(await more())) return text
         const end = rest.indexOf(0x0a)
         const part = end < 0 ? rest : rest.subarray(0, end)
-        if (text.length + part.length > LINE_BYTES_MAX) throw incomplete('a line between pieces is too long')
+        if (text.length + part.length > LINE_BYTES_MAX)
+          throw incomplete('a chunk header or trailer line is too long')
         text += Buffer.from(part).toString('latin1')
         rest = rest.subarray(end < 0 ? rest.length : end + 1)
         if (end >= 0) return text.replace(/\r$/, '')

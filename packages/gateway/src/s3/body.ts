@@ -61,10 +61,10 @@ export function openBody(
   const streaming = STREAMING[payload]
   if (streaming === undefined && payload !== UNSIGNED && !/^[0-9a-f]{64}$/.test(payload)) {
     if (payload.startsWith('STREAMING-'))
-      throw new S3Error('NotImplemented', `Bodies sent as ${payload} are not read here.`)
+      throw new S3Error('NotImplemented', `Cairn does not support the payload type ${payload}.`)
     throw new S3Error(
       'InvalidArgument',
-      'x-amz-content-sha256 is neither a SHA-256 nor one of its other values.'
+      'x-amz-content-sha256 must be a SHA-256, UNSIGNED-PAYLOAD or a STREAMING- value.'
     )
   }
   const sent = ofParts ? undefined : expectedChecksum(req.headers)
@@ -84,10 +84,7 @@ export function openBody(
       yield part
     }
     if (length !== undefined && seen !== length)
-      throw new S3Error(
-        'IncompleteBody',
-        `The body has ${seen} bytes, not the ${length} that its headers announce.`
-      )
+      throw new S3Error('IncompleteBody', `The body has ${seen} bytes, but its headers declare ${length}.`)
   }
   return {
     bytes: bytes(),
@@ -95,7 +92,7 @@ export function openBody(
     add: sums.add,
     async check(actualMd5) {
       const found = await sums.end()
-      if (found.bytes !== seen) throw new RangeError(`${found.bytes} bytes of ${seen} were summed up`)
+      if (found.bytes !== seen) throw new RangeError(`only ${found.bytes} of ${seen} bytes were hashed`)
       if (md5 !== undefined && md5 !== actualMd5)
         throw new S3Error('BadDigest', 'The Content-MD5 does not match the received body.')
       if (signed !== undefined && found.of('sha256') !== signed)
@@ -146,7 +143,7 @@ function compare(
   if (headerText(req.headers, 'x-amz-trailer') === undefined) return // computed for the server's own use
   const sent = trailers.get(`x-amz-checksum-${algorithm}`)
   if (sent === undefined)
-    throw new S3Error('MalformedTrailerError', 'The checksum that x-amz-trailer announces did not come.')
+    throw new S3Error('MalformedTrailerError', 'The checksum declared in x-amz-trailer is missing.')
   verifyChecksum(algorithm, sent, actual)
 }
 
@@ -159,10 +156,10 @@ function lengthOf(
   if (text === undefined) {
     if (!isStreaming && req.headers['transfer-encoding'] !== undefined) return undefined
     if (!isStreaming && optional) return 0
-    throw new S3Error('MissingContentLength', 'The length of the body is not given.')
+    throw new S3Error('MissingContentLength', 'The Content-Length header is missing.')
   }
   if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw new S3Error('InvalidArgument', 'The length of the body is no number of bytes.')
+  throw new S3Error('InvalidArgument', 'The content length must be a non-negative integer.')
 }
 
 /** @throws S3Error InvalidDigest */
@@ -171,13 +168,13 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
   if (text === undefined) return undefined
   const bytes = Buffer.from(text, 'base64')
   if (bytes.length === 16 && bytes.toString('base64') === text) return bytes.toString('hex')
-  throw new S3Error('InvalidDigest', 'Content-MD5 is not 16 bytes in base64.')
+  throw new S3Error('InvalidDigest', 'Content-MD5 must be 16 bytes in base64.')
 }
 
 /** The bytes as they arrive. @throws S3Error RequestTimeout when none come for STALL_MS */
 async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
-  const late = new S3Error('RequestTimeout', `No byte of the body came for ${STALL_MS / 1_000} s.`)
+  const late = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
   yield* admitted(readBody(req, { copied: true, late }), res)
 }
 
@@ -188,7 +185,7 @@ export async function readWhole(body: Body): Promise<Uint8Array> {
   for await (const part of body.bytes) {
     length += part.length
     if (length > XML_BYTES_MAX)
-      throw new S3Error('EntityTooLarge', `The XML has more than ${XML_BYTES_MAX} bytes.`)
+      throw new S3Error('EntityTooLarge', `The XML body is larger than ${XML_BYTES_MAX} bytes.`)
     parts.push(Uint8Array.from(part))
   }
   const whole = Buffer.concat(parts)

@@ -32,7 +32,7 @@ function pageOf<T extends { name: string }>(
 ): { page: readonly T[]; next: string | undefined } {
   const limit = Number(queryOf(asked, 'max-buckets') ?? 10_000)
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
-    throw new S3Error('InvalidArgument', 'max-buckets is a whole number from 1 to 10000.')
+    throw new S3Error('InvalidArgument', 'max-buckets must be an integer from 1 to 10000.')
   const after = Buffer.from(queryOf(asked, 'continuation-token') ?? '', 'base64url').toString()
   const rest = buckets.filter(({ name }) => name > after)
   const page = rest.slice(0, limit)
@@ -46,7 +46,7 @@ export async function createBucket(asked: S3Request): Promise<void> {
   if (!isBucketName(bucket))
     throw new S3Error(
       'InvalidBucketName',
-      'The name of a bucket has 3 to 63 lower-case letters, digits, and inside dots and hyphens.',
+      'A bucket name must have 3 to 63 lower-case letters or digits; dots and hyphens are allowed inside.',
       { BucketName: bucket }
     )
   const body = await readWhole(openBody(req, res, signed, { optional: true }))

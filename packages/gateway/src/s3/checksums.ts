@@ -29,7 +29,7 @@ export function checksumElement(header: string): string {
 export function parseAlgorithm(text: string): Algorithm {
   const found = ALGORITHMS.find((each) => each === text.toLowerCase())
   if (found !== undefined) return found
-  throw new S3Error('InvalidRequest', `The checksums known here are ${ALGORITHMS.join(', ').toUpperCase()}.`)
+  throw new S3Error('InvalidRequest', `Supported checksums: ${ALGORITHMS.join(', ').toUpperCase()}.`)
 }
 
 export interface Expected {
@@ -95,5 +95,8 @@ export function checksumType(algorithm: Algorithm, asked: string | undefined): C
   const type = asked ?? usual
   const known = type === 'COMPOSITE' ? algorithm !== 'crc64nvme' : KINDS[algorithm] !== undefined
   if ((type === 'COMPOSITE' || type === 'FULL_OBJECT') && known) return type
-  throw new S3Error('InvalidRequest', `There is no ${type} checksum by ${algorithm.toUpperCase()}.`)
+  throw new S3Error(
+    'InvalidRequest',
+    `${algorithm.toUpperCase()} does not support the checksum type ${type}.`
+  )
 }

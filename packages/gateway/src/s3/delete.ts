@@ -92,11 +92,11 @@ async function tryRemove({ s3, bucket }: S3Request, doomed: Doomed): Promise<Xml
 function readDoomed(root: XmlElement): { doomed: Doomed[]; quiet: boolean } {
   const objects = root.children.filter(({ name }) => name === 'Object')
   if (root.name !== 'Delete' || objects.length === 0 || objects.length > DELETED_MAX)
-    throw new S3Error('MalformedXML', `The body is a Delete of 1 to ${DELETED_MAX} objects.`)
+    throw new S3Error('MalformedXML', `The body must be a Delete with 1 to ${DELETED_MAX} objects.`)
   const doomed = objects.map((object): Doomed => {
     const key = childText(object, 'Key') ?? ''
     if (key === '' || key.includes('\0') || Buffer.byteLength(key) > KEY_BYTES_MAX)
-      throw new S3Error('MalformedXML', `A key has from 1 to ${KEY_BYTES_MAX} bytes.`)
+      throw new S3Error('MalformedXML', `A key must have 1 to ${KEY_BYTES_MAX} bytes.`)
     if ((childText(object, 'VersionId') ?? 'null') !== 'null')
       throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
     const etag = childText(object, 'ETag')

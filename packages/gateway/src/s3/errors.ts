@@ -119,10 +119,7 @@ export function toS3Error(error: unknown, onBug: (error: unknown) => void): S3Er
     return new S3Error(code, code === 'TooFewReplicas' ? inS3Terms(text) : text)
   }
   onBug(error)
-  return new S3Error(
-    'InternalError',
-    "Something unexpected went wrong; the node's own output has the details."
-  )
+  return new S3Error('InternalError', "Internal error. The node's log has the details.")
 }
 
 /** S3 users know neither refs nor the hidden bucket of the keys, and one command recovers all buckets. */

@@ -44,7 +44,7 @@ function checkMetadata(headers: IncomingHttpHeaders, names: readonly string[]): 
   if (bytes <= METADATA_BYTES_MAX) return
   throw new S3Error(
     'MetadataTooLarge',
-    `Names and values of x-amz-meta-* have up to ${METADATA_BYTES_MAX} bytes.`,
+    `The x-amz-meta-* names and values exceed ${METADATA_BYTES_MAX} bytes.`,
     {
       Size: String(bytes),
       MaxSizeAllowed: String(METADATA_BYTES_MAX)

@@ -132,7 +132,8 @@ export function createUploadSweep(buckets: Buckets): () => Promise<number> {
       }
     }
     before = seen
-    if (bugs.length > 0) throw new AggregateError(bugs, 'some buckets may keep uploads that were given up')
+    if (bugs.length > 0)
+      throw new AggregateError(bugs, 'could not remove abandoned uploads from some buckets')
     return ended
   }
 }

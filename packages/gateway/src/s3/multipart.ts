@@ -142,7 +142,7 @@ function copyRange(text: string | undefined, size: number): ReturnType<typeof pa
   if (text === undefined) return undefined
   const range = /^bytes=\d+-\d+$/.test(text) ? parseRange(text, size) : undefined
   if (range === undefined)
-    throw new S3Error('InvalidArgument', 'x-amz-copy-source-range is bytes=FIRST-LAST.', {
+    throw new S3Error('InvalidArgument', 'x-amz-copy-source-range must be bytes=FIRST-LAST.', {
       ArgumentValue: text
     })
   if (Number(text.split('-').at(-1)) >= size)
@@ -258,7 +258,10 @@ function withoutGaps({
 function readParts(root: XmlElement): NamedPart[] {
   const parts = root.children.filter(({ name }) => name === 'Part')
   if (root.name !== 'CompleteMultipartUpload' || parts.length === 0 || parts.length > PARTS_MAX)
-    throw new S3Error('MalformedXML', `The body is a CompleteMultipartUpload of 1 to ${PARTS_MAX} parts.`)
+    throw new S3Error(
+      'MalformedXML',
+      `The body must be a CompleteMultipartUpload with 1 to ${PARTS_MAX} parts.`
+    )
   const named = parts.map((part) => {
     const algorithm = ALGORITHMS.find(
       (each) => childText(part, checksumElement(checksumHeader(each))) !== undefined

@@ -157,7 +157,7 @@ function askedBytes(asked: S3Request, object: StoredObject): AskedBytes {
 export function partNumber(text: string | undefined): number {
   const number = /^\d{1,5}$/.test(text ?? '') ? Number(text) : 0
   if (number >= 1 && number <= 10_000) return number
-  throw new S3Error('InvalidArgument', 'A part number is a whole number from 1 to 10000.', {
+  throw new S3Error('InvalidArgument', 'The part number must be an integer from 1 to 10000.', {
     ArgumentName: 'partNumber',
     ArgumentValue: text ?? ''
   })
@@ -175,7 +175,7 @@ export async function copyObject(asked: S3Request): Promise<void> {
   )
     throw new S3Error(
       'InvalidRequest',
-      'To copy an object to itself changes nothing, unless x-amz-metadata-directive is REPLACE.'
+      'Copying an object to itself requires x-amz-metadata-directive: REPLACE.'
     )
   const { cid, size, etag, type, headers = {}, metadata = {} } = source.object
   const own = replace ? metadataOf(req.headers) : { ...given({ type }), headers, metadata }
@@ -223,7 +223,7 @@ async function checksumOfCopy(
 function directive(asked: S3Request): boolean {
   const text = headerOf(asked, 'x-amz-metadata-directive') ?? 'COPY'
   if (text === 'COPY' || text === 'REPLACE') return text === 'REPLACE'
-  throw new S3Error('InvalidArgument', 'x-amz-metadata-directive is COPY or REPLACE.')
+  throw new S3Error('InvalidArgument', 'x-amz-metadata-directive must be COPY or REPLACE.')
 }
 
 /** @throws S3Error when it is not there, may not be read, or is not what the request's conditions say */
@@ -232,7 +232,7 @@ export async function copySource(asked: S3Request): Promise<{ bucket: string; ob
   const [path = '', version] = text.split('?versionId=')
   const [, shown, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
   if (shown === undefined || key === undefined)
-    throw new S3Error('InvalidArgument', 'x-amz-copy-source is /BUCKET/KEY, escaped as in a URL.')
+    throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
   if (version !== undefined && version !== 'null')
     throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
   const bucket = unescapeBucketName(shown)

@@ -38,12 +38,12 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
   const field = (name: string): string => {
     const value = queryValue(request, name)
     if (value) return value
-    throw new S3Error('AccessDenied', `A presigned URL has ${name} in its query.`)
+    throw new S3Error('AccessDenied', `The presigned URL lacks the parameter ${name}.`)
   }
   const expires = field('Expires')
   const leftS = /^\d{1,12}$/.test(expires) ? Number(expires) - nowMs / 1_000 : Number.NaN
   if (!(leftS <= EXPIRES_S_MAX))
-    throw new S3Error('AccessDenied', `A URL is good for ${EXPIRES_S_MAX} seconds at most.`)
+    throw new S3Error('AccessDenied', `A presigned URL must expire within ${EXPIRES_S_MAX} seconds.`)
   if (leftS < 0) throw new S3Error('AccessDenied', 'The URL has expired.', { Expires: expires })
   const accessKeyId = field('AWSAccessKeyId')
   const access = await accessOf(keys, accessKeyId)

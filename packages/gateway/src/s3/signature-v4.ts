@@ -108,7 +108,7 @@ function claimOf(request: Signable): Claim {
   const { authorization } = request.headers
   if (queryValue(request, 'X-Amz-Algorithm') !== undefined) {
     if (authorization !== undefined)
-      throw new S3Error('InvalidArgument', 'Only one way of signing is allowed: by header or by query.')
+      throw new S3Error('InvalidArgument', 'Sign the request in the header or in the query, not in both.')
     return claimOfQuery(request)
   }
   if (authorization === undefined)
@@ -162,7 +162,7 @@ function claimOfQuery(request: Signable): Claim {
 }
 
 function oldSignature(): S3Error {
-  return new S3Error('InvalidRequest', `Requests are signed by ${ALGORITHM}, Signature Version 4.`)
+  return new S3Error('InvalidRequest', `Requests must be signed with ${ALGORITHM} (Signature Version 4).`)
 }
 
 /** `KEY/20261220/REGION/s3/aws4_request`; any region will do, since every node serves every bucket. */
@@ -172,7 +172,7 @@ function credentialOf(
 ): Pick<Claim, 'accessKeyId' | 'scope'> {
   const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]+\/s3\/aws4_request)$/.exec(credential) ?? []
   if (accessKeyId === undefined || scope === undefined)
-    throw new S3Error(code, 'The credential is not KEY/DATE/REGION/s3/aws4_request.')
+    throw new S3Error(code, 'The credential must be KEY/DATE/REGION/s3/aws4_request.')
   return { accessKeyId, scope }
 }
 
@@ -180,8 +180,7 @@ function dateOf(headers: IncomingHttpHeaders): string {
   const date = headerText(headers, 'x-amz-date')
   if (date !== undefined) return date
   const ms = Date.parse(headers.date ?? '')
-  if (Number.isNaN(ms))
-    throw new S3Error('AccessDenied', 'A signed request has its time in the header x-amz-date.')
+  if (Number.isNaN(ms)) throw new S3Error('AccessDenied', 'A signed request needs the header x-amz-date.')
   return new Date(ms).toISOString().replace(/[-:]|\.\d{3}/g, '')
 }
 
@@ -199,7 +198,7 @@ function signedAtMs(date: string): number {
 function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: number): void {
   const atMs = signedAtMs(date)
   if (Number.isNaN(atMs) || date.length !== 16)
-    throw new S3Error('AccessDenied', 'The time of signing is not written as 20261220T120000Z.')
+    throw new S3Error('AccessDenied', 'The signing time must have the form 20261220T120000Z.')
   if (!scope.startsWith(date.slice(0, 8)))
     throw new S3Error('SignatureDoesNotMatch', 'The dates of credential and signature differ.')
   const times = () => ({ RequestTime: date, ServerTime: new Date(nowMs).toISOString() })
@@ -215,7 +214,7 @@ function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: 
   const expires = queryValue(request, 'X-Amz-Expires') ?? ''
   const seconds = /^\d+$/.test(expires) ? Number(expires) : 0
   if (seconds < 1 || seconds > EXPIRES_S_MAX)
-    throw new S3Error('AccessDenied', `X-Amz-Expires is a number of seconds from 1 to ${EXPIRES_S_MAX}.`)
+    throw new S3Error('AccessDenied', `X-Amz-Expires must be from 1 to ${EXPIRES_S_MAX} seconds.`)
   if (atMs - nowMs > SKEW_MS) throw new S3Error('AccessDenied', 'The URL is not valid yet.', times())
   if (nowMs > atMs + seconds * 1_000) throw new S3Error('AccessDenied', 'The URL has expired.', times())
 }
@@ -227,7 +226,7 @@ function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
     return !signed.has(name) && (name === 'host' || (name.startsWith('x-amz-') && !SAYS_ITSELF.has(name)))
   })
   if (open.length === 0) return
-  throw new S3Error('AccessDenied', 'The request has headers that had to be signed and were not.', {
+  throw new S3Error('AccessDenied', 'The request has unsigned headers that must be signed.', {
     HeadersNotSigned: open.join(', ')
   })
 }

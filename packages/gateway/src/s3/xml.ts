@@ -68,7 +68,7 @@ export function readXml(bytes: Uint8Array): XmlElement {
   try {
     return parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
   } catch (error) {
-    throw new S3Error('MalformedXML', `The body is not the XML that is expected here: ${messageOf(error)}`)
+    throw new S3Error('MalformedXML', `The XML body is malformed: ${messageOf(error)}`)
   }
 }
 

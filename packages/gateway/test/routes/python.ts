@@ -29,7 +29,7 @@ python('a program without any library keeps a file, reads it, and tells why it c
         assert.match((await run('python3', ['-c', text], { env })).stdout, /^baf\w+ hello\n$/)
         await writeFile(join(home, '.cairn', 'token'), 'another')
         const failure = await run('python3', ['-c', text], { env }).catch((error) => error.stderr)
-        assert.match(failure, /^the token is not one of this node \(send "authorization: Bearer TOKEN"/)
+        assert.match(failure, /^the token is not valid on this node \(send "authorization: Bearer TOKEN"/)
         const missing = text.replace(/^cid = put.*$/m, 'cid = "bafkqaaa/none"')
         assert.match(
           await run('python3', ['-c', missing], { env }).catch((error) => error.stderr),

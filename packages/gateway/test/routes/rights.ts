@@ -96,7 +96,7 @@ rights('each route accepts exactly the tokens with its permission', async () => 
       for (const route of ROUTES.filter(({ access }) => access !== 'open')) {
         const { status, said } = await ask(...askOf(route, token))
         assert.is.not(status, 401, `${route.path}: ${said}`)
-        const isRefused = status === 403 && /this token may not do that/.test(said)
+        const isRefused = status === 403 && /this token does not allow the request/.test(said)
         if (!isRefused) opened.push(`${route.method} ${route.path}`)
       }
       assert.equal(opened.sort(), expected.sort(), right)
@@ -113,7 +113,7 @@ rights('an expired token and a revoked token get different errors', async () => 
     const long = await node.access.tokens.add({ may: ['read'] })
     assert.is((await withToken(long.token)).status, 200)
     assert.ok(await node.access.tokens.remove(long.id))
-    assert.match((await withToken(long.token)).said, /not one of this node/)
+    assert.match((await withToken(long.token)).said, /not valid on this node/)
     assert.not.match(JSON.stringify(node.access.tokens.list()), short.token.slice(6))
   })
 })
