@@ -4,7 +4,7 @@
  */
 // limit: 360 s
 // beside others
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -27,7 +27,12 @@ const WHOLE_MS = 60_000
 
 interface Promotion {
   ref: { owner: string; sequence: number; electorate: object[]; metadata: Record<string, string> }
-  from: { owner: string; sequence: number; behind: { updates: number; beyond: { sequence: number }[] } }
+  from: {
+    owner: string
+    root: string
+    sequence: number
+    behind: { updates: number; beyond: { sequence: number }[] }
+  }
 }
 
 /** A directory's root CID, computed locally. */
@@ -59,8 +64,8 @@ mirrors(
 
     signal([mirror], 'SIGSTOP') // the mirror misses the primary's next update
     const later = join(folder, 'later')
-    await mkdir(later)
-    await writeFile(join(later, 'new.txt'), 'after the mirror')
+    // The mirror holds 3 in 4 slots, and on waking reads what was sent to it. It must lack some blocks.
+    await makeTree(later, { mebibytes: 1, small: 80, seed: 7 })
     const second = await cairn([...at(one), '--json', 'put', later, '--name', 'photos'])
     assert.is(second.exit, 0, second.stderr)
     await kill([one, two, three])
@@ -72,15 +77,13 @@ mirrors(
     console.log(`promoted after ${Math.round(performance.now() - startedMs)} ms`)
     const { ref, from } = lastJson(promoted.stdout) as unknown as Promotion
     assert.equal([ref.owner, ref.sequence, ref.electorate.length], [mirror.id, 1, 1])
-    assert.equal([from.owner, from.sequence], [owner, 1])
+    // A change of voters takes a sequence number too, so the states are identified by their roots.
+    assert.equal([from.owner, from.root], [owner, await rootOf(path)])
     assert.is(ref.metadata['promoted.owner'], owner)
-    assert.is(ref.metadata['promoted.at'], '0.1')
+    assert.is(ref.metadata['promoted.at'], `0.${from.sequence}`)
     const { updates, beyond } = from.behind
-    assert.equal(
-      beyond.map(({ sequence }) => sequence),
-      updates === 0 ? [] : [2],
-      'what is known beyond it is named'
-    )
+    assert.is(beyond.length, updates, 'every known later update is listed')
+    assert.ok(beyond.every(({ sequence }) => sequence > from.sequence))
     assert.match((await cairn([...at(mirror), 'mirror', 'ls'])).stderr, /No mirrors on this node/)
 
     await writeFile(join(path, 'written.txt'), 'during the outage')
