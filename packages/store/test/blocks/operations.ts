@@ -49,7 +49,7 @@ plan('claims alone need a block', () => {
     () => effectOf(put, undefined),
     (error: unknown) => CairnError.is(error, 'NOT_FOUND')
   )
-  assert.throws(() => effectOf(put, { block: undefined, claims: [] }), /not held/)
+  assert.throws(() => effectOf(put, { block: undefined, claims: [] }), /not stored/)
 })
 
 plan('a block joins the claims left over from a rebuild', () => {
