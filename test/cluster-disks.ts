@@ -46,7 +46,7 @@ const disks = suite('disks')
 
 const homesOf = (nodes: readonly Node[]): string[] => nodes.map(({ home }) => home)
 
-/** Starts four nodes and stores a directory. The node under test, preferably the last, is stopped. */
+/** Starts four nodes and stores a directory on them. */
 async function stored(world: World): Promise<{ nodes: Node[]; tree: Tree; bytes: number }> {
   const path = await makeTree(`${world.folder}/tree`, { mebibytes: 16, small: 100 })
   const tree = await treeOf(path)

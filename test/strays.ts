@@ -65,7 +65,7 @@ strays(
     assert.is((await clientOf([holder]).put(bytes)).replicas, 1)
     await kill([holder])
     await aliveAt(other, 1)
-    // Put the same data under a name through the only node online. This adds a claim on a non-holder.
+    // Putting the same data under a name through the only online node adds a claim on a non-holder.
     const { cid } = await clientOf([other]).put(bytes)
     await clientOf([other]).refs.set('strays', cid)
     const again = await world.restart(holder)

@@ -254,7 +254,7 @@ async function sumsOf(prefix = ''): Promise<string[]> {
 }
 
 digests(
-  'matching content is accepted, with an internal or external checksum list, with or without digests',
+  'matching content is accepted, with any path prefix in the checksum list and any stored digests',
   withClient(async (cairn) => {
     for (const prefix of ['', './', 'dir/']) {
       const sums = (await sumsOf(prefix)).join('\n')

@@ -167,7 +167,7 @@ fetching(
 )
 
 fetching(
-  'a block that one node lacks is fetched from the other, without moving the remaining requests',
+  'a block that one node lacks is fetched from the other',
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(30 * MIB)

@@ -47,7 +47,7 @@ uploading(
     const bytes = randomBytes(64 * MIB)
     async function* source() {
       for (let at = 0; at < bytes.length; at += MIB) {
-        // Only the first node has confirmed the data so far, and now it stops responding.
+        // Only the first node has confirmed the data so far, and now it starts to fail.
         if (at === 48 * MIB) {
           await until(() => one.node.blocks.size >= 32)
           way.fault = { type: 'page' }

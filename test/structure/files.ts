@@ -107,10 +107,10 @@ function isStarted(path: string, all: readonly string[]): boolean {
 }
 
 files('every module has tests', () => {
-  const found = Object.entries(ROOMS).flatMap(([name, rooms]) =>
-    rooms
-      .map((room) => `packages/${name}/test/${room}/`)
-      .filter((room) => !tests().some((path) => path.startsWith(room)) && UNTESTED[room] === undefined)
+  const found = Object.entries(ROOMS).flatMap(([name, modules]) =>
+    modules
+      .map((module) => `packages/${name}/test/${module}/`)
+      .filter((module) => !tests().some((path) => path.startsWith(module)) && UNTESTED[module] === undefined)
   )
   none(found, 'this module has no tests: test it through its entry point')
 })

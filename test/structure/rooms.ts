@@ -25,15 +25,15 @@ function roomOf(path: string): string {
   return path.split('/').slice(3, -1).join('/')
 }
 
-function againstOrder(imports: Imports, rooms: readonly string[]): string[] {
+function againstOrder(imports: Imports, modules: readonly string[]): string[] {
   return [...imports].flatMap(([path, targets]) => {
     const own = roomOf(path)
     if (own === '') return []
-    const at = rooms.indexOf(own)
+    const at = modules.indexOf(own)
     if (at < 0) return [`${path}: its module is not in ROOMS`]
     return targets
       .filter((target) => roomOf(target) !== own)
-      .filter((target) => roomOf(target) === '' || rooms.indexOf(roomOf(target)) > at)
+      .filter((target) => roomOf(target) === '' || modules.indexOf(roomOf(target)) > at)
       .map((target) => `${path} imports ${target}`)
   })
 }
@@ -53,9 +53,9 @@ function circles(imports: Imports): string[] {
   return found
 }
 
-const rooms = suite('modules')
+const modules = suite('modules')
 
-rooms('the check finds upward imports, unknown modules and cycles', () => {
+modules('the check finds upward imports, unknown modules and cycles', () => {
   const [low, high, top] = ['packages/x/src/low/a.ts', 'packages/x/src/high/b.ts', 'packages/x/src/c.ts']
   const order = ['low', 'high']
   assert.equal(
@@ -92,18 +92,18 @@ rooms('the check finds upward imports, unknown modules and cycles', () => {
   )
 })
 
-rooms('each module imports only from lower modules', () => {
+modules('each module imports only from lower modules', () => {
   const found = PACKAGES.flatMap((name) =>
     againstOrder(importsBelow(`packages/${name}/src`), ROOMS[name] ?? [])
   )
   none(found, 'move shared code to the lower module, or pass it in (see ROOMS in tree.ts)')
 })
 
-rooms('there are no import cycles', () => {
+modules('there are no import cycles', () => {
   none(
     PACKAGES.flatMap((name) => circles(importsBelow(`packages/${name}/src`))),
     'files in a cycle cannot be read or tested separately: move the shared code to a third file'
   )
 })
 
-rooms.run()
+modules.run()

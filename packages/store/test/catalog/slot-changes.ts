@@ -107,7 +107,7 @@ changes('a failed read loses no change', async () => {
 })
 
 changes(
-  'tombstones written together are listed from memory; of thousands, the first are read from disk',
+  'tombstones with one date are listed from memory; with thousands of dates, some slots must be read',
   async () => {
     for (const isTogether of [true, false]) {
       const all = new SlotChanges({ sweep: true })
