@@ -12,6 +12,7 @@ export {
 } from './bucket/change.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf } from './bucket/folder.ts'
+export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export {
   decodeFacts,

@@ -7,6 +7,7 @@ import {
   type Block,
   CODECS,
   type Condition,
+  createGroupCommit,
   emptySealedBucket,
   encryptedRoot,
   getObject,
@@ -18,7 +19,7 @@ import {
   sealFile,
   settle
 } from '@cairn/blocks'
-import { CairnError, createGroupCommit, fromRefName, type RefVersion } from '@cairn/core'
+import { CairnError, fromRefName, type RefVersion } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'

@@ -2,7 +2,8 @@
  * Group commit queues of a bucket. Writes accumulate while a commit is in flight: those of this node's
  * callers form a batch, and the batches of several nodes form a commit. A lone writer waits for nobody.
  */
-import { CairnError, createGroupCommit, type GroupCommit } from '@cairn/core'
+import { createGroupCommit, type GroupCommit } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome, type Reply } from './batch.ts'
 

@@ -2,8 +2,8 @@
  * Batching of one-block files into a shared upload. A claim update costs one signature and a write one sync
  * regardless of the block count, so files that arrive during an upload share the next one.
  */
-import type { Block } from '@cairn/blocks'
-import { createGroupCommit, type GroupCommit, given } from '@cairn/core'
+import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
+import { given } from '@cairn/core'
 import type { FileOptions } from '../api/files.ts'
 
 /** Limits of one shared upload. */

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createGroupCommit } from '../../src/base/group-commit.ts'
+import { createGroupCommit } from '../../src/bucket/group-commit.ts'
 
 const group = suite('group commit')
 
