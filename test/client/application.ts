@@ -68,10 +68,10 @@ application(
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
     const wrong: [() => PromiseLike<unknown>, RegExp][] = [
-      [() => cairn.put('x', untyped({ replica: 2 })), /client\.put has no option replica: is replicas meant/],
-      [() => cairn.get('x', untyped({ rnge: {} }) as object), /is range meant/],
+      [() => cairn.put('x', untyped({ replica: 2 })), /put has no option replica: did you mean replicas/],
+      [() => cairn.get('x', untyped({ rnge: {} }) as object), /did you mean range/],
       [() => cairn.pins.add('x', untyped({ title: 'x' }) as object), /client\.pins\.add has no option title/],
-      [() => cairn.refs.set('x', 'same', untyped({ ifMach: 'x' }) as object), /is ifMatch meant/]
+      [() => cairn.refs.set('x', 'same', untyped({ ifMach: 'x' }) as object), /did you mean ifMatch/]
     ]
     for (const [call, message] of wrong) {
       const error = await failureOf(call())
@@ -82,9 +82,9 @@ application(
       for await (const _ of cairn.walk('x', { sgnal: 1 } as object)) assert.unreachable()
       assert.unreachable()
     } catch (error) {
-      assert.match((error as Error).message, /is signal meant/)
+      assert.match((error as Error).message, /did you mean signal/)
     }
-    assert.throws(() => createClient({ url, tokn: 'x' } as object), /is token meant/)
+    assert.throws(() => createClient({ url, tokn: 'x' } as object), /did you mean token/)
     assert.equal(node.calls, [])
     assert.is((await cairn.put('x', untyped({ replica: undefined }))).size, 1)
   })
