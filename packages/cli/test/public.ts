@@ -109,7 +109,7 @@ strangers('doctor explains why a node is unreachable, and the fix', async () => 
   const cases: [Outlook, boolean, RegExp][] = [
     [{ ...outlook, seen: [] }, false, /no other node answered/],
     [{ ...outlook, seen: [{ ...seen, reached: [4_001] }, seen] }, true, /^1 of 2 nodes reached it/],
-    [{ ...outlook, seen: [seen] }, false, /let TCP port 4001 in/],
+    [{ ...outlook, seen: [seen] }, false, /open TCP port 4001 in the firewall/],
     [{ ...outlook, told: ['/ip4/127.0.0.1/tcp/4001/p2p/x'], seen: [seen] }, false, /--listen 0.0.0.0:4001/]
   ]
   for (const [told, isReached, advice] of cases) {

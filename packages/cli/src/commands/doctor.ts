@@ -59,13 +59,13 @@ export function diagnose({ seen, ports, told }: Outlook): Diagnosis {
   }
   if (told.length > 0 && isLoopbackOnly(told)) {
     const how = 'restart it: cairn stop; cairn start --listen 0.0.0.0:4001'
-    return { isReached: false, advice: ['it listens to this machine alone', how] }
+    return { isReached: false, advice: ['this node listens on loopback only', how] }
   }
   return {
     isReached: false,
     advice: [
       'this node can connect to others, but they cannot connect to it',
-      `let TCP port ${port} in: in the firewall of this machine, and forwarded to it by the router`
+      `open TCP port ${port} in the firewall of this machine, and forward it on the router`
     ]
   }
 }

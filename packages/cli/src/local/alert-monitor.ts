@@ -60,7 +60,7 @@ export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers
       if (failed !== undefined) throw failed.reason
       if (due.length > 0) await writeFile(path, JSON.stringify(troubles), { mode: 0o600 })
     } catch (error) {
-      if (!signal.aborted) out.warn(`a notice waits to be delivered: ${(error as Error).message}`)
+      if (!signal.aborted) out.warn(`could not deliver an alert, and will retry: ${(error as Error).message}`)
     }
     await wait(everyMs, undefined, { signal, ref: false }).catch(() => {})
   }

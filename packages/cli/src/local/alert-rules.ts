@@ -107,7 +107,7 @@ function overText(about: string, who: string | undefined, { status, peers }: Nod
   if (about === 'names fork') return 'all forks are resolved'
   if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
   if (about === 'disk fails') return 'the disk takes writes again'
-  if (about === 'disk') return `the disk has room again: ${size(status.usage.diskBytes)} are used`
+  if (about === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')
   const alive = plural(peers.filter(({ state }) => state === 'alive').length, 'member')
   return `${who} ${isBack ? 'is back' : 'is no longer a member'}; ${alive} alive`

@@ -52,7 +52,7 @@ notices('each trouble is told once, after it lasted, and once more when it is ov
   troubles['member cellar'] = { sinceMs: 0, told: false }
   assert.equal(told(seen({}, 'alive', 90), 0), ['the disk is nearly full: 90 B of 100 B'])
   assert.equal(told(seen({}, 'alive', 86), 1), [], 'still')
-  assert.equal(told(seen({}, 'alive', 84), 2), ['the disk has room again: 84 B are used'])
+  assert.equal(told(seen({}, 'alive', 84), 2), ['the disk has free space again: 84 B are used'])
   const filled = { ...seen({}, 'alive', 50), freeBytes: 4 }
   assert.equal(told(filled, 3), ['the disk is nearly full: 50 B of 54 B'], 'others filled it')
 })
@@ -101,7 +101,7 @@ notices('a notice reaches an address, a command and a mailbox, and stays text on
     }
     const text = `data is lost: ${HOSTILE}`
     assert.is(JSON.parse(posted[1] ?? '').text, text, 'a receiver that refused gets it again')
-    assert.match(warned[0] ?? '', /a notice waits to be delivered: .* answered 503/)
+    assert.match(warned[0] ?? '', /could not deliver an alert, and will retry: .* answered 503/)
     assert.is(await readFile(join(folder, 'heard'), 'utf8'), `${text}\n${text}`)
 
     const sendmail = join(folder, 'sendmail')

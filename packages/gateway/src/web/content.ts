@@ -49,7 +49,8 @@ export async function sendContent(asked: FileRequest, content: Content): Promise
 /** @throws HttpError if a precondition fails */
 export function isUnchanged({ req }: FileRequest, version: { etag: string; modifiedMs?: number }): boolean {
   const verdict = evaluateRead((name) => textOf(req.headers[name]), version)
-  if (verdict === 'failed') throw new HttpError(412, `it is another version now: ${version.etag}`)
+  if (verdict === 'failed')
+    throw new HttpError(412, `precondition failed: the current ETag is ${version.etag}`)
   return verdict === 'unchanged'
 }
 
@@ -65,7 +66,9 @@ function askedRange({ req }: FileRequest, content: Content): Range | undefined {
   const isSame = matchesIfRange(textOf(req.headers['if-range']), content)
   const range = isSame ? rangeOf(req.headers.range?.split(',', 1)[0], size) : undefined
   if (range !== 'none') return range
-  throw new HttpError(416, `there are ${size} bytes`, { 'content-range': `bytes */${size}` })
+  throw new HttpError(416, `range not satisfiable: the content has ${size} bytes`, {
+    'content-range': `bytes */${size}`
+  })
 }
 
 function textOf(value: string | string[] | undefined): string | undefined {

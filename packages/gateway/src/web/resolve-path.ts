@@ -47,7 +47,7 @@ export type Found =
 
 /** @throws HttpError, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
 export async function find(root: CID, path: readonly string[], getBlock: GetBlock): Promise<Found> {
-  if (path.length > NAMES_MAX) throw new HttpError(414, `a path has up to ${NAMES_MAX} names`)
+  if (path.length > NAMES_MAX) throw new HttpError(414, `a path may have at most ${NAMES_MAX} segments`)
   const roots = [root]
   const way: CID[] = []
   let at = root

@@ -76,7 +76,9 @@ export async function openDamageLog(
     timer ??= setTimeout(() => {
       const healed = kept.healed
       look()
-        .catch((error: unknown) => log('warn', `what was damaged: ${asCairnError(error).message}`))
+        .catch((error: unknown) =>
+          log('warn', `cannot update the damage log: ${asCairnError(error).message}`)
+        )
         .finally(() => {
           timer = undefined
           if (isNew || kept.healed > healed) write()
@@ -139,9 +141,9 @@ async function read(path: string, log: Shell['log']): Promise<Kept> {
       Array.isArray(kept.entries) &&
       kept.entries.every(({ key }) => typeof key === 'string')
     if (isSound) return { ...none, ...kept }
-    log('warn', `${path} is not what this version writes: the history of damage begins anew`)
+    log('warn', `${path} has an unknown format: starting a new damage log`)
   } catch (error) {
-    log('warn', `${path}: ${asCairnError(error).message}: the history of damage begins anew`)
+    log('warn', `${path}: ${asCairnError(error).message}: starting a new damage log`)
   }
   return none
 }

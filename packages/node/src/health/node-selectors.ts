@@ -21,7 +21,7 @@ export function selectNodes(texts: readonly string[], all: readonly Member[]): P
     for (const { id } of meant) lost.add(id)
   }
   if (lost.size > DATA_LIMITS.lossMembers) {
-    throw new CairnError('TOO_LARGE', `${lost.size} members lost at once are too many to ask about`, {
+    throw new CairnError('TOO_LARGE', `cannot check the loss of ${lost.size} nodes at once`, {
       hint: `name at most ${DATA_LIMITS.lossMembers}`
     })
   }

@@ -79,7 +79,7 @@ export function createOutside(shell: () => Shell): Outside {
     await close()
     door = await mapPorts(transport.ports())
     if (isOver) await close()
-    if (door !== undefined) log('info', `the router lets others in to port ${door.ports.join(', ')}`)
+    if (door !== undefined) log('info', `the router now forwards port ${door.ports.join(', ')}`)
   }
   const look = async (): Promise<void> => {
     const { transport, log } = shell()
@@ -99,7 +99,7 @@ export function createOutside(shell: () => Shell): Outside {
     seek() {
       if (isLooking || isOver || !shell().transport.lacksAddress()) return
       isLooking = true
-      const looked = attempt(shell(), 'where others see this node is not known', look)
+      const looked = attempt(shell(), 'cannot determine the external address of this node', look)
       void shell().during(looked.finally(() => (isLooking = false)))
     },
     async close() {

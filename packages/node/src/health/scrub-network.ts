@@ -42,7 +42,7 @@ export function createNetworkScrubs(shell: () => Shell, own: CairnNode['scrub'])
       (result) => note('done', result),
       (error: unknown) => {
         note('refused', {})
-        shell().log('warn', `a scrub that another member asked for: ${asCairnError(error).message}`)
+        shell().log('warn', `a scrub requested by another node failed: ${asCairnError(error).message}`)
       }
     )
     for (const old of [...served.keys()].slice(0, -RUNS_MAX)) served.delete(old)

@@ -24,7 +24,7 @@ export function scrubOf(
     usable()
     if (busy) {
       throw new CairnError('BUSY', 'a scrub is under way already', {
-        hint: 'cairn status shows how far it is'
+        hint: 'cairn status shows its progress'
       })
     }
     busy = true

@@ -117,7 +117,7 @@ async function answersOf(
 ): Promise<Proven[]> {
   if (to === shell.id) return ownAnswers(shell, items)
   const answer = await ask(shell, { type: 'challenge', to, nonce, items })
-  if (answer.type !== 'challenged') throw new TypeError('a challenge answered as something else')
+  if (answer.type !== 'challenged') throw new TypeError('unexpected reply to a storage challenge')
   return answer.answers
 }
 

@@ -52,7 +52,7 @@ async function doomedKeys(shell: Shell, without: readonly PeerId[]): Promise<Tol
     let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
     for (let pages = 0; from !== undefined && pages < PAGES_MAX && told.keys.size < KEYS_MAX; pages++) {
       const page = await ask(shell, { type: 'ask-doomed', of: id, without, from })
-      if (page.type !== 'doomed') throw new TypeError('a page of what is doomed answered as something else')
+      if (page.type !== 'doomed') throw new TypeError('unexpected reply to a request for at-risk blocks')
       for (const one of page.keys ?? []) {
         told.keys.set(one.key, one)
         change(told.count, one.size, 1)
