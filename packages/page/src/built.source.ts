@@ -9,14 +9,14 @@ import { promisify } from 'node:util'
 import type { PageFile } from './file.ts'
 
 const ESBUILD = fileURLToPath(new URL('../../../node_modules/esbuild/bin/esbuild', import.meta.url))
-/** The most bytes of one file. Far above what the page may have. */
+/** Size limit of one asset, bytes. Far above the size budget of the web UI. */
 const FILE_BYTES_MAX = 8 * 1024 * 1024
-/** How long building may take, ms. It takes a second on a busy machine. */
+/** Build timeout, ms. A build takes a second on a busy machine. */
 const BUILD_MS = 60_000
 
 let built: Promise<readonly PageFile[]> | undefined
 
-/** Made once; again after it failed. */
+/** Cached after a successful build. */
 export function builtPage(): Promise<readonly PageFile[]> {
   built ??= build().catch((error: unknown) => {
     built = undefined

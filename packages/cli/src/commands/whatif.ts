@@ -7,7 +7,7 @@ import { count, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { belowText } from './status.ts'
 
-/** How many pins and names are shown. `--json` has them all. */
+/** Limit on the pins and names shown. `--json` lists all. */
 const SHOWN_MAX = 20
 
 const VERDICTS = {

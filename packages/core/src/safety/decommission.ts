@@ -16,14 +16,14 @@ export interface Departure {
   verdict: 'go' | 'wait' | 'stay'
   /** Blocks that too few other nodes have confirmed. */
   left: Count
-  /** Blocks that would have less than N copies however long we wait, and how many they would have. */
+  /** Blocks that would stay under-replicated even after the handover, by replica count. */
   short: ShortCount[]
 }
 
 export interface DepartureScene {
   reconciler: Reconciler
   holders: Holders
-  /** If several members leave at once, the first waits until the others give way. */
+  /** If several nodes leave at once, the first waits until the others cancel. */
   isFirst: boolean
 }
 

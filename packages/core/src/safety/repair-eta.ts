@@ -14,9 +14,9 @@ export interface RepairBacklog {
   bytes: number
   /** Total repair throughput, bytes per second; 0 before the first block arrives. */
   rate: number
-  /** Members that can take copies. */
+  /** Nodes that accept new replicas. */
   able: number
-  /** How long until repair may begin, ms. */
+  /** Delay before repair may begin, ms. */
   waitMs: number
   /** Time for anti-entropy before the first block and after the last, ms. */
   compareMs: number

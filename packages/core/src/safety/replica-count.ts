@@ -30,13 +30,13 @@ export interface Count {
   bytes: number
 }
 
-/** Blocks, and how many copies they have. */
+/** Blocks with the same replica count. */
 export interface ShortCount extends Count {
   copies: number
 }
 
 export interface Tally extends Count {
-  /** Blocks with less than N copies, those with the fewest first. All others have N or more. */
+  /** Under-replicated blocks, lowest replica count first. */
   short: ShortCount[]
   /** Fully replicated blocks, by replication factor. Older nodes omit this. */
   enough: ShortCount[]
@@ -50,7 +50,7 @@ export interface Tally extends Count {
   waitMs: number
 }
 
-/** The parts of the core that a tally is worked out from. */
+/** The core state from which a tally is computed. */
 export interface TallyScene {
   reconciler: Reconciler
   holders: Holders
@@ -93,7 +93,7 @@ export const tallyCodec: Codec<Tally> = {
   }
 }
 
-/** What this member reports. */
+/** This node's share of the network's tally. */
 export function tally(scene: TallyScene, { nowMs, without = NOBODY }: TallyOptions): Tally {
   const { holders, fetches } = scene
   const total = emptyTally()
@@ -150,7 +150,7 @@ function* reportedPlaces(
 }
 
 interface PlaceReport {
-  /** Blocks of the slot with less than N copies, and how many copies they have at least. */
+  /** Under-replicated blocks of the slot, and their lowest replica count. */
   below: number
   copies: number
   /** Whether the slot changed and was not compared with some holder since. */
@@ -213,7 +213,7 @@ function reportSurplus(
   if (without.size === 0 && acting.length >= replicas && isFresh(state, place, nowMs)) {
     return { below: 0, copies, unsure: true, isEcho: true }
   }
-  // If one copy is enough, nothing is lost. Whether a holder has another one is about to be compared.
+  // With N = 1 this replica suffices. Anti-entropy will show whether a holder has another.
   return { below: copies < replicas ? blocks : 0, copies, unsure: true }
 }
 
@@ -271,7 +271,7 @@ export function addShort(short: ShortCount[], copies: number, amount: Count): vo
   add(entry, amount)
 }
 
-/** Adds up what the members answered. */
+/** Sums the tallies of several nodes. */
 export function addTallies(tallies: readonly Tally[]): Tally {
   const total = emptyTally()
   for (const one of tallies) {

@@ -18,7 +18,7 @@ export const SCRUB_MESSAGES = {
     state: oneOf(SCRUB_STATES),
     blocks: varint,
     bytes: varint,
-    /** Bytes to read in all. */
+    /** Total bytes to verify. */
     total: varint,
     damaged: varint,
     refetched: varint,
@@ -30,7 +30,7 @@ export type ScrubMessage = Tagged<typeof SCRUB_MESSAGES>
 
 export type ScrubAction = { type: 'scrub-message'; from: PeerId; message: ScrubMessage }
 
-/** Hands the message to the shell. It comes from a living member. */
+/** Passes a message from an online node to the shell. */
 export function onScrubMessage(from: PeerId, message: ScrubMessage): ScrubAction[] {
   return [{ type: 'scrub-message', from, message }]
 }

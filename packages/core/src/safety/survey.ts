@@ -20,12 +20,12 @@ import { fromPlace, type Place } from '../placement/place.ts'
 import { type AtRiskMessage, type AtRiskPage, PLACES_MAX, pageOf } from './at-risk.ts'
 import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
-/** How long members have to answer, ms. Above the p99 of a control round trip behind a stalled event loop. */
+/** Survey timeout, ms. Above the p99 of a control round trip behind a stalled event loop. */
 export const SURVEY_TIMEOUT_MS = 1_000
 /** In a larger network a node must first connect to most peers, so the timeout grows with each one. */
 const CONNECTED_MEMBERS = 32
 const CONNECTING_MS = 10
-/** How long a member has to list a page, ms. For that it reads its index, and no blocks. A guess. */
+/** Timeout of one page, ms. The node reads only its index for it. An estimate. */
 const PAGE_TIMEOUT_MS = 5_000
 /** Limit on open surveys, and on store lookups for peers. Beyond it only this node's own data is reported. */
 export const SURVEYS_MAX = 128
@@ -40,7 +40,7 @@ export const SURVEY_MESSAGES = {
   /** Requests a tally, treating the nodes in `without` as lost. */
   survey: tagged(30, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers) }),
   tally: tagged(31, { token: varint, tally: tallyCodec }),
-  /** "Which of these do you hold?" */
+  /** Asks which of these blocks the receiver holds. */
   inquiry: tagged(32, { token: varint, keys: list(blockKeyCodec, LIMITS.inquiryKeys) }),
   /** A bit for each key asked, in order, lowest bit first. */
   inquired: tagged(33, { token: varint, held: bytes(LIMITS.inquiryKeys / 8) })
@@ -53,7 +53,7 @@ type MessageOf<K extends Message['type']> = Extract<Message, { type: K }>
 type Answer = MessageOf<'tally' | 'inquired' | 'tell-doomed'>
 
 export type SurveyEvent =
-  /** A caller asks how safe the network's data is, or who holds some blocks. */
+  /** Local requests for the network's tally, or for the holders of some blocks. */
   | { type: 'survey'; request: number; without?: readonly PeerId[] }
   | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
   /** Asks one member which blocks would have no holder left. Answered by `doomed`. */
@@ -67,7 +67,7 @@ export type SurveyAction =
   | { type: 'inquired'; request: number; holders: Map<BlockKey, PeerId[]>; silent: PeerId[] }
   | ({ type: 'doomed'; request: number } & AtRiskPage)
 
-/** A caller's question that members are answering. */
+/** An open query and the answers received so far. */
 interface Question {
   /** The type of message that answers it. */
   readonly by: Answer['type']
@@ -77,7 +77,7 @@ interface Question {
   readonly end: (answers: ReadonlyMap<PeerId, Answer>, silent: PeerId[]) => SurveyAction
 }
 
-/** What the store answers to a `look-up` or a `list-slots`. */
+/** The store's reply to `look-up` or `list-slots`. */
 interface FromStore {
   token: number
   found?: ReadonlyMap<BlockKey, { held: boolean }>
@@ -87,16 +87,16 @@ interface FromStore {
 export interface Surveys {
   readonly self: PeerId
   readonly open: Map<number, Question>
-  /** Questions of members that the store is looking up. */
+  /** Peers' queries that are waiting for the store. */
   readonly lookups: StoreRequests<FromStore, undefined, SurveyAction>
 }
 
-/** What this member would answer itself, and which other members there are to ask. */
+/** The sources of this node's own answers, and the peers to query. */
 export interface SurveyScene {
   others: readonly PeerId[]
   nowMs: number
   tallyOf(without: readonly PeerId[]): Tally
-  /** Places of which it would say that no holder is left, sorted. */
+  /** Sorted placement groups that would have no holder left. */
   doomedOf(without: readonly PeerId[]): readonly Place[]
 }
 
@@ -163,7 +163,7 @@ function ask<K extends Answer['type']>(
 ): SurveyAction[] {
   const { self, open, lookups } = surveys
   const { message: asked, by, untilMs } = question
-  const end = question.end as Question['end'] // `by` lets only these answers in
+  const end = question.end as Question['end'] // `by` admits only answers of this type
   if (open.size >= SURVEYS_MAX) return [end(new Map(), [...members])]
   const token = lookups.tokens.next++ + (asked.type === 'survey' ? AND_ENOUGH : 0)
   const message = { ...asked, token } as Message
@@ -174,7 +174,7 @@ function ask<K extends Answer['type']>(
   return [...actions, ...finish(surveys, token, false)]
 }
 
-/** Answers a question, or takes an answer to one of ours. */
+/** Handles a peer's query, or its answer to one of ours. */
 export function onSurveyMessage(
   surveys: Surveys,
   scene: Pick<SurveyScene, 'tallyOf' | 'doomedOf'>,

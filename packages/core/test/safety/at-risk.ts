@@ -65,7 +65,7 @@ doomed('at-risk blocks are listed by key, for the matching replication factor on
   assert.equal(onSurveyMessage(one, NOTHING, peer(2), answer.message as never), [], 'once')
 })
 
-doomed('pages go on where the last one ended, and fit a message', () => {
+doomed('each page continues the previous one and fits a message', () => {
   const own = createSurveys(peer(1))
   const places = placesTo(700)
   const seen: BlockKey[] = []

@@ -69,7 +69,7 @@ departure('the last node may leave only when it holds nothing', () => {
   assert.is(departureOf(scene, new Set()).verdict, 'go')
 })
 
-departure('of two that leave at once the first waits until the other has given way', () => {
+departure('of two nodes that leave at once, the first waits until the other cancels', () => {
   const { one, ask } = holding()
   become(one.holders, 1, { state: 'leaving' })
   assert.is(ask().verdict, 'stay')

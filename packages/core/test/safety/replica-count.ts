@@ -31,7 +31,7 @@ const sumOf = (nodes: readonly Node[], without?: ReadonlySet<PeerId>) =>
 
 const safety = suite('safety')
 
-safety('at rest the tallies add up to every block once, all at N', () => {
+safety('when idle, the tallies count every block once, with N replicas', () => {
   const six = group(6)
   const keys = Array.from({ length: 120 }, (_, i) => keyIn(i * 500, i % 3))
   for (const one of six)
@@ -129,7 +129,7 @@ safety('with fewer than N nodes every block is under-replicated', () => {
   assert.equal(sumOf(two).short, [{ copies: 2, blocks: 2, bytes: 2_000 }])
 })
 
-safety('a holder known to lack blocks makes them short, by as many copies as there are', () => {
+safety('blocks that a holder lacks are under-replicated, with their actual replica count', () => {
   const three = group(3)
   const keys = [0, 1, 2, 3].map((i) => ({ key: keyIn(5, i) }))
   keep(three[0] as Node, keys)
@@ -141,7 +141,7 @@ safety('a holder known to lack blocks makes them short, by as many copies as the
   assert.equal(short, [{ copies: 2, blocks: 3, bytes: 3_000 }])
 })
 
-safety('as many blocks, but not the same ones, are never called safe', () => {
+safety('holders with equal counts but different blocks are never reported as healthy', () => {
   const three = group(3)
   for (const [i, one] of three.entries()) keep(one, [{ key: keyIn(5) }, { key: keyIn(5, i + 1) }])
   compareFor(three, 20_000, { fetch: false })
@@ -149,7 +149,7 @@ safety('as many blocks, but not the same ones, are never called safe', () => {
   assert.ok((short[0]?.blocks ?? 0) >= 1)
 })
 
-safety('a full holder that lacks a block takes nothing from N others that have it', () => {
+safety('a block with N replicas is healthy even if a full holder lacks it', () => {
   const five = group(5)
   for (const one of five) become(one.holders, 0, { full: true })
   const slotOf0 = Array.from({ length: 100 }, (_, i) => i).find((i) => {
@@ -185,7 +185,7 @@ safety('with N=1 a surplus replica is enough', () => {
   assert.equal(sumOf(four, new Set([stray.id])).short, [{ copies: 0, blocks: 1, bytes: 1_000 }])
 })
 
-safety('blocks that have enough are counted by the N that they want', () => {
+safety('fully replicated blocks are counted by replication factor', () => {
   const three = group(3)
   const one = actingHolders((three[0] as Node).holders, 8, 1)[0]
   for (const each of three) keep(each, [{ key: keyIn(5) }])

@@ -12,7 +12,7 @@ const ALL: ScrubMessage[] = [
 
 const scrubbing = suite('scrubbing')
 
-scrubbing('each message is read as it was written, and handed on as it came', () => {
+scrubbing('each message survives the wire and is passed on unchanged', () => {
   assert.equal(ALL.map(({ type }) => type).sort(), Object.keys(SCRUB_MESSAGES).sort())
   for (const message of ALL) {
     const again = decodeMessage(encodeMessage(message))

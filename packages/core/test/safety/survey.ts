@@ -54,7 +54,7 @@ function found(surveys: ReturnType<typeof createSurveys>, keys: readonly BlockKe
 
 const survey = suite('survey')
 
-survey('it ends with the last answer, ours included', () => {
+survey('a survey ends with the last answer and includes the local tally', () => {
   const { hear, surveys } = started()
   assert.equal([...hear(1, 10), ...hear(2, 100)], [])
   const [end] = hear(3, 1_000) as [SurveyAction & { type: 'surveyed' }]
@@ -62,7 +62,7 @@ survey('it ends with the last answer, ours included', () => {
   assert.is(surveys.open.size, 0)
 })
 
-survey('an answer given twice, by a stranger, or to nothing asked counts for nothing', () => {
+survey('duplicate and unsolicited answers are ignored', () => {
   const { hear, surveys, token } = started()
   hear(1, 10)
   assert.equal([...hear(1, 10), ...hear(9, 10), ...tell(surveys, 2, token + 5, 10)], [])
@@ -80,7 +80,7 @@ survey('silent nodes are reported, and nothing is assumed about them', () => {
   assert.is(surveysDeadline(surveys), Number.POSITIVE_INFINITY)
 })
 
-survey('in a large network there is time to connect to all', () => {
+survey('the timeout grows with the size of the network', () => {
   const surveys = createSurveys(peer(0))
   const others = Array.from({ length: 332 }, (_, n) => peer(n + 1))
   startSurvey(surveys, sceneOf(5, others), askFor(1))
@@ -117,7 +117,7 @@ survey('an answer shorter or longer than what was asked is read as far as it goe
   }
 })
 
-survey("another's question is answered with a bit for each key", () => {
+survey("a peer's inquiry is answered with one bit per key", () => {
   const surveys = createSurveys(peer(0))
   const [look] = onSurveyMessage(surveys, sceneOf(0), peer(1), { type: 'inquiry', token: 9, keys: KEYS })
   assert.ok(look?.type === 'look-up')

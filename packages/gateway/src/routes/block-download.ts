@@ -17,7 +17,7 @@ import { COMING_BYTES } from '../http/upload-memory.ts'
 import type { BulkRequest } from './table.ts'
 import { CONTENT_TYPES } from './table.ts'
 
-/** How many blocks are asked for ahead of the one being written. */
+/** Read-ahead limit, in blocks. */
 const AHEAD_BLOCKS = 64
 /**
  * If the first block has this many bytes, the sizes of the others are looked up. With smaller ones that costs
@@ -36,7 +36,7 @@ export async function answer(
   place.awaitClient()
   const asked = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
   place.goOn()
-  signal.throwIfAborted() // from here on it is listened to
+  signal.throwIfAborted() // a listener handles later aborts
   const { blocks, stepBack } = ahead(node, asked, { answering, signal, asItIs })
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
@@ -51,7 +51,7 @@ export async function answer(
       place.goOn()
     }
     if ('error' in torn) {
-      // The blocks before the missing one still arrive, so that the asker knows which one it is.
+      // Blocks before the missing one are still sent, so that the client can identify it.
       await flushed(res, signal)
       throw torn.error
     }
@@ -123,7 +123,7 @@ function ahead(
           give()
         },
         () => {}
-      ) // it was given back already
+      ) // already released
     }
     fetching = []
   }
@@ -147,7 +147,7 @@ function ahead(
   return {
     blocks: blocks(),
     stepBack() {
-      if (answering.waiting <= waiting) return // nobody else needs the room
+      if (answering.waiting <= waiting) return // no other request is waiting for memory
       next -= fetching.length
       letGo()
       asking = new AbortController()
@@ -161,7 +161,7 @@ interface Fetched {
   give: () => void
 }
 
-/** `first` and the rest up to an error, left in `torn`: thrown, it would drop what the writer gathers. */
+/** Yields `first` and the rest. An error goes to `torn`, because throwing would drop buffered output. */
 async function* untilTorn(
   first: IteratorResult<Block, void>,
   rest: AsyncGenerator<Block, void>,

@@ -17,13 +17,13 @@ import { COPIED, readBody, tooLarge } from '../http/streams.ts'
 import type { Room, Rooms } from '../http/upload-memory.ts'
 import type { BulkRequest } from './table.ts'
 
-/** The most that one upload's body may hold; the slack is for the CAR's header and CIDs. */
+/** Body size limit of one upload, including the CAR header and CIDs. */
 const CAR_BYTES_MAX = 64 * 1024 * 1024
 const CAR_SLACK_BYTES = 1024 * 1024
-/** Bytes of blocks that are handed to the node at once. They get one claim and one group of receipts. */
+/** Bytes per batch passed to the node. A batch gets one claim and one group of receipts. */
 const GROUP_BYTES = 16 * 1024 * 1024
 const GROUP_BLOCKS = 4_096
-/** How many blocks are named that are short of copies, as in `Outcome`. */
+/** Limit on under-replicated blocks that are listed, as in `Outcome`. */
 const SHORT_MAX = 100
 
 /** `POST /v1/uploads/:id/blocks`: each block is checked against its CID as it comes in. */
@@ -102,7 +102,7 @@ function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () =>
   return {
     verify(cid, bytes) {
       const verdict = verifySoon(keyOf(cid), bytes)
-      verdict?.catch(() => {}) // it is heard below, unless the body fails before
+      verdict?.catch(() => {}) // awaited below, unless the body fails first
       if (verdict !== undefined) open.push(verdict)
     },
     /** Resolves once every block so far matches its CID. */
@@ -130,7 +130,7 @@ async function* groups(blocks: AsyncIterable<Block>, room: Room): AsyncGenerator
   if (group.length > 0) yield group
 }
 
-/** The outcome of two groups together. */
+/** Merges the outcomes of two batches. */
 function both(a: Outcome, b: Outcome): Outcome {
   const holders = a.holders.map((holder) => ({ ...holder }))
   for (const more of b.holders) {

@@ -21,15 +21,15 @@ import type { BulkRequest } from './table.ts'
 
 /** Limit on concurrent bulk requests; further ones get BUSY. A client has three in flight. */
 export const BULK_MAX = 64
-/** Bytes of all uploads together that were read and are not yet on the holders' disks. */
+/** Limit on upload bytes that are received but not yet durable, over all requests. */
 const SENDING_BYTES = 32 * 1024 * 1024
-/** Bytes of all answers together that are in memory. */
+/** Limit on response bytes in memory, over all requests. */
 export const ANSWERING_BYTES = 24 * 1024 * 1024
 
 export interface Bulk {
   send(request: BulkRequest): Promise<void>
   blocks(request: BulkRequest): Promise<void>
-  /** Bytes that uploads and answers take now. */
+  /** Bytes currently reserved by uploads and responses. */
   held(): { sending: number; answering: number }
 }
 
@@ -48,7 +48,7 @@ export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patien
       const cut = (): void => void req.destroy(error)
       if (res.headersSent) return cut()
       res.setHeader('connection', 'close')
-      res.once('finish', cut) // the asker first reads why
+      res.once('finish', cut) // the client gets the error first
       sendError(res, error)
     })
     try {

@@ -17,7 +17,7 @@ interface Kept {
   file: StoredFile
 }
 
-/** `POST /v1/files`: each becomes a pin, once all are stored. */
+/** `POST /v1/files`: stores all files, then pins each. */
 export function putFiles(
   node: CairnNode,
   request: BulkRequest,
@@ -31,7 +31,7 @@ export function putFiles(
 async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
   const { signal } = work
   const { name: usual, ...options } = queryOf(SCHEMAS.putFiles, query)
-  const { filesIn } = await import('../web/multipart-form.ts') // a start need not wait for it
+  const { filesIn } = await import('../web/multipart-form.ts') // loaded on demand, for a faster start
   const kept: Kept[] = []
   try {
     for await (const { name = usual, bytes } of filesIn(req))
@@ -56,7 +56,7 @@ function keptInPart(cause: unknown, before: number, all: number): unknown {
   return new CairnError(code, `${message}; files kept: ${before} of ${all}`, given({ cause, hint }))
 }
 
-/** `PUT` and `DELETE` of `/name/NAME/path`, as the server of files has them. */
+/** `PUT` and `DELETE` of `/name/NAME/path`, as in the file gateway. */
 export async function changeNamedFile(
   node: CairnNode,
   { req, res }: BulkRequest,

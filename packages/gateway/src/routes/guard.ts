@@ -19,11 +19,11 @@ export interface GuardOptions {
   freeReads: boolean
   /** Origins of other pages that may use the API, as `https://example.org`. */
   origins: readonly string[]
-  /** Names beside loopback's by which this server is asked, without port. */
+  /** Host names accepted in addition to loopback names, without a port. */
   hosts: readonly string[]
 }
 
-/** What of a request the guard looks at. Header values as node:http gives them. */
+/** The request fields that the guard checks. Header values are as in node:http. */
 export interface GuardedRequest {
   host: string | undefined
   origin: string | undefined
@@ -79,13 +79,13 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
   }
 }
 
-/** The name that a route changes, as its record has it: paths of files have it as people write it. */
+/** The name that a route updates, in its stored form. File routes take the user-facing form. */
 function nameMeant({ route, params: { name } }: Match): string | undefined {
   return name !== undefined && route.path.startsWith('/name/') ? toRefName(name) : name
 }
 
 function checkType(contentType: string | undefined, route: Route): void {
-  if (route.method === 'GET' || route.body === 'file') return // no form of another page's has the token
+  if (route.method === 'GET' || route.body === 'file') return // a cross-site form cannot send the token
   const type = contentType?.split(';')[0]?.trim().toLowerCase()
   if (route.body === 'none') {
     if (type === undefined || !FORM_TYPES.includes(type)) return

@@ -49,10 +49,10 @@ import type { JsonRouteName } from './table.ts'
 export const API_VERSION = 1
 
 export interface JsonRequest extends Work {
-  /** The parts of the path that stand where the route has a `:name`. */
+  /** Values of the route's `:name` parameters. */
   params: Record<string, string>
   query: URLSearchParams
-  /** Who holds the token, if the route needs one. */
+  /** The token's principal, if the route needs a token. */
   holder?: Principal | undefined
   /** The body as JSON. It must be small unless a limit is given. @throws TOO_LARGE, BAD_REQUEST */
   json(bytesMax?: number): Promise<unknown>

@@ -204,7 +204,7 @@ function ofMirrors(mirrors: readonly Mirror[]): Metric[] {
   ]
 }
 
-/** Of the process, under the names that are usual for these. */
+/** Process metrics, under their conventional Prometheus names. */
 function ofProcess(loop: IntervalHistogram | undefined): Metric[] {
   const { user, system } = process.cpuUsage()
   const lateS = (quantile: number): number => {

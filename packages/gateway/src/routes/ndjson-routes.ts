@@ -10,14 +10,14 @@ import { disconnectSignal, sendJson, write } from '../http/streams.ts'
 
 /** Heartbeat interval, ms. Below the idle timeout of common proxies (30 to 60 s). */
 const HEARTBEAT_MS = 15_000
-/** Streams of events at once. A dashboard has one. */
+/** Limit on concurrent event streams. A dashboard uses one. */
 const EVENT_STREAMS_MAX = 64
 
 export interface NdjsonRoutes {
   events(res: ServerResponse, query: URLSearchParams): Promise<void>
   prove(res: ServerResponse, root: CID): Promise<void>
   scrub(res: ServerResponse, query: URLSearchParams): Promise<void>
-  /** `force`: with nothing handed over. */
+  /** With `force`, skips the handover. */
   leave(res: ServerResponse, query: URLSearchParams): Promise<void>
   stop(res: ServerResponse): void
 }
@@ -28,7 +28,7 @@ export function createNdjsonRoutes(
     onStop,
     onBug
   }: {
-    /** Called once the answer to `stop`, or to `leave`, is on its way. */
+    /** Called once the response to `stop` or `leave` has been sent. */
     onStop: () => void
     onBug: (error: unknown) => void
   }
@@ -98,7 +98,7 @@ async function streamEvents(
     }
     res.end() // the node has stopped
   } catch (error) {
-    if (!gone.aborted) throw error // gone is how this stream usually ends
+    if (!gone.aborted) throw error // a client disconnect is the normal end of this stream
   } finally {
     clearInterval(heartbeat)
   }
@@ -112,7 +112,7 @@ function begin(res: ServerResponse): void {
 function end(res: ServerResponse, then: () => void): void {
   if (res.closed || res.destroyed) then()
   else {
-    res.once('close', then) // after the last byte, or when the asker went without it
+    res.once('close', then) // after the last byte, or when the client disconnects
     res.shouldKeepAlive = false
     res.end()
   }

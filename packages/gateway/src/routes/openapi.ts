@@ -4,7 +4,7 @@ import { LINES_TYPE } from '../http/heartbeat.ts'
 import { ROUTE_DOCS, type RouteDoc } from './route-docs.ts'
 import { CONTENT_TYPES, ROUTES, type Route } from './table.ts'
 
-/** What every error is, as JSON. */
+/** JSON schema of every error. */
 const ERROR = z
   .object({
     error: z.object({
@@ -18,7 +18,7 @@ const ERROR = z
   .meta({ id: 'Error' })
 
 type Json = Record<string, unknown>
-/** Shapes that have a name, once each. */
+/** Named schemas, each listed once. */
 type Named = Record<string, Json>
 
 export interface Operation {
@@ -124,9 +124,9 @@ function contentOf(answer: RouteDoc['answer'], schemas: Named): Content | undefi
   return { [CONTENT_TYPES.json]: { schema: schemaOf(answer.json, schemas) } }
 }
 
-/** Shapes with a name go to `schemas`, and are referred to. */
+/** Named schemas are added to `schemas` and referenced. */
 function schemaOf(schema: z.ZodType, schemas: Named): Json {
-  // inside another one, it is referred to by its name as its parts are
+  // wrapped in an object, so that a named schema becomes a reference like its parts
   const written = JSON.stringify(z.toJSONSchema(z.object({ it: schema }), { io: 'input' }))
   const { properties, $defs = {} } = JSON.parse(written.replaceAll('#/$defs/', '#/components/schemas/')) as {
     properties: { it: Json }

@@ -28,7 +28,7 @@ import type {
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 
-/** As `toJson` writes it, with every field there. */
+/** A type as `toJson` serialises it, with all fields present. */
 type Written<T> = T extends CID | Uint8Array | bigint | PeerId
   ? string
   : T extends readonly (infer Item)[]
@@ -38,7 +38,7 @@ type Written<T> = T extends CID | Uint8Array | bigint | PeerId
       : T
 type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? unknown : never) : never
 
-/** A schema that has each field of the type, and no other. With a name, tools make a type of it. */
+/** A schema with exactly the fields of the type. Code generators turn a named one into a type. */
 function shapeOf<T>() {
   return <S extends z.ZodType>(schema: S & Same<Written<T>, Written<z.output<S>>>, id?: string): S =>
     id === undefined ? schema : schema.meta({ id })

@@ -110,7 +110,7 @@ const TABLE = [
   { kind: 'json', name: 'keep', path: '/v1/uploads/:id/keep', ...act, may: ['put', 'name'] },
   { kind: 'json', name: 'finish', path: '/v1/uploads/:id/finish', ...act, may: ['put'] },
   { kind: 'json', name: 'end', path: '/v1/uploads/:id/end', ...act, may: ['put', 'name'], body: 'none' },
-  // changes nothing, and has every holder read its disk: so it needs a token everywhere
+  // read-only, but makes every holder read its disk, so it always needs a token
   { kind: 'stream', name: 'prove', path: '/v1/prove/:cid', ...act, may: ['read'], body: 'none' },
   { kind: 'stream', name: 'scrub', path: '/v1/scrub', ...act, may: [], body: 'none' },
   { kind: 'stream', name: 'leave', path: '/v1/leave', ...act, may: [], body: 'none' },
@@ -129,7 +129,7 @@ export const CONTENT_TYPES = { json: 'application/json', car: 'application/vnd.i
 
 export interface Match {
   route: Route
-  /** The segments that `:name` stood for. */
+  /** Values of the route's `:name` parameters. */
   params: Record<string, string>
 }
 

@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { sendAsset } from '../http/web-ui-assets.ts'
 
-/** A browser that opens the address of a node wants the page; programs that ask there get JSON. */
+/** Browsers get the web UI at the root URL; programs get JSON. */
 export function wantsPage({ headers }: IncomingMessage): boolean {
   return /\btext\/html\b/i.test(headers.accept ?? '')
 }

@@ -3,21 +3,21 @@ import { isInlined, parseCid } from '@cairn/blocks'
 import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 
-/** The most characters of a CID that carries up to 128 bytes itself, in its longest spelling. */
+/** Maximum length of an identity CID with 128 inline bytes, in its longest encoding. */
 const INLINED_CHARS_MAX = 2 * 128 + 16
 
 export interface Address {
   root: { cid: CID } | { name: string; owner: PeerId | undefined }
-  /** The pieces of the path between the slashes, as they were written. Empty for the root itself. */
+  /** Path segments. Empty for the root. */
   path: readonly string[]
-  /** Whether a directory is meant, as a slash at the end says. */
+  /** Whether the path ends in a slash. */
   isFolder: boolean
-  /** The path as it was written, without the query. */
+  /** The raw path, without the query. */
   written: string
   query: URLSearchParams
 }
 
-/** Undefined for a path that names nothing. @throws CairnError BAD_CID, BAD_NAME */
+/** Undefined if the path has neither form. @throws CairnError BAD_CID, BAD_NAME */
 export function parseAddress(url: string): Address | undefined {
   const [written = '', ...rest] = url.split('?')
   const [, space, ...pieces] = written.split('/').map(decode)
@@ -48,7 +48,7 @@ function decode(piece: string): string {
   }
 }
 
-/** Reads a CID as `parseCid` does, and also one that carries its bytes. */
+/** Like `parseCid`, but also accepts identity CIDs. */
 function cidIn(text: string): CID {
   const inlined = /^(baf|k)/i.test(text) ? tryParse(text) : undefined
   return inlined !== undefined && isInlined(inlined) ? inlined : parseCid(text)
@@ -59,6 +59,6 @@ function tryParse(text: string): CID | undefined {
   try {
     return CID.parse(text.toLowerCase())
   } catch {
-    return undefined // `parseCid` says what is wrong with it
+    return undefined // `parseCid` reports the error
   }
 }

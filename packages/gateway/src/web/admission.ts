@@ -7,13 +7,13 @@ import { createSemaphore } from '@cairn/node'
 import { SELF_LIMITED } from '../http/download.ts'
 import { HttpError } from './http-error.ts'
 
-/** How many answers are under way at once, each with up to 16 blocks in memory. */
+/** Limit on concurrent downloads, each with up to 16 blocks in memory. */
 const ANSWERS_MAX = 64
 /** Queue limit. Further requests get 503. */
 const WAITING_MAX = 1_024
 /** Stall time after which a download may be disconnected, ms. Above a round trip and a retransmission. */
 const IDLE_MS = 5_000
-/** How often to look at the readers while somebody waits, ms. */
+/** Interval between stall checks while requests are queued, ms. */
 const LOOK_MS = 250
 
 /** Runs the work once it is admitted. @throws HttpError if the queue is full */

@@ -15,12 +15,12 @@ import type { RequestedFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
 import type { Found } from './resolve-path.ts'
 
-/** `block`: what the path leads to alone. `entity`: the whole file, or what lists the directory. */
+/** `block`: only the target block. `entity`: a whole file, or the blocks that list a directory. */
 type Scope = 'block' | 'entity' | 'all'
 
 export interface CarRequest {
   scope: Scope
-  /** The bytes of a file that are asked for. A negative number counts from its end. */
+  /** The requested byte range. Negative offsets count from the end of the file. */
   bytes: { from: number; to: number | undefined } | undefined
   /** Whether duplicate blocks are sent each time they occur. */
   repeats: boolean
@@ -50,7 +50,7 @@ export function carType({ repeats }: CarRequest): string {
   return `application/vnd.ipld.car; version=1; order=dfs; dups=${repeats ? 'y' : 'n'}`
 }
 
-/** The tag that tells the CARs of one CID apart. */
+/** ETag suffix that distinguishes the CAR variants of one CID. */
 export function carTag({ scope, bytes, repeats }: CarRequest, path: string): string {
   const range = bytes === undefined ? '' : `.${bytes.from}:${bytes.to ?? '*'}`
   return `car.${scope}${range}${repeats ? '.dups' : ''}${path}`
@@ -68,7 +68,7 @@ const DEPTH_MAX = 2_048
 interface Item {
   readonly cid: CID
   readonly depth: number
-  /** Which bytes are wanted, if only a part of the file is. */
+  /** The requested byte range, for a partial file. */
   readonly range?: { readonly start: number; readonly end: number }
   readonly isShard?: boolean
 }

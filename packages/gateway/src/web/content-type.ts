@@ -7,12 +7,12 @@ export const SNIFFED_BYTES = 4_100
 const UNKNOWN = 'application/octet-stream'
 const TEXT = /^(text\/|application\/(javascript|xml|xhtml\+xml)$|image\/svg\+xml$)/
 
-/** Undefined where only the content can tell. */
+/** Undefined if the name does not determine the type. */
 export function typeByName(name: string | undefined): string | undefined {
   return name === undefined ? undefined : (mime.getType(name) ?? undefined)
 }
 
-/** Whether the first bytes are needed to say what it is, or how its text is written. */
+/** Whether the leading bytes are needed to detect the type or charset. */
 export function needsContent(type: string | undefined): boolean {
   return type === undefined || TEXT.test(type)
 }
@@ -29,7 +29,7 @@ export async function typeOfContent(
   const text = textIn(start, isWhole)
   const kind =
     type ?? (await fileTypeFromBuffer(start))?.mime ?? (text === undefined ? UNKNOWN : kindOf(text))
-  // text of another encoding is left to the browser, which reads what the page itself says
+  // for other encodings the browser uses the page's own declaration
   return TEXT.test(kind) && text !== undefined ? `${kind}; charset=utf-8` : kind
 }
 
@@ -50,7 +50,7 @@ function kindOf(text: string): string {
   return /^[[{]/.test(start) && isJson(text) ? 'application/json' : 'text/plain'
 }
 
-/** Of a longer one only the start is here: it is taken for JSON where that begins as an object does. */
+/** Only the start of a longer file is available. It counts as JSON if it begins like an object. */
 function isJson(text: string): boolean {
   if (text.length >= SNIFFED_BYTES - 4) return /^\s*(\{\s*"|\[\s*[[{"\d])/.test(text)
   try {

@@ -9,7 +9,7 @@ import type { FileRequest } from './request.ts'
 
 export interface Content {
   size: number
-  /** The tag, without quotes. */
+  /** The ETag, without quotes. */
   etag: string
   modifiedMs?: number
   headers: OutgoingHttpHeaders

@@ -17,11 +17,11 @@ const FORMATS = new Map<string, Format>([
   ...Object.entries(TYPES).map(([format, type]) => [type, format as Format] as const),
   ['text/html', 'html']
 ])
-/** How many kinds in one Accept header are looked at. */
+/** Limit on media types parsed from one Accept header. */
 const KINDS_MAX = 32
 
 export interface RequestedFormat {
-  /** Undefined: as it is. */
+  /** Undefined for the content's own format. */
   format: Format | undefined
   /** For a CAR: `version`, `order`, `dups`. */
   parameters: ReadonlyMap<string, string>

@@ -5,12 +5,9 @@ import type { CID } from 'multiformats/cid'
 import { cidIn, decodeDocument } from './documents.ts'
 import type { Folder } from './resolve-path.ts'
 
-/** How many entries one page lists. A directory with more says so. */
+/** Limit on entries per listing. A truncated listing has a note. */
 const LISTED_MAX = 10_000
-/**
- * Part of the tag of each listing. It changes with what a listing looks like, so that browsers ask for it
- * again.
- */
+/** Part of each listing's ETag. Change it with the layout, to invalidate browser caches. */
 export const LISTING = 'DirIndex-1'
 export const PREVIEW = 'DagIndex-1'
 
@@ -46,7 +43,7 @@ ${body}
 interface Listed {
   name: string
   cid: CID | undefined
-  /** Absent for folders, whose sizes nobody has added up. */
+  /** Undefined for folders, whose total size is not computed. */
   size: number | undefined
 }
 
@@ -72,7 +69,7 @@ function row(here: string, { name, cid, size }: Listed): string {
   return `<tr><td>${link}</td><td>${hashLink(name, cid)}</td><td>${size ?? ''}</td></tr>`
 }
 
-/** Encoded twice, as other gateways' listings have it; `fileName` in `serve.ts` reads it so. */
+/** The file name is encoded twice, as by other gateways. `fileName` in `respond.ts` decodes it. */
 function hashLink(name: string, cid: CID | undefined): string {
   if (cid === undefined) return ''
   const filename = encodeURIComponent(encodeURIComponent(name))
@@ -109,7 +106,7 @@ async function inBucket(bucket: CID, prefix: string, getBlock: GetBlock) {
     if ('prefix' in entry)
       return [{ name: entry.prefix.slice(prefix.length, -1), cid: undefined, size: undefined }]
     const name = entry.key.slice(prefix.length)
-    return name === '' ? [] : [{ name, cid: entry.cid, size: entry.size }] // a folder's own mark
+    return name === '' ? [] : [{ name, cid: entry.cid, size: entry.size }] // the folder marker
   })
   return { entries: listed, more }
 }

@@ -14,7 +14,7 @@ export class HttpError extends Error {
   override readonly name = 'Refusal'
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
-  /** The same as an error, for programs. */
+  /** The equivalent CairnError, for JSON responses. */
   readonly error: CairnError
 
   constructor(

@@ -7,7 +7,7 @@ import { CairnError, isError } from '@cairn/core'
 import { Busboy, type BusboyInstance } from '@fastify/busboy'
 import { COPIED, readBody } from '../http/streams.ts'
 
-/** The most files of one form. */
+/** Limit on files per form. */
 const FILES_MAX = 1_000
 
 export interface UploadedFile {
@@ -31,7 +31,7 @@ async function* filesInForm(req: IncomingMessage, type: string): AsyncGenerator<
   const over = new AbortController()
   const feeding = pipeline(readBody(req), form).catch((cause: unknown) => {
     const error = CairnError.is(cause) ? cause : badForm(cause)
-    open?.destroy(error) // it would wait for its rest for ever
+    open?.destroy(error) // otherwise its reader would wait forever
     over.abort(error)
   })
   try {

@@ -32,7 +32,7 @@ export function checkOpen(name: string): void {
     })
 }
 
-/** Changes an object below a name; the first one makes the name. */
+/** Updates an object below a name, and creates the name if necessary. */
 export async function changeNamed(
   { buckets }: Pick<Site, 'buckets'>,
   name: string,

@@ -50,13 +50,13 @@ function sendNothing(res: ServerResponse): void {
 }
 
 interface Place {
-  /** The name as records have it. */
+  /** The name as stored in ref records. */
   name: string
   key: string
 }
 
 interface Kept {
-  /** The name as people type it. */
+  /** The name as shown to users. */
   name: string
   key: string
   cid: CID

@@ -15,34 +15,34 @@ import type { CID } from 'multiformats/cid'
 import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'
 
-/** The most names in one path. */
+/** Limit on segments per path. */
 const NAMES_MAX = 1_024
 
 interface Place {
   readonly cid: CID
-  /** What each piece of the path led to, the root first. */
+  /** The CID of each resolved segment, starting with the root. */
   readonly roots: readonly CID[]
-  /** The blocks that were read on the way, in order, without that of `cid`. They prove the path. */
+  /** The blocks read during resolution, in order, excluding `cid`. They prove the path. */
   readonly way: readonly CID[]
 }
 /** A folder. In a bucket, `cid` is the bucket itself, because its folders have no blocks. */
 export interface Folder extends Place {
   readonly type: 'directory'
-  /** What the folder's keys in the bucket begin with. */
+  /** The folder's key prefix in the bucket. */
   readonly prefix?: string
 }
 export interface File extends Place {
   readonly type: 'file'
   /** Bytes. */
   readonly size: number
-  /** What a bucket keeps beside the bytes. */
+  /** Object metadata, for a file in a bucket. */
   readonly facts?: ObjectFacts
 }
 export type Found =
   | Folder
   | File
   | (Place & { readonly type: 'symlink'; readonly target: Uint8Array })
-  /** JSON, CBOR, or what a CID carries itself. */
+  /** A JSON or CBOR block, or the content of an identity CID. */
   | (Place & { readonly type: 'document'; readonly bytes: Uint8Array })
 
 /** @throws HttpError, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
@@ -75,7 +75,7 @@ async function step(
 ): Promise<{ to: CID; used: number } | Ended> {
   if (isInlined(at)) throw new HttpError(404, `${at} holds no ${path.join('/')}`)
   if (documentOf(at) !== undefined) return followNames(at, await getBlock(at), path)
-  if (path[0] === '') return { to: at, used: 1 } // as `a//b` is `a/b` to those who read files
+  if (path[0] === '') return { to: at, used: 1 } // `a//b` equals `a/b`, as in a file system
   const bytes = await getBlock(at)
   const node = readNode(at, bytes)
   if (node.type === 'bucket') return inBucket(at, path.join('/'), getBlock)

@@ -69,7 +69,7 @@ function bytesAs(bytes: Uint8Array): Pick<Content, 'size' | 'read'> {
   }
 }
 
-/** The name under which a browser saves it: the one that the URL asks for, else its own. */
+/** The download name: `?filename=`, else the last path segment. */
 function fileName({ address }: FileRequest): string | undefined {
   const given = address.query.get('filename')
   if (given === null) return address.path.at(-1)
@@ -188,14 +188,14 @@ async function tellInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Pro
   return sendContent(asked, { ...bytesAs(bytes), etag: cid.toString(), headers })
 }
 
-/** A file is shown, unless it is to be saved. */
+/** Content-Disposition of a file: inline unless a download is requested. */
 function named(asked: FileRequest): OutgoingHttpHeaders {
   const { query } = asked.address
   if (!query.has('filename') && query.get('download') !== 'true') return {}
   return saved(asked, fileName(asked) ?? 'download', 'inline')
 }
 
-/** @param version whose CID tells whether it changed: the file's, or that of a directory for its page */
+/** @param version the CID used as ETag: the file's, or the directory's for an index page */
 async function tellFile(asked: FileRequest, file: File, version: CID): Promise<void> {
   const { site, signal, address } = asked
   const { cid, size, facts } = file
@@ -235,7 +235,7 @@ async function typeOfFile(asked: FileRequest, { cid, size, facts }: File): Promi
   try {
     for await (const part of asked.site.files.get(cid, { range, signal: asked.signal })) parts.push(part)
   } catch (error) {
-    // a range further on may be all that is wanted, and there
+    // the first block is unavailable, but the requested range may be readable
     if (!CairnError.is(error, 'NO_PROVIDER') || asked.req.headers.range === undefined) throw error
   }
   return typeOfContent(type, Buffer.concat(parts), size <= SNIFFED_BYTES)
@@ -245,7 +245,7 @@ async function tellFolder(asked: FileRequest, folder: Folder): Promise<void> {
   const { address, getBlock, res } = asked
   if (!address.isFolder) {
     const query = address.query.size === 0 ? '' : `?${address.query}`
-    // a name may point to a file tomorrow
+    // the name may later point to a file, so its redirect is temporary
     res.writeHead('cid' in address.root ? 301 : 302, { location: `${address.written}/${query}` })
     res.end()
     return

@@ -24,21 +24,21 @@ import { respond } from './respond.ts'
 import { openPage } from './share-page.ts'
 
 export const FILES_PORT = 7_490
-/** For how long an idle connection is kept, ms. Longer than a player's pause between two ranges. */
+/** Idle connection timeout, ms. Longer than a media player's pause between two ranges. */
 const KEEP_ALIVE_MS = 30_000
 
 export interface ServeFilesOptions {
-  /** The address to listen on. Loopback by default. Whoever reaches it may read. */
+  /** Listen address, loopback by default. Anyone who can reach it can read. */
   host?: string
   /** 7490 by default. 0 takes a free port. */
   port?: number
   /** Host names accepted in addition to loopback names, IP addresses and `host`. */
   hosts?: readonly string[]
-  /** Origins of pages that may read what is under names. All pages may read what a CID names. */
+  /** Origins allowed to read by name. Every origin may read by CID. */
   origins?: readonly string[]
   /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
-  /** How soon a change that takes long is answered before it is over. */
+  /** Timing of the early headers and heartbeats of a slow write. */
   patience?: HeartbeatTiming
 }
 

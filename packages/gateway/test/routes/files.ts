@@ -34,7 +34,7 @@ async function textOf(node: Lone, cid: string): Promise<string> {
   return Buffer.concat(parts).toString()
 }
 
-files('a body is kept as one file, a form as all that it has', async () => {
+files('a raw body is stored as one file, and a form as all its files', async () => {
   await during(async (post, node) => {
     const one = (await (await post('hello', '?name=greeting')).json()) as Kept
     assert.equal(
@@ -60,7 +60,7 @@ files('a body is kept as one file, a form as all that it has', async () => {
   })
 })
 
-files('a form that is cut short or has no file keeps nothing, and says why', async () => {
+files('a truncated or empty form stores nothing and gets an error', async () => {
   await during(async (post, node) => {
     const start = '--x\r\ncontent-disposition: form-data; name="a"; filename="a"\r\n\r\nhal'
     const torn = await post(new Blob([start], { type: 'multipart/form-data; boundary=x' }))
@@ -73,30 +73,27 @@ files('a form that is cut short or has no file keeps nothing, and says why', asy
   })
 })
 
-files(
-  'where a pin fails, the error says how many files are kept; sent again, all are, and once',
-  async () => {
-    await during(async (post, node) => {
-      const { pin } = node
-      node.pin = async (cid, asked) => {
-        if (asked?.name !== 'b') return await pin(cid, asked)
-        throw new CairnError('TOO_FEW_REPLICAS', 'two voters are away', { hint: 'wait' })
-      }
-      const form = new FormData()
-      for (const name of ['a', 'b', 'c']) form.append(name, new Blob([name]), name)
-      const failed = await post(form)
-      const { error } = (await failed.json()) as {
-        error: { code: string; message: string; hint?: string }
-      }
-      assert.equal([error.code, error.hint], ['TOO_FEW_REPLICAS', 'wait'])
-      assert.is(error.message, 'two voters are away; files kept: 1 of 3')
-      const names = async () => (await node.pins()).map(({ name }) => name)
-      assert.equal(await names(), ['a'])
-      node.pin = pin
-      assert.is((await post(form)).status, 200)
-      assert.equal(await names(), ['a', 'b', 'c'])
-    })
-  }
-)
+files('a failed pin reports how many files were stored, and a retry stores each once', async () => {
+  await during(async (post, node) => {
+    const { pin } = node
+    node.pin = async (cid, asked) => {
+      if (asked?.name !== 'b') return await pin(cid, asked)
+      throw new CairnError('TOO_FEW_REPLICAS', 'two voters are away', { hint: 'wait' })
+    }
+    const form = new FormData()
+    for (const name of ['a', 'b', 'c']) form.append(name, new Blob([name]), name)
+    const failed = await post(form)
+    const { error } = (await failed.json()) as {
+      error: { code: string; message: string; hint?: string }
+    }
+    assert.equal([error.code, error.hint], ['TOO_FEW_REPLICAS', 'wait'])
+    assert.is(error.message, 'two voters are away; files kept: 1 of 3')
+    const names = async () => (await node.pins()).map(({ name }) => name)
+    assert.equal(await names(), ['a'])
+    node.pin = pin
+    assert.is((await post(form)).status, 200)
+    assert.equal(await names(), ['a', 'b', 'c'])
+  })
+})
 
 files.run()

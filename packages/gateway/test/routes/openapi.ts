@@ -130,7 +130,7 @@ openapi('every route is described, takes what its description says, and answers 
   })
 })
 
-openapi('the page for people is made of the same, and loads nothing', async () => {
+openapi('the HTML reference has the same source and loads nothing', async () => {
   await withNode(async (_, url) => {
     const answer = await fetch(`${url}/v1/docs`)
     assert.match(

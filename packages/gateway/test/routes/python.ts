@@ -13,7 +13,7 @@ const python = suite('python')
 const PAGE = new URL('../../../../docs/how-to/http.md', import.meta.url)
 const run = promisify(execFile)
 
-python('a program without any library keeps a file, reads it, and tells why it can not', async () => {
+python('a program without a library stores a file, reads it and handles errors', async () => {
   if (!(await run('python3', ['--version']).catch(() => undefined))) return console.log('SKIPPED: no python3')
   const [, program = ''] = /^```python\n([\s\S]*?)^```$/m.exec(await readFile(PAGE, 'utf8')) ?? []
   const home = await mkdtemp(join(tmpdir(), 'cairn-python-'))

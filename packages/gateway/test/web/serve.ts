@@ -66,7 +66,12 @@ serve('a file supports whole, range and conditional requests', async () => {
       [{ range: 'bytes=-3' }, 206, `bytes ${4 * MIB - 3}-${4 * MIB - 1}/${4 * MIB}`, '333'],
       [{ range: 'bytes=0-1,5-6' }, 206, `bytes 0-1/${4 * MIB}`, '00'],
       [{ range: 'bytes=0-1', 'if-range': etag }, 206, `bytes 0-1/${4 * MIB}`, '00'],
-      [{ range: `bytes=${4 * MIB}-` }, 416, `bytes */${4 * MIB}`, `range not satisfiable: the content has ${4 * MIB} bytes\n`],
+      [
+        { range: `bytes=${4 * MIB}-` },
+        416,
+        `bytes */${4 * MIB}`,
+        `range not satisfiable: the content has ${4 * MIB} bytes\n`
+      ],
       [{ 'if-none-match': etag }, 304, null, ''],
       [{ 'if-none-match': `"x", W/${etag}` }, 304, null, '']
     ]

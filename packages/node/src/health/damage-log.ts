@@ -68,7 +68,7 @@ export async function openDamageLog(
     some.forEach((key, i) => {
       missing.delete(key)
       if (heads[i] === undefined && !spared.has(key))
-        missing.add(key) // at the end, so that the others have their turn
+        missing.add(key) // moved to the end, so that the others are checked too
       else heal(kept, key, spared.has(key))
     })
   }

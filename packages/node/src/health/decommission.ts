@@ -47,7 +47,7 @@ async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS
     const departure = mayLeave(shell.core)
     const { verdict, left } = departure
     if (verdict === 'stay') {
-      // Other members began to leave, died or filled up meanwhile.
+      // Other nodes began to leave, died or became full in the meantime.
       const error = tooFew(shell, departure)
       shell.dispatch({ type: 'stay' })
       throw await error
@@ -135,7 +135,7 @@ function copiesText(copies: number): string {
   return copies === 0 ? 'no copy' : copies === 1 ? 'only 1 copy' : `only ${copies} copies`
 }
 
-/** Names and pins that want more copies than could be kept. */
+/** Names and pins whose replication factor exceeds `copies`. */
 async function namesAbove(shell: Shell, copies: number): Promise<string> {
   const refs = await shell.refs.list()
   const short = refs.filter(({ root, replicas }) => root !== undefined && replicas > copies)

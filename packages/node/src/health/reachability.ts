@@ -12,9 +12,9 @@ import type { Shell } from '../shell/shell.ts'
 import type { Outside } from '../shell/subsystems.ts'
 
 const SUBJECT = 'outlook'
-/** Members that are asked. */
+/** Limit on peers asked to dial back. */
 const ASKED_MAX = 5
-/** Ports of one node that are tried. */
+/** Limit on ports dialled per node. */
 const PORTS_MAX = 4
 const ADDRESS_BYTES_MAX = 100
 
@@ -31,7 +31,8 @@ export async function outlookOf(
   const asked = transport.connectedPeers().slice(0, ASKED_MAX)
   const answers = await Promise.all(
     asked.map(async (peer) => {
-      const said = await transport.ask(peer, SUBJECT, content).catch(() => undefined) // it may have gone
+      // the peer may be offline
+      const said = await transport.ask(peer, SUBJECT, content).catch(() => undefined)
       return said === undefined ? [] : [{ by: peer, ...decode(answer, said) }]
     })
   )
@@ -44,7 +45,7 @@ export async function outlookOf(
   return { ports, told: transport.addresses(), seen, isPublic: network.genesis !== undefined }
 }
 
-/** Delay before UPnP is tried again after it did not help, ms. A guess. */
+/** Delay before an unsuccessful UPnP attempt is repeated, ms. An estimate. */
 const ROUTER_MS = 60 * 60_000
 
 /** Addresses at which a majority of the responding peers reached this node, without `/p2p`. */

@@ -9,13 +9,13 @@ import type { Shell } from '../shell/shell.ts'
 const LOOK_MS = 1_000
 /** The interval grows to this share of the elapsed time. */
 const LOOK_PART = 0.05
-/** A forecast that has not come true after this is dropped, ms. */
+/** Time after which an unfinished repair is no longer tracked, ms. */
 const LIMIT_MS = 24 * 3_600_000
 
 export interface Forecasts {
   /** Records an ETA. Later ones are ignored until this repair is complete. */
   made(etaMs: number, left: { blocks: number; bytes: number }): void
-  /** The last forecast that is over. */
+  /** The forecast of the last completed repair. */
   last(): Forecast | undefined
 }
 

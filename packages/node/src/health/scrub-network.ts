@@ -11,7 +11,7 @@ import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NetworkScrubs } from '../shell/subsystems.ts'
 
-/** How often each member is asked, ms. */
+/** Polling interval per node, ms. */
 const ASK_MS = 500
 /** A member that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
 const SILENT_MS = 20_000

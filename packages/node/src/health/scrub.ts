@@ -6,7 +6,7 @@ import type { CairnNode, ScrubOptions, ScrubResult } from '../api/node.ts'
 
 /** Time without a repaired replica after which waiting stops, ms. Longer than `retryMaxMs`. */
 const STALL_MS = 45_000
-/** How often to look whether they are back, ms. */
+/** Interval between checks for repaired replicas, ms. */
 const LOOK_MS = 200
 /** Blocks checked per poll. A disk may have lost very many. */
 const LOOKED_UP = 64
@@ -71,6 +71,6 @@ async function takeThoseBack(disk: Scrubbed, missing: BlockKey[]): Promise<boole
   const some = missing.splice(0, LOOKED_UP)
   const held = await disk.heads(some)
   const absent = some.filter((_, i) => held[i] === undefined)
-  missing.push(...absent) // at the end, so that those that never come do not hide others
+  missing.push(...absent) // moved to the end, so that unrepairable blocks do not hide the others
   return absent.length < some.length
 }

@@ -22,7 +22,7 @@ export interface ReasonInput {
   wanted: number
   /** Fully replicated blocks whose own replication factor is lower. */
   fewer?: number
-  /** Blocks with less than N copies. */
+  /** Under-replicated blocks. */
   short: number
   silent: readonly PeerId[]
 }

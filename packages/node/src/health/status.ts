@@ -17,9 +17,9 @@ import { countSurplusReplicas } from './surplus-replicas.ts'
 
 /** Network-wide health. */
 export interface SafetyReporter {
-  /** With `without`, as if the copies of these members were lost. `StatusOptions` describes `foretell`. */
+  /** Treats the nodes in `without` as lost. `StatusOptions` describes `foretell`. */
   tell(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
-  /** The last forecast that is over. */
+  /** The forecast of the last completed repair. */
   forecast(): Forecast | undefined
 }
 
@@ -129,7 +129,7 @@ function tell(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safe
   return { verdict, reason, wanted, ...total, repairing, etaSeconds: undefined }
 }
 
-/** @returns also how many blocks have all the copies that they want, which are fewer than `wanted` */
+/** @returns also the number of fully replicated blocks whose own replication factor is below `wanted` */
 function byCopiesOf(
   tally: Tally,
   wanted: number
@@ -153,7 +153,7 @@ function byCopiesOf(
   return { byCopies, bytesByCopies, fewer: fewer.reduce((sum, { blocks }) => sum + blocks, 0) }
 }
 
-/** Blocks that have less copies than they want, by how many they have. */
+/** Under-replicated blocks, indexed by replica count. */
 function shortBy({ short }: Tally): number[] {
   const by: number[] = []
   for (const { copies, blocks } of short) by[copies] = blocks
@@ -166,20 +166,20 @@ function verdictOf(short: readonly number[], wanted: number): Verdict {
   return short.some((blocks) => blocks > 0) ? 'under-replicated' : 'healthy'
 }
 
-/** How many lost blocks are named. */
+/** Limit on lost blocks that are listed. */
 const LOST_NAMED_MAX = 100
 
 export interface DagStatusOptions {
   wanted: number
   onProgress?: OnWork | undefined
   signal?: AbortSignal | undefined
-  /** As if the copies of these were lost. */
+  /** Nodes to treat as lost. */
   without?: readonly PeerId[] | undefined
-  /** Of a bucket: only the objects whose keys begin with it. */
+  /** For a bucket: counts only the objects with this key prefix. */
   prefix?: string | undefined
 }
 
-/** Asks every living member which blocks of a DAG it holds. */
+/** Asks every online node which blocks of a DAG it holds. */
 export async function safetyOfDag(shell: Shell, root: CID, asked: DagStatusOptions): Promise<DagStatus> {
   const { wanted, onProgress, signal, without, prefix } = asked
   const gone = new Set(without)
@@ -240,7 +240,7 @@ function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly Pe
   counted.blocks++
   counted.bytes += size
   if (at === 0 && lost.length < LOST_NAMED_MAX) lost.push(cid)
-  if (at === wanted || at === 0) return // nothing can repair a block that nobody has
+  if (at === wanted || at === 0) return // a block without any replica cannot be repaired
   left.blocks++
   left.bytes += size
 }

@@ -17,7 +17,7 @@ import type { Shell } from '../shell/shell.ts'
 
 /** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
-/** Pages of one member. With one key for each place they have that many keys. */
+/** Limit on pages per node. With one key per placement group, that is `KEYS_MAX` keys. */
 const PAGES_MAX = 256
 
 interface Told {
@@ -63,7 +63,7 @@ async function doomedKeys(shell: Shell, without: readonly PeerId[]): Promise<Tol
   return told
 }
 
-/** Moves the blocks that were asked about to the number of copies that they really have. */
+/** Moves the looked-up blocks to their actual replica counts. */
 function counted(tally: Tally, { keys, count }: Told, left: ReadonlyMap<BlockKey, number>): Tally {
   const total = { blocks: tally.blocks - count.blocks, bytes: tally.bytes - count.bytes }
   const short = new Map(tally.short.map(({ copies, ...one }) => [copies, one]))
@@ -84,7 +84,7 @@ function counted(tally: Tally, { keys, count }: Told, left: ReadonlyMap<BlockKey
   return { ...tally, ...total, short: entriesOf(short), enough: entriesOf(enough) }
 }
 
-/** Those with the fewest copies first. */
+/** Sorted by replica count, lowest first. */
 function entriesOf(counts: ReadonlyMap<number, Count>): Tally['short'] {
   const some = [...counts].filter(([, { blocks }]) => blocks > 0).sort(([a], [b]) => a - b)
   return some.map(([copies, one]) => ({ copies, ...one }))
@@ -95,7 +95,7 @@ function change(count: Count, size: number, blocks: number): void {
   count.bytes += size
 }
 
-/** Of these lost copies, those that this node need not hold and N others have. */
+/** Selects the lost replicas that were surplus and that N other nodes hold. */
 export async function keptByOthers(
   shell: Shell,
   some: readonly { key: BlockKey; replicas: number }[]

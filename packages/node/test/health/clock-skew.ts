@@ -7,7 +7,7 @@ import { createClockSkewMonitor } from '../../src/health/clock-skew.ts'
 const HOUR = 3_600_000
 const clocks = suite('clocks')
 
-clocks('a clock that is hours apart is told once, and again when it was right meanwhile', () => {
+clocks('clock skew is reported once, and again if it recurs', () => {
   const told: string[] = []
   const { heard } = createClockSkewMonitor({
     nameOf: () => 'old-pc',

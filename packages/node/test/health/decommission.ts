@@ -10,7 +10,7 @@ import { scoped } from '../support/scope.ts'
 const departure = suite('leave')
 
 departure(
-  'hands everything over, counts down to nothing, and is known to have left',
+  'a leaving node hands over all blocks, reports progress and is listed as left',
   scoped(async (use) => {
     const net = use(await openNodes(4))
     const blocks = blocksOf(30)
@@ -112,7 +112,7 @@ departure(
 )
 
 departure(
-  'alone with nothing, it is free to go',
+  'a single empty node may leave',
   scoped(async (use) => {
     const net = use(await openNodes(1))
     await net.at(0).leave()

@@ -27,16 +27,16 @@ export interface Content {
 
 export const route = signal<Route | undefined>(parseRoute(location.hash))
 
-/** How many entries of a folder are shown. A guess: more are no help to a person. */
+/** Limit on folder entries shown. An estimate of what is still useful. */
 const ENTRIES_MAX = 2_000
-/** How many blocks are asked for at once, to learn what the entries are. */
+/** Blocks per request when the types of entries are loaded. */
 const STATS_AT_ONCE = 16
 
 export function go(to: Route | undefined): void {
   location.hash = to === undefined ? '#/' : hashOf(to)
 }
 
-/** What the name points to now, or the CID itself. Undefined while the names are not read yet. */
+/** The name's current root, or the CID itself. Undefined until the names are loaded. */
 export function rootAt({ at, id, title }: Route): Cid | string | undefined {
   if (at === 'cid') return id
   return names.value?.find(({ ref }) => ref?.owner === id && ref.name === title)?.root
@@ -70,20 +70,20 @@ export async function contentAt(
   return { ...content, entries: sorted([...entries, ...(await Promise.all(group))]) }
 }
 
-/** Folders first, then as people count: `2.jpg` before `10.jpg`. */
+/** Folders first, then in natural order: `2.jpg` before `10.jpg`. */
 function sorted(entries: readonly Entry[]): Entry[] {
   const order = new Intl.Collator(undefined, { numeric: true })
   const rank = ({ type }: Entry): number => (type === 'directory' ? 0 : 1)
   return [...entries].sort((a, b) => rank(a) - rank(b) || order.compare(a.name, b.name))
 }
 
-/** The start of a text file, for a look. */
+/** The start of a text file, for the preview. */
 export async function textAt(client: Client, where: string, bytesMax: number): Promise<string> {
   const got = await client.get(where, { range: { start: 0, end: bytesMax - 1 } })
   return got.text()
 }
 
-/** Where a symlink leads, as it was put. */
+/** The stored target of a symlink. */
 export async function targetAt(client: Client, where: string): Promise<string> {
   const cid = await client.locate(where)
   for await (const entry of client.walk(cid)) {

@@ -9,17 +9,17 @@ export const losses = signal<ReadonlyMap<PeerInfo['id'], Loss>>(new Map())
 /** In a larger network these surveys cost too much. Use `cairn whatif` there. */
 const MEMBERS_MAX = 16
 
-/** The state that the answers belong to, and that of the last look. */
+/** The network state of the cached results, and that of the last poll. */
 let known = ''
 let last = ''
 let asking = false
 
-/** Asks only while all is safe. Otherwise the answer would be outdated by the time that it is there. */
+/** Queries only while the network is healthy. During a repair the results would be stale on arrival. */
 export async function loadLossImpact(): Promise<void> {
   const { value: now } = status
   const here = peers.value.filter(({ state }) => state === 'alive')
   const what = `${now?.verdict} ${now?.blocks} ${here.map(({ id }) => id).sort()}`
-  // New blocks count as short until the nodes have compared them: the answers are not true before that.
+  // New blocks count as under-replicated until anti-entropy confirms them, which would skew the results.
   const isSettled = what === last
   last = what
   if (asking || what === known || (known !== '' && !isSettled)) return
@@ -35,7 +35,7 @@ export async function loadLossImpact(): Promise<void> {
     losses.value = weighed
     known = isSettled ? what : 'to be asked again'
   } catch {
-    losses.value = new Map() // `look` tells which node is silent; the losses are asked for again later
+    losses.value = new Map() // polling reports the silent node, and the query is retried later
   } finally {
     asking = false
   }

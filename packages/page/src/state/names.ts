@@ -7,15 +7,15 @@ import { client, logActivity, status } from './state.ts'
 import { loadDecryptedNames } from './unlock.ts'
 
 export interface Named {
-  /** `name:OWNER/NAME` or `pin:CID/LABEL`, which tells it from the others. */
+  /** Unique key: `name:OWNER/NAME` or `pin:CID/LABEL`. */
   key: string
   name: string
   root: Pin['root']
-  /** Absent if the record of the name does not say. */
+  /** Undefined if the ref record lacks it. */
   bytes: number | undefined
   putMs: number | undefined
   replicas: number
-  /** Only for a name, which can point to something else tomorrow. */
+  /** The ref, for a name. Undefined for a pin. */
   ref: Ref | undefined
 }
 
@@ -23,13 +23,13 @@ export const names = signal<readonly Named[] | undefined>(undefined)
 /** Lowest replica count of each root. Loaded only while the network is not healthy. */
 export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 
-/** How many roots are asked about in one round. Each is a question to all members for every block. */
+/** Limit on roots per round. Each costs a query to all nodes for every block. */
 const ASKED_MAX = 50
 
 let loading = false
 let again = false
 
-/** Reads the list, once at a time. If it is called meanwhile, it runs once more. */
+/** Loads the list. Calls during a load are coalesced into one more load. */
 export async function loadNames(): Promise<void> {
   again = loading
   if (loading || client.value === undefined) return
@@ -81,7 +81,7 @@ function ofRef(ref: Ref, root: Pin['root']): Named {
   }
 }
 
-/** Only its owner can read what encrypted content is called. */
+/** The names of encrypted content are readable only by its owner. */
 const readable = (name: string): string => (name.startsWith('encrypted:') ? 'Encrypted' : name)
 
 function ofPin({ root, name = '', replicas, bytes, createdMs }: Pin): Named {
@@ -91,7 +91,7 @@ function ofPin({ root, name = '', replicas, bytes, createdMs }: Pin): Named {
 
 let counting = false
 
-/** Called after each look. While all is safe, each name has the copies that it wants. */
+/** Called after each poll. While the network is healthy, every name is fully replicated. */
 export async function countCopies(): Promise<void> {
   if (status.value?.verdict === 'healthy') copiesOf.value = new Map()
   if (counting || status.value?.verdict === 'healthy') return

@@ -12,12 +12,12 @@ import { connectionError, logActivity, node, status, updatePeers, updateStatus }
 /** Polling interval while the network is not healthy, ms. Each poll surveys all nodes. */
 const BUSY_MS = 1_000
 const CALM_MS = 10_000
-/** How long to wait after an event for those that come with it, ms. */
+/** Debounce delay after an event, ms. */
 const SOON_MS = 200
-/** How long until a node that did not answer is asked again, ms. */
+/** Retry delay after a failed request, ms. */
 const AGAIN_MS = 2_000
 
-/** Follows until the signal; `onChange` after what may have changed names. */
+/** Polls until the signal aborts. Calls `onChange` when names may have changed. */
 export function follow(
   client: Client,
   { signal, onChange }: { signal: AbortSignal; onChange: () => void }
@@ -65,7 +65,7 @@ async function look(client: Client, { signal, pause, onChange }: Looking): Promi
       if (signal.aborted) return
       node.value = about
       updatePeers(members, Date.now())
-      const safety = await client.status() // asks all members, which takes longer when one is gone
+      const safety = await client.status() // surveys all nodes, which is slow when one is offline
       if (signal.aborted) return
       if (connectionError.value !== undefined) onChange()
       connectionError.value = undefined

@@ -14,15 +14,15 @@ import {
   signInError
 } from './state.ts'
 
-/** Where the browser keeps the token for this page alone: its origin is the node's address and port. */
+/** Storage key of the token. Storage is scoped to the node's address and port. */
 const KEPT_AS = 'cairn-token'
 
 let following: AbortController | undefined
 
-/** What `cairn open` and `cairn start` put into the address, to be exchanged for the token once. */
+/** The single-use sign-in code that `cairn open` and `cairn start` put into the URL. */
 const CODE = /^#sign-in=([\w-]+)$/
 
-/** Begins with the token that was kept. While nobody sees the page it asks for nothing. */
+/** Starts with the stored token. A hidden tab makes no requests. */
 export function open(): void {
   if (!CODE.test(location.hash)) void enter(localStorage.getItem(KEPT_AS) ?? undefined)
   onHash()
@@ -39,7 +39,7 @@ function onHash(): void {
     route.value = parseRoute(location.hash)
     return
   }
-  history.replaceState(undefined, '', '/') // first: the code is never in an address that is kept
+  history.replaceState(undefined, '', '/') // first, so that the code stays out of the browser history
   exchange(code).then(signIn, (error: Error) => {
     signInError.value = error.message
     void enter(localStorage.getItem(KEPT_AS) ?? undefined)
@@ -57,7 +57,7 @@ async function exchange(code: string): Promise<string> {
   throw new CairnError('UNAUTHORIZED', [said.error?.message, said.error?.hint].filter(Boolean).join('; '))
 }
 
-/** @throws CairnError UNAUTHORIZED for a token that is not of this node: then nothing changes */
+/** @throws CairnError UNAUTHORIZED for another node's token; the session is then unchanged */
 export async function signIn(token: string): Promise<void> {
   await rightsOf(token)
   signInError.value = ''

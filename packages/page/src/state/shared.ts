@@ -1,15 +1,15 @@
 /** Client-side decryption of a share link. The key is in the URL fragment, so the node never sees it. */
 import { type Client, createClient, parseLink } from '@cairn/client'
 
-/** How many files are listed. `cairn get` is for the rest of a larger folder. */
+/** Limit on files listed. Larger folders need `cairn get`. */
 const LISTED_MAX = 1_000
-/** The length of the pieces that are put together, bytes. A browser may keep such a piece on disk. */
+/** Size of the parts of an assembled file, bytes. A browser may move such parts to disk. */
 const PART_BYTES = 32 * 1024 * 1024
 
 type Cid = Parameters<Client['locate']>[0]
 
 export interface SharedFile {
-  /** The path below what was shared. For a single file its name. */
+  /** The path below the shared root, or the name of a single file. */
   name: string
   size: number
   cid: Cid
@@ -18,13 +18,13 @@ export interface SharedFile {
 export interface Opened {
   title: string
   files: SharedFile[]
-  /** Whether there are more. */
+  /** Whether the list is truncated. */
   isCut: boolean
   /** The whole file. @throws CairnError */
   read(file: SharedFile, onBytes: (done: number) => void): Promise<Blob>
 }
 
-/** @param address of the page @throws CairnError NOT_FOUND for a link that ended, BAD_REQUEST, NO_PROVIDER */
+/** @param address of the page @throws CairnError NOT_FOUND for an expired link, BAD_REQUEST, NO_PROVIDER */
 export async function openLink(address: string): Promise<Opened> {
   const link = parseLink(address)
   if (link === undefined) throw new RangeError(`not the address of a page: ${address}`)

@@ -11,7 +11,7 @@ export interface Putting {
   name: string
   bytes: number
   total: number
-  /** Where it is, once it is kept. */
+  /** The location of the stored upload. */
   kept?: { place: Route; replicas: number; wanted: number }
   error?: string
 }
@@ -20,7 +20,7 @@ export const puts = signal<readonly Putting[]>([])
 
 let ids = 0
 
-/** Puts what was dropped. `into`: a name that gets this as its new version. */
+/** Uploads the dropped files. With `into`, they replace the content of that name. */
 export async function put(dropped: readonly Dropped[], into?: string): Promise<void> {
   const { value: to } = client
   if (to === undefined || dropped.length === 0) return
@@ -31,7 +31,7 @@ export async function put(dropped: readonly Dropped[], into?: string): Promise<v
   const id = ids++
   puts.value = [{ id, name, bytes: 0, total }, ...puts.value]
   try {
-    // a token that may only put makes no names: what it puts is a pin
+    // a put-only token cannot create names, so its uploads become pins
     const about = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
     const [first] = dropped
     const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
@@ -65,9 +65,9 @@ function placeOf({ cid, ref }: PutResult, title: string): Route {
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }
 
-/** Files and folders of a drop. A browser gives a folder's entries by the hundred. */
+/** Files and folders of a drop. Browsers return a folder's entries in batches of 100. */
 export async function droppedIn({ items }: DataTransfer): Promise<Dropped[]> {
-  // all at once: the list is empty after the first wait
+  // read synchronously: the browser empties the list at the first await
   const entries = [...items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   const dropped: Dropped[] = []
   for (const entry of entries) await collect(entry, dropped)
@@ -93,7 +93,7 @@ async function collect(entry: FileSystemEntry, dropped: Dropped[]): Promise<void
   }
 }
 
-/** Files of an input: those of a chosen folder say where they lie in it. */
+/** Files of an input. Those of a chosen folder have relative paths. */
 export function chosenIn({ files }: HTMLInputElement): Dropped[] {
   return [...(files ?? [])].map((file) => ({ path: file.webkitRelativePath || file.name, file }))
 }

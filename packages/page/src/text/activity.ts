@@ -10,10 +10,10 @@ export interface Activity {
   text: string
 }
 
-/** How many lines the page remembers. The oldest go first. */
+/** Limit on retained lines. The oldest are dropped first. */
 const LINES_MAX = 200
 
-/** Undefined for what is of no use to a person, and for what two looks tell better. */
+/** Undefined for events that users need not see, or that polling reports better. */
 export function lineOf(event: NodeEvent): Activity | undefined {
   const { atMs } = event
   switch (event.type) {
@@ -38,7 +38,7 @@ const STATES: Record<Member['state'], Omit<Activity, 'atMs'>> = {
   left: { tone: 'plain', text: 'has left' }
 }
 
-/** Members that came, went, or fell silent between two looks. */
+/** Nodes that joined, left or stopped responding between two polls. */
 export function memberLines(before: readonly Member[], now: readonly Member[], atMs: number): Activity[] {
   const states = new Map(before.map(({ id, state }) => [id, state]))
   return now.flatMap(({ id, name = id, state }) => {
@@ -57,7 +57,7 @@ interface Kept {
   root: { toString(): string }
 }
 
-/** What was added, changed and removed between two looks. */
+/** Names that were added, updated or removed between two polls. */
 export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: number): Activity[] {
   const roots = new Map(before.map(({ key, root }) => [key, `${root}`]))
   const keys = new Set(now.map(({ key }) => key))
@@ -97,7 +97,7 @@ export function turnOf(
   return { atMs, tone: 'warn', text: `${what} with fewer than ${copies}.` }
 }
 
-/** After a death that left nothing short for long. */
+/** The log line for a node failure that caused no lasting under-replication. */
 export function wholeLine({ wanted }: Pick<Seen, 'wanted'>, atMs: number): Activity {
   return { atMs, tone: 'good', text: `Everything has ${counted(wanted, 'copy', 'copies')} without it.` }
 }

@@ -7,7 +7,7 @@ export interface Loss {
   text: string
 }
 
-/** @param supposed how safe all would be without it */
+/** The argument is the network's status without that node. */
 export function lossOf({
   byCopies,
   bytesByCopies,

@@ -1,6 +1,6 @@
 /** Escaping of control and bidirectional characters in untrusted names. */
 
-/** Control characters, and those that turn what follows round: `\u{202e}gpj.exe` reads `exe.jpg`. */
+/** Control and bidirectional override characters: `\u{202e}gpj.exe` is displayed as `exe.jpg`. */
 const UNSAFE = /[\p{Cc}\p{Zl}\p{Zp}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu
 
 export function printable(name: string): string {

@@ -2,14 +2,14 @@
 
 export interface Route {
   at: 'name' | 'cid'
-  /** Whose name it is, or the CID. */
+  /** The name's owner, or the CID. */
   id: string
-  /** The name, or what the CID is called here. */
+  /** The name, or the CID's title. */
   title: string
   path: readonly string[]
 }
 
-/** Undefined for the overview, and for what is no place. */
+/** Undefined for the overview and for invalid routes. */
 export function parseRoute(hash: string): Route | undefined {
   const [sign, at, ...rest] = hash.split('/')
   if (sign !== '#' || (at !== 'name' && at !== 'cid')) return undefined
@@ -17,7 +17,7 @@ export function parseRoute(hash: string): Route | undefined {
     const [id = '', title = '', ...path] = rest.map(decodeURIComponent)
     return id === '' || title === '' ? undefined : { at, id, title, path }
   } catch {
-    return undefined // a link that was cut within a character
+    return undefined // invalid percent-encoding, as in a truncated link
   }
 }
 
@@ -25,7 +25,7 @@ export function hashOf({ at, id, title, path }: Route): string {
   return ['#', at, ...[id, title, ...path].map(encodeURIComponent)].join('/')
 }
 
-/** One step down. */
+/** The route of a child entry. */
 export function below(place: Route, name: string): Route {
   return { ...place, path: [...place.path, name] }
 }

@@ -1,12 +1,12 @@
 /** Names for uploads, chosen so that an upload never replaces existing data. */
 
 export interface Dropped {
-  /** The path from the dropped folder on. For a single file its name. */
+  /** The path starting at the dropped folder, or the name of a single file. */
   path: string
   file: File
 }
 
-/** A folder's files begin with its name; several things get a name of their own. */
+/** One folder or file gives its own name. Several get a generated one. */
 export function nameOfDrop(dropped: readonly Pick<Dropped, 'path'>[], nowMs: number): string {
   const tops = new Set(dropped.map(({ path }) => path.split('/')[0]))
   const [top = ''] = tops
@@ -15,7 +15,7 @@ export function nameOfDrop(dropped: readonly Pick<Dropped, 'path'>[], nowMs: num
   return `${dropped.length} files of ${day}`
 }
 
-/** `photo.jpg`, or `photo (2).jpg` where there is one already. */
+/** `photo.jpg`, or `photo (2).jpg` if that name is taken. */
 export function freeName(wanted: string, taken: ReadonlySet<string>): string {
   const [, stem = wanted, ending = ''] = /^(.+?)(\.[^./]{1,8})?$/s.exec(wanted) ?? []
   for (let n = 1; ; n++) {
@@ -24,7 +24,7 @@ export function freeName(wanted: string, taken: ReadonlySet<string>): string {
   }
 }
 
-/** Paths as they are kept below the name: a dropped folder's own name is that of the whole. */
+/** Paths below the name. A single dropped folder becomes the root. */
 export function belowTop(dropped: readonly Dropped[]): Dropped[] {
   const isFolder = dropped.every(({ path }) => path.includes('/'))
   const tops = new Set(dropped.map(({ path }) => path.split('/')[0]))

@@ -9,9 +9,9 @@ export interface HealthSummary {
   title: string
   /** One sentence. */
   why: string
-  /** When all will be safe; empty where that is so, or can't be said. */
+  /** Repair ETA. Empty if healthy or unknown. */
   when: string
-  /** How many copies every block has at least, and how many are wanted. */
+  /** The lowest replica count, and the replication factor. */
   copies: number
   wanted: number
 }
@@ -46,7 +46,7 @@ export function summarize(status: Told): HealthSummary {
   return { ...told, tone: toneOf(status), title: titleOf(status), why: whyOf(status) }
 }
 
-/** How many copies the block has that has the fewest. What nobody counts as short has all that are wanted. */
+/** The lowest replica count of any block. Blocks not reported as short count as fully replicated. */
 function leastCopies({ byCopies, wanted, verdict }: Told): number {
   const least = byCopies.findIndex((blocks) => blocks > 0)
   if (least >= 0 && least < wanted) return least
@@ -61,7 +61,7 @@ const TONES: Record<Verdict, HealthSummary['tone']> = {
 }
 
 function toneOf(status: Told): HealthSummary['tone'] {
-  // fewer copies than wanted, and nobody who could make them: that waits for a person
+  // under-replicated, and no node can take the replicas, so the operator must act
   const isStuck = status.verdict === 'under-replicated' && status.repairing.blocks > 0 && !isRepairing(status)
   return isStuck ? 'warn' : TONES[status.verdict]
 }
@@ -112,7 +112,7 @@ function whenOf({ etaSeconds = 0, verdict }: Told): string {
   return `${verdict === 'lost' ? 'The rest is safe' : 'Safe again'} in about ${duration(1_000 * etaSeconds)}.`
 }
 
-/** What a node says, as a sentence: `every block has 3 copies` -> `Every block has 3 copies.` */
+/** Formats a message as a sentence: `every block has 3 copies` -> `Every block has 3 copies.` */
 export function sentence(text: string): string {
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`
 }

@@ -2,7 +2,7 @@
 import { activity } from '../state/state.ts'
 import { clock } from '../text/times.ts'
 
-/** How many lines are shown. The node's own output tells those before them. */
+/** Limit on lines shown. The node's log has the earlier ones. */
 const SHOWN_MAX = 30
 
 export function ActivityLog() {

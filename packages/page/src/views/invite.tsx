@@ -5,7 +5,7 @@ import encodeQR from 'qr'
 import { client, isOwner, node } from '../state/state.ts'
 import { selectAll } from './links.tsx'
 
-/** Modules of white round the code, without which some cameras don't find it (ISO/IEC 18004, 9.1). */
+/** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
 const QUIET = 4
 
 export function Invite() {

@@ -73,7 +73,7 @@ function placeOf({ ref, root, name }: Named): Route {
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }
 
-/** How many copies a name has. While everything has its copies, so has this. Else it is counted. */
+/** Replica count of a name. It is queried only while the network is not healthy. */
 function Copies({ named: { root, replicas } }: { named: Named }) {
   const isSafe = status.value?.verdict === 'healthy'
   const copies = isSafe ? replicas : copiesOf.value.get(root.toString())
