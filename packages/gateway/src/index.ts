@@ -1,4 +1,4 @@
-/** HTTP on a node: its API, S3, and files by URL. */
+/** HTTP servers of a node: the API, S3 and the file gateway. */
 
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
 export { API_VERSION } from './routes/json-routes.ts'

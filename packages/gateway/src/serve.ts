@@ -1,6 +1,6 @@
 /**
- * A node's HTTP server: every request passes the guard, then goes to the route that the table names.
- * Loopback unless told otherwise.
+ * HTTP API server. Every request passes the guard and is then dispatched by the route table. It listens on
+ * loopback by default.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -24,17 +24,14 @@ import { type ContentLinks, createContentLinks } from './routes/signed-links.ts'
 import { type JsonRoute, matchRoute, type StreamRoute } from './routes/table.ts'
 import { sendPage, wantsPage } from './routes/web-ui.ts'
 
-/**
- * How long a whole request may take, ms: 64 MiB at 1 Mbit/s. A stalled body is cut off long before
- * (STALL_MS).
- */
+/** Timeout of a whole request, ms: 64 MiB at 1 Mbit/s. A stalled body ends much sooner (STALL_MS). */
 const REQUEST_MS = 600_000
-/** For how long an idle connection is kept, ms. Longer than a client's pause between batches. */
+/** Keep-alive timeout, ms. Above a client's pause between batches. */
 const KEEP_ALIVE_MS = 30_000
-/** How long a browser may remember that a listed origin may ask, s. */
+/** How long a browser may cache a CORS preflight response, s. */
 const PREFLIGHT_MAX_AGE_S = 600
 
-/** The headers of an answer that pages elsewhere may read, beside those that they always may. */
+/** Response headers exposed through CORS, beyond the safelisted ones. */
 const EXPOSED = 'allow, content-disposition, etag, retry-after, www-authenticate'
 
 export interface ServeOptions {
@@ -46,21 +43,21 @@ export interface ServeOptions {
   port?: number
   /** Origins of other pages that may use the API, such as `https://example.org`. */
   origins?: readonly string[]
-  /** Names by which this server may be asked, beside loopback's and `host`. */
+  /** Host names accepted in addition to loopback names and `host`. */
   hosts?: readonly string[]
   /** Called at the end of `stop` and `leave`. It usually closes this server and stops the node. */
   onStop: () => void
-  /** Told of what should never happen. Standard error by default. */
+  /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
-  /** After how long an answer begins whose work is not over. */
+  /** When a slow response begins with keep-alive bytes. */
   patience?: HeartbeatTiming
 }
 
 export interface Serving {
   url: string
-  /** The address of the page that signs one browser in, once, within an hour. */
+  /** Returns a single-use sign-in URL of the web UI, valid for an hour. */
   signIn(): string
-  /** Bytes that uploads and answers take now. Each is bounded. */
+  /** Bytes that uploads and downloads currently hold. Both are bounded. */
   held(): { sending: number; answering: number }
   close(): Promise<void>
 }
@@ -119,7 +116,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   }
 }
 
-/** Ends a body that comes too slowly. */
+/** Aborts a request whose body arrives too slowly. */
 function limitBody(req: IncomingMessage): void {
   const timer = setTimeout(() => {
     if (!req.complete) req.destroy()
@@ -132,7 +129,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
   const asked = whatIsAsked(req)
   if (asked.origin !== undefined) {
-    // to every page, also one that is refused next: else it hears of no reason, and tries again and again
+    // Also for an origin that is then refused, or its page would see no reason and keep retrying.
     letRead(res, asked.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
@@ -203,7 +200,7 @@ async function tellMetrics(res: ServerResponse, metrics: Metrics): Promise<void>
   res.end(body)
 }
 
-/** Loaded when it is asked for, as /openapi.json is. */
+/** Loaded on demand, like /openapi.json. */
 async function tellDocs(res: ServerResponse, version: string): Promise<void> {
   const [{ describeApi }, { PAGE_POLICY, pageOf }] = await Promise.all([
     import('./routes/openapi.ts'),
@@ -221,7 +218,7 @@ function whatIsAsked(req: IncomingMessage): GuardedRequest {
   return { host, origin, authorization, contentType: req.headers['content-type'], address }
 }
 
-/** Lets a page of another origin read the answer. */
+/** Sets the CORS headers for an origin. */
 function letRead(res: ServerResponse, origin: string): void {
   res.setHeader('access-control-allow-origin', origin)
   res.setHeader('vary', 'origin')
@@ -238,7 +235,7 @@ function preflight(res: ServerResponse): void {
   res.end()
 }
 
-/** The code is the same for a path and for a method that there is not; the status tells them apart. */
+/** An unknown path and an unsupported method share an error code; the status distinguishes them. */
 function noRoute(req: IncomingMessage, res: ServerResponse, methods: readonly string[]): void {
   const allow = methods.join(', ')
   const hint = allow === '' ? 'GET / lists the routes' : `this path accepts ${allow}`

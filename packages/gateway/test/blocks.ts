@@ -1,4 +1,4 @@
-/** Blocks on their way in and out as CAR files. */
+/** Block upload and download as CAR files. */
 // limit: 120 s
 import { request } from 'node:http'
 import { type Block, carOf, readCar } from '@cairn/blocks'
@@ -43,7 +43,7 @@ blocks(
 )
 
 blocks(
-  'a long upload reaches the node in groups, and the outcome counts all of them',
+  'a long upload is stored in groups, and the result counts all of them',
   during(async (at) => {
     const sent = await send(at, await collect(carOf([], someBlocks(40, 1_000_000))))
     assert.equal(at.node.calls, ['put 17', 'put 17', 'put 6'])
@@ -54,7 +54,7 @@ blocks(
 )
 
 blocks(
-  'a flipped bit, a cut, rubbish, nothing and too much are refused, and nothing of them is kept',
+  'corrupt, truncated, invalid, empty and oversized uploads are refused and not stored',
   during(async (at) => {
     const [block] = someBlocks(1, 1_000) as [Block]
     const good = await collect(carOf([], [block]))
@@ -85,7 +85,7 @@ blocks(
 )
 
 blocks(
-  "the node's refusal of a put crosses as it is",
+  "the node's refusal of a put reaches the client unchanged",
   during(async (at) => {
     at.node.putErrors.push(new CairnError('TOO_FEW_REPLICAS', '2 of 3', { hint: 'wait for a member' }))
     const answer = await send(at, await collect(carOf([], someBlocks(1, 10))))
@@ -99,7 +99,7 @@ blocks(
 )
 
 blocks(
-  'a block that is missing first is an error with its reason; later, a cut that cannot be mistaken',
+  'a missing first block is an error response, and a later one aborts the response',
   during(async (at) => {
     const [here, missing] = someBlocks(2, 1_000) as [Block, Block]
     await send(at, await collect(carOf([], [here])))

@@ -1,4 +1,4 @@
-/** Who is answered: tokens, origins and hosts, on every route. */
+/** Token, origin and host checks on every route. */
 // limit: 120 s
 import { connect } from 'node:net'
 import { suite } from 'uvu'
@@ -19,7 +19,7 @@ const guard = suite('guard')
 
 type Wrong = 'no token' | 'bad token' | 'foreign origin' | 'null origin' | 'rebinding host' | 'form post'
 
-/** The status that each wrong gives on a route; `undefined` where it is no wrong there. */
+/** The expected status of each fault on a route. Undefined where it is not a fault. */
 const EXPECTED: Record<Wrong, (route: Route) => number | undefined> = {
   'no token': ({ access }) => (access === 'token' ? 401 : undefined),
   'bad token': ({ access }) => (access === 'token' ? 401 : undefined),
@@ -71,12 +71,12 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/refs/:owner/:name',
     '/v1/mirrors'
   ].map((path) => `GET ${path}`)
-  // these two need a code or a link that was given to who has the token, or may read
+  // These two need a code or a link, which only an authorized client gets.
   const byLink = ['POST /v1/sign-in', 'POST /v1/content/:cid', 'GET /v1/content/:key/*path']
   assert.equal(open, [...reads, ...byLink, 'GET /v1/events', 'POST /v1/blocks'])
 })
 
-guard('every route refuses every wrong request, and is not refused a right one', async () => {
+guard('every route refuses every invalid request and accepts a valid one', async () => {
   for (const route of ROUTES) {
     for (const [wrong, expected] of Object.entries(EXPECTED)) {
       await during((at) => refuses(at, route, { wrong: wrong as Wrong, status: expected(route) }))()
@@ -89,7 +89,7 @@ guard('every route refuses every wrong request, and is not refused a right one',
   }
 })
 
-/** One GET of each route that needs no more than being asked, and what it answers without the token. */
+/** One GET of each route without parameters, and its status without a token. */
 async function withoutToken(at: Served): Promise<Record<string, number>> {
   const asks = ['/', '/healthz', '/v1/status', `/v1/status/${CID_TEXT}`].map(async (path) => {
     return [path, (await ask(at.url + path)).status] as const
@@ -98,7 +98,7 @@ async function withoutToken(at: Served): Promise<Record<string, number>> {
 }
 
 guard(
-  'where others can reach it, reads need the token as well',
+  'on a public address, reads need a token too',
   during(
     async (at) => {
       const answers = await withoutToken(at)
@@ -113,7 +113,7 @@ guard(
 )
 
 guard(
-  'unless it is told that they are for everybody',
+  'free reads can be enabled on a public address',
   during(async (at) => assert.is((await withoutToken(at))['/v1/status'], 200), {
     host: '0.0.0.0',
     freeReads: true
@@ -139,7 +139,7 @@ async function refuses(
 }
 
 guard(
-  'the table holds what is served: another path or method is no route, and is guarded all the same',
+  'a path or method outside the table is not served, and is still guarded',
   during(async (at) => {
     assert.is((await ask(`${at.url}/v1/nothing`)).status, 404)
     const wrongMethod = await ask(`${at.url}/v1/status`, { method: 'PUT' })
@@ -154,7 +154,7 @@ guard(
 )
 
 guard(
-  'what is no request that can be read is answered by an error like all others',
+  'an unparsable request gets the usual JSON error',
   during(async (at) => {
     const broken: [string, number][] = [
       ['\x16\x03\x01 TLS', 400],
@@ -187,7 +187,7 @@ guard(
 )
 
 guard(
-  'events of a type that there is not are refused, and the answer names those there are',
+  'an unknown event type is refused with the list of known types',
   during(async (at) => {
     const wrong = await ask(`${at.url}/v1/events?types=member,repairs`)
     assert.is(wrong.status, 400)
@@ -197,7 +197,7 @@ guard(
 )
 
 guard(
-  'a listed origin may ask, preflight included, and no answer goes to any other page',
+  'CORS, including preflight, allows only listed origins',
   during(
     async (at) => {
       const headers = { origin: 'https://good.example' }
@@ -229,7 +229,7 @@ guard(
 )
 
 guard(
-  'many wrong tokens lock the address out for a while, right token or not',
+  'many wrong tokens lock an address out for a while, even with the right token',
   during(async (at) => {
     const guess = (token: string) =>
       ask(`${at.url}/v1/invite`, { headers: { authorization: `Bearer ${token}` } })
@@ -245,7 +245,7 @@ guard(
 )
 
 guard(
-  'every answer says that it is no page and no script',
+  'every response has the security headers',
   during(async (at) => {
     for (const path of ['/', '/v1/status', '/v1/nothing', '/v1/invite']) {
       const { headers } = await ask(at.url + path)
@@ -257,7 +257,7 @@ guard(
 )
 
 guard(
-  'no answer holds the token',
+  'no response contains the token',
   during(async (at) => {
     for (const route of ROUTES.filter(({ method, kind }) => method === 'GET' && kind === 'json')) {
       const { body } = await ask(urlOf(at.url, route), { headers: rightHeaders(route, at.node.token) })

@@ -1,4 +1,4 @@
-/** A server that is asked for more than it can do, or by nobody who goes on. */
+/** The API server under overload and with stalled clients. */
 // limit: 120 s
 import { connect, type Socket } from 'node:net'
 import { type Block, carOf } from '@cairn/blocks'
@@ -22,7 +22,7 @@ import {
 
 const load = suite('a server under load')
 
-load('more transfers than the bound are told BUSY, and the API answers beside them', async () => {
+load('transfers above the limit get BUSY, and the API stays responsive', async () => {
   const node = loneNode()
   const gate = Promise.withResolvers<void>()
   const get = node.get
@@ -53,7 +53,7 @@ load('more transfers than the bound are told BUSY, and the API answers beside th
   )()
 })
 
-/** A request whose body is announced and ends early: nothing more ever comes. */
+/** A request that stalls before the end of its declared body. */
 function halfSent(at: Served, announced: number, sent: Uint8Array): { socket: Socket; told: () => string } {
   const { hostname, port } = new URL(at.url)
   const socket = connect(Number(port), hostname)
@@ -75,7 +75,7 @@ function halfSent(at: Served, announced: number, sent: Uint8Array): { socket: So
 }
 
 load(
-  'uploads that stop half way, and requests whose body never comes, keep nobody waiting for long',
+  'stalled uploads and missing bodies block nobody for long',
   during(async (at) => {
     const [large, small] = [someBlocks(1, 1_000_000), someBlocks(1, 1_000)]
     const half = (await collect(carOf([], large))).subarray(0, 500_000)
@@ -96,7 +96,7 @@ load(
   })
 )
 
-load('close waits for no connection that asks nothing, and for an answer under way', async () => {
+load('close waits for a running response, but not for idle connections', async () => {
   const node = loneNode()
   const gate = Promise.withResolvers<void>()
   const begun = Promise.withResolvers<void>()
@@ -121,7 +121,7 @@ load('close waits for no connection that asks nothing, and for an answer under w
 })
 
 load(
-  'a thousand connections that drip their head leave it answering',
+  '1,000 slowloris connections do not block the server',
   during(async (at) => {
     const { hostname, port } = new URL(at.url)
     const sockets = await Promise.all(

@@ -1,4 +1,4 @@
-/** What the routes answer, from start to stop. */
+/** Responses of the API routes, from start to stop. */
 // limit: 120 s
 import { type Block, carOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -43,7 +43,7 @@ serve(
   })
 )
 
-serve('a bug of the node is INTERNAL outside and told in full inside', async () => {
+serve('a bug is INTERNAL to the client, and reported in full to onBug', async () => {
   const bugs: unknown[] = []
   await during(
     async (at) => {
@@ -82,7 +82,7 @@ serve(
 )
 
 serve(
-  'a status can be asked for as if members were lost, by name, within limits',
+  'status accepts a bounded list of nodes to assume lost',
   during(async (at) => {
     const asked: unknown[] = []
     const { status, statusOf } = at.node
@@ -108,7 +108,7 @@ serve(
 )
 
 serve(
-  'what is not understood is BAD_REQUEST or BAD_CID, and says where',
+  'invalid input is BAD_REQUEST or BAD_CID, and the error names the field',
   during(async (at) => {
     const headers = { authorization: `Bearer ${at.node.token}`, 'content-type': 'application/json' }
     const bad = async (path: string, body: string): Promise<string> => {
@@ -131,7 +131,7 @@ serve(
 )
 
 serve(
-  'events come as lines, only of the types asked for',
+  'events are streamed as NDJSON, filtered by type',
   during(async (at) => {
     const stop = new AbortController()
     const response = await fetch(`${at.url}/v1/events?types=log`, { signal: stop.signal })
@@ -145,7 +145,7 @@ serve(
 )
 
 serve(
-  'leave tells how far it is, and both it and stop end the process that asked for it',
+  'leave reports progress, and both leave and stop call onStop',
   during(async (at) => {
     const headers = { authorization: `Bearer ${at.node.token}` }
     const left = await fetch(`${at.url}/v1/leave`, { method: 'POST', headers })

@@ -1,4 +1,4 @@
-/** `cairn s3`: keys for S3 clients, and a throw-away S3 for tests. */
+/** `cairn s3`: buckets, access keys, and a temporary S3 server for tests. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { encrypts } from '../session/encryption-choice.ts'
 import { collect, parsePort } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-/** The capacity of a throw-away S3. More than any test puts, and no room is taken before it is used. */
+/** Capacity of the temporary server. Above any test's needs; no space is reserved in advance. */
 const TEMPORARY_BYTES = 64 * 2 ** 30
 
 export function addS3(root: Command, program: Program): void {
@@ -104,7 +104,7 @@ async function temporary({ out, signal }: Session, command: Command): Promise<vo
   }
 }
 
-/** The processes that started this one. In a clone these are also the launcher, and what started it. */
+/** The parent process and, when run from a clone, the parent of the launcher. */
 function startedBy(): number[] {
   return [process.ppid, Number(process.env.CAIRN_LAUNCHED_BY ?? process.ppid)]
 }

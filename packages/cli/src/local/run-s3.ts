@@ -1,11 +1,11 @@
-/** S3 beside a node that runs in this process: where it is, and the first key that opens it. */
+/** S3 server of the node in this process, and creation of the network's first access key. */
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
 import type { AccessKey, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
 
-/** How often to try to make the network's first key while too few members are there, ms. */
+/** Retry interval for creating the first key while there is no quorum, ms. */
 const RETRY_MS = 500
 
 export interface S3Plan {
@@ -14,13 +14,13 @@ export interface S3Plan {
   port?: number
   /** Host names for virtual-hosted addressing. */
   domains?: readonly string[]
-  /** Whether buckets that its clients make are encrypted. */
+  /** Whether buckets created through S3 are encrypted. */
   encrypt?: boolean
 }
 
 export interface RunningS3 extends ServingS3 {
   region: string
-  /** The oldest key, once there is one: a node may start before the members that vote on it. */
+  /** The oldest key. Resolves late if the node starts before the voters of the keys. */
   key: Promise<AccessKey | undefined>
 }
 
@@ -41,13 +41,14 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
         return (await ring.list())[0]
       } catch (error) {
         if (!CairnError.is(error) || !error.retryable) throw error
-        await wait(RETRY_MS, undefined, { signal: over.signal }).catch(() => {}) // it ends: so does the loop
+        // an abort also ends the loop
+        await wait(RETRY_MS, undefined, { signal: over.signal }).catch(() => {})
       }
     }
     return undefined
   }
   const key = firstKey()
-  key.catch(() => {}) // whoever asks for it hears why, which may be after it has failed
+  key.catch(() => {}) // the caller may await it only after it has failed
   return {
     url: serving.url,
     region: S3_REGION,
@@ -59,7 +60,7 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   }
 }
 
-/** Says where S3 is at once, and the key when it is there. A secret is for people, not for logs. */
+/** Prints the address at once and the key when it is known. The secret goes only to a terminal. */
 export async function reportS3({ url, region, key }: RunningS3, out: Output): Promise<void> {
   if (out.json) out.result({ event: 's3', url, region }, () => '')
   out.note(`  S3         ${url}   region ${region}`)

@@ -5,49 +5,43 @@
  */
 import { CairnError } from '@cairn/core'
 
-/** How many places in line are kept. Others are told to come back, and get none. */
+/** Limit on reserved queue positions. Further clients get BUSY without a reservation. */
 export const LINE_MAX = 4_096
-/** The shortest and the longest time that one is told to wait, ms. A Retry-After is in seconds. */
+/** Bounds of the retry time, ms. Retry-After has a resolution of one second. */
 const RETRY_MS_MIN = 1_000
 const RETRY_MS_MAX = 10_000
 /**
- * A client that comes back this much later than told has lost its place, ms. A guess: a round trip and a busy
- * machine.
+ * A client that retries this much too late loses its position, ms. A guess: a round trip on a busy machine.
  */
 const LATE_MS = 3_000
-/** How long a transfer takes, ms, until one has ended. A batch of 6 MiB at 20 MB/s. */
+/** Initial estimate of a transfer's duration, ms: a batch of 6 MiB at 20 MB/s. */
 const TOOK_MS = 300
-/**
- * A client for which a transfer waits this long may lose its place, ms. Above a round trip and a lost packet.
- */
+/** Idle time after which a transfer may be evicted, ms. Above a round trip and a retransmission. */
 export const IDLE_MS = 5_000
 
-/** A transfer under way. */
+/** The slot of an admitted transfer. */
 export interface Place {
-  /** Says that the transfer waits for its client to send or to read, until `goOn`. */
+  /** Marks the transfer as waiting for its client, until `goOn`. */
   awaitClient(): void
   goOn(): void
-  /** Says that the transfer has room that other uploads may wait for. */
+  /** Marks the transfer as holding upload memory, for which others may wait. */
   holdsRoom(): void
   leave(): void
 }
 
 export interface Places {
   /**
-   * Takes a place, or one in line. `who` is the same for all transfers of one upload, or of one reader.
-   * `lose` is called when the place goes to others, and must end the transfer.
-   * @throws CairnError BUSY; `retryAfterMs` tells when to come back
+   * Takes a slot, or reserves a queue position. `who` identifies the upload or reader across retries. `lose`
+   * is called on eviction, and must end the transfer.
+   * @throws CairnError BUSY; `retryAfterMs` gives the retry time
    */
   enter(who: string, lose: (error: CairnError) => void): Place
-  /**
-   * Called when uploads wait for room. Of the transfers that have some, the one whose client is idle for
-   * longest loses its place.
-   */
+  /** Called while uploads wait for memory. Evicts the longest-idle transfer that holds some. */
   dropIdle(): void
 }
 
 interface Running {
-  /** Since when its client is waited for, ms. */
+  /** Since when the transfer has waited for its client, ms. */
   idleSinceMs: number
   holdsRoom: boolean
   lose: (error: CairnError) => void
@@ -55,18 +49,18 @@ interface Running {
 
 const waits = new WeakMap<CairnError, number>()
 
-/** After how long a client that was given this BUSY is to ask again, ms. */
+/** The retry time of a BUSY error, ms. */
 export function retryAfterMs(error: CairnError): number {
   return waits.get(error) ?? RETRY_MS_MIN
 }
 
 export function createPlaces(total: number, nowMs: () => number): Places {
-  /** Until when each place in line is kept. The first told is the first. */
+  /** The expiry of each reserved position, in order of arrival. */
   const line = new Map<string, number>()
   const running = new Set<Running>()
   let tookMs = TOOK_MS
 
-  /** How many in the line are before it. */
+  /** The number of queued clients ahead of this one. */
   const ahead = (who: string, now: number): number => {
     let before = 0
     for (const [each, untilMs] of line) {

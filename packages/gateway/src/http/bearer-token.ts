@@ -4,24 +4,21 @@ import { CairnError, createLru } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'
 import type { Principal } from './token-scopes.ts'
 
-/**
- * How many wrong tokens one address may send before it has to wait, and how many it regains. A guess: far
- * above a typo.
- */
+/** Burst and refill rate of failed attempts per address. A guess, far above what typos cause. */
 const FAILURES_MAX = 30
 const FAILURES_REGAINED_PER_S = 5
-/** For how many addresses failures are remembered. The oldest is forgotten first. */
+/** Limit on tracked addresses. The one with the oldest failure is evicted. */
 const ADDRESSES_MAX = 1_024
 
 export interface Bearer {
   authorization: string | undefined
-  /** The address from which the request comes. */
+  /** The client's IP address. */
   address: string
 }
 
 /**
- * What tells who holds a request's token.
- * @throws CairnError UNAUTHORIZED for one that is none or has expired, BUSY
+ * Returns the function that authenticates a request. It throws CairnError UNAUTHORIZED for a missing, unknown
+ * or expired token, and BUSY after too many failures.
  */
 export function createTokenCheck(
   { token, access }: Pick<CairnNode, 'token' | 'access'>,
@@ -33,10 +30,10 @@ export function createTokenCheck(
     const given = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
     if (given === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     if (!failures.allows(address)) {
-      // not compared at all, or a flood of guesses would still find the right one
+      // The token is not compared at all, or a flood of guesses could still succeed.
       throw new CairnError('BUSY', 'too many wrong tokens from this address', { hint: 'wait a few seconds' })
     }
-    // hashed first, so that neither the content nor the length of the token shows in the time taken
+    // Comparing hashes keeps the token's content and length out of the timing.
     if (timingSafeEqual(sha256(given), own)) return { may: ['all'] }
     const found = access.tokens.find(given)
     if (found === undefined) {
@@ -65,7 +62,7 @@ interface FailureCount {
   add(address: string): void
 }
 
-/** A leaky bucket for each address: what is in it drains with time. */
+/** A leaky bucket per address. */
 function countFailures(nowMs: () => number): FailureCount {
   const buckets = createLru<string, { level: number; atMs: number }>({ max: ADDRESSES_MAX })
   const level = (address: string): number => {

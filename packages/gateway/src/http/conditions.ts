@@ -3,17 +3,17 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { given } from '@cairn/core'
 import type { Condition } from '@cairn/node'
 
-/** `unchanged`: the reader has it already. */
+/** `unchanged` means 304, and `failed` means 412. */
 export type Verdict = 'send' | 'unchanged' | 'failed'
 
 export interface Version {
   /** The tag, without quotes. */
   etag: string
-  /** When it changed, ms since 1970. Absent if nobody knows. */
+  /** Modification time, ms since 1970, if known. */
   modifiedMs?: number
 }
 
-/** @param header gives a header of the request by its name */
+/** @param header looks up a request header by name */
 export function evaluateRead(
   header: (name: string) => string | undefined,
   { etag, modifiedMs }: Version
@@ -32,14 +32,14 @@ export function evaluateRead(
   return later('if-modified-since') === false ? 'unchanged' : 'send'
 }
 
-/** Whether a reader that has a part and wants the rest has it of this version, as If-Range says. */
+/** Whether If-Range, if present, matches this version. */
 export function matchesIfRange(condition: string | undefined, { etag, modifiedMs }: Version): boolean {
   if (condition === undefined) return true
   if (condition.startsWith('"')) return plainEtag(condition) === etag
   return modifiedMs !== undefined && Date.parse(condition) === Math.floor(modifiedMs / 1_000) * 1_000
 }
 
-/** The condition on which the request may change something. */
+/** The precondition of a write. */
 export function conditionOf({ 'if-match': match, 'if-none-match': none }: IncomingHttpHeaders): Condition {
   return given({ ifMatch: match && plainEtag(match), ifNoneMatch: none && plainEtag(none) })
 }

@@ -11,9 +11,9 @@ export interface Head {
 }
 
 /**
- * Sends bytes. The first ones are fetched before the head is sent, so that the answer can still say why they
- * can't be had.
- * @throws what the source throws, TIMEOUT when the reader takes too little
+ * Streams a response. The first bytes are fetched before the headers are sent, so that an early failure still
+ * gets an error status.
+ * @throws what the source throws, TIMEOUT if the client reads too slowly
  */
 export async function sendBytes(
   res: ServerResponse,
@@ -26,7 +26,7 @@ export async function sendBytes(
     res.writeHead(status, headers)
     for (; next.done !== true; next = await bytes.next()) {
       const piece = next.value
-      blockBuffers.share(piece) // the source may use it again once the next is asked for, and not all is sent
+      blockBuffers.share(piece) // the source reuses its buffer, which the socket may still need
       await write(res, piece, { signal, onTaken: () => blockBuffers.give(piece) })
     }
     res.end()

@@ -10,60 +10,57 @@ import { disconnectSignal, errorHeaders, sendError, sendJson, toCairnError } fro
 
 export const LINES_TYPE = 'application/x-ndjson'
 export const HEARTBEAT = '{"type":"heartbeat"}\n'
-/**
- * The least time between two lines of progress, ms. A scrub tells of every group, which are thousands a
- * second.
- */
+/** Minimum interval between progress lines, ms. A scrub reports thousands of groups per second. */
 const PROGRESS_MS = 200
 
 export interface HeartbeatTiming {
-  /** How long until an answer in lines begins, ms. */
+  /** Delay before an NDJSON response begins, ms. */
   linesMs: number
   /**
-   * How long until white space is sent, ms. After that an error can only be told by a cut, so this is as long
-   * as most proxies wait.
+   * Delay before white space is sent, ms. After that an error can only abort the connection, so the delay is
+   * as long as most proxies wait.
    */
   blanksMs: number
-  /** How long between two signs that the work goes on, ms. A person who watches sees that time passes. */
+  /** Interval between heartbeats, ms. Short enough for a user to see progress. */
   signMs: number
 }
 
 export const HEARTBEAT_TIMING: HeartbeatTiming = { linesMs: 1_000, blanksMs: 50_000, signMs: 1_000 }
-/** For routes that only answer in lines. Their first line is not waited for. */
+/** For routes that always send NDJSON: the response begins at once. */
 export const LINES_AT_ONCE: HeartbeatTiming = { ...HEARTBEAT_TIMING, linesMs: 0 }
 
 export interface Work {
-  /** Aborted once the asker has gone. */
+  /** Aborted when the client disconnects. */
   signal: AbortSignal
   onProgress: (progress: object) => void
 }
 
 export interface HeartbeatOptions<T = object> {
   patience: HeartbeatTiming
-  /** Whether the asker understands lines. */
+  /** Whether the client accepts NDJSON. */
   lines: boolean
   onBug: (error: unknown) => void
-  /** Nothing is answered before this has resolved, because a client that still sends reads no answer. */
+  /** The response waits for this, because a client that is still sending does not read. */
   after?: Promise<unknown>
-  /** What tells that the work goes on. A heartbeat by default. */
+  /** The keep-alive line. A heartbeat by default. */
   sign?: string
-  /** How a result is sent that is there soon. As JSON by default. */
+  /** Sends a result that is ready before the response has begun. JSON by default. */
   send?: (res: ServerResponse, value: T) => void
-  /** Whether the caller tells an error that comes soon. */
+  /** Whether an early error is thrown to the caller instead of being sent. */
   throws?: boolean
 }
 
-/** Whether the asker understands an answer in lines. */
+/** Whether the client accepts NDJSON. */
 export function acceptsNdjson({ headers }: IncomingMessage): boolean {
   return headers.accept?.includes(LINES_TYPE) === true
 }
 
-/** Resolves once the whole of what is asked has come. */
+/** Resolves once the whole request body has arrived. */
 export function bodyReceived(req: IncomingMessage): Promise<void> {
   return new Promise((resolve) => req.once('end', resolve))
 }
 
-/** Answers with what the work gives, or with the error that it ends with. */
+/** Runs the work and sends its result or its error. */
 export async function sendWithHeartbeat<T extends object>(
   res: ServerResponse,
   work: (asked: Work) => Promise<T> | T,
@@ -109,7 +106,7 @@ export async function sendWithHeartbeat<T extends object>(
     if (signs === undefined) send(res, value)
     else res.end(lines ? `${toJson({ ...value, done: true })}\n` : toJson(value))
   } catch (cause) {
-    // The work ends when the asker has gone: then nobody is left to be told.
+    // The client has disconnected, so there is nobody to report to.
     if (signal.aborted) return
     if (throws && signs === undefined) throw cause
     const error = toCairnError(cause, onBug)
@@ -122,7 +119,7 @@ export async function sendWithHeartbeat<T extends object>(
   }
 }
 
-/** Says in the line what would stand in the head: when to ask again. */
+/** An error as an NDJSON line, with the retry time that Retry-After would carry. */
 function errorLine(error: CairnError): string {
   const { 'retry-after': seconds } = errorHeaders(error)
   return `${toJson({ error, ...(seconds === undefined ? {} : { retryAfter: Number(seconds) }) })}\n`

@@ -1,26 +1,26 @@
 /**
- * By which names a server is asked. A page of a stranger's whose name was rebound to this machine is of the
- * same origin as the server, for the browser: only the Host header tells (CVE-2018-5702).
+ * Host and origin parsing, for protection against DNS rebinding. To a browser, a site whose name was rebound
+ * to this machine has the server's origin; only the Host header reveals it (CVE-2018-5702).
  */
 import { isIP } from 'node:net'
 import { CairnError } from '@cairn/core'
 
-/** Names by which a browser reaches this machine only. A name of someone's own can be rebound to it. */
+/** Host names that always mean this machine. Any other name could have been rebound to it. */
 export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 
-/** The name in a Host header, without port; `undefined` when it isn't one. */
+/** The name in a Host header, without the port. Undefined if it is malformed. */
 export function hostName(host: string | undefined): string | undefined {
   return /^(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(:\d{1,5})?$/.exec(host?.toLowerCase() ?? '')?.[1]
 }
 
-/** An address in numbers: nobody can rebind that. */
+/** Whether the host is an IP address, which cannot be rebound. */
 export function isAddress(name: string): boolean {
   return isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0
 }
 
 /**
- * The origin of a page, as browsers send it, from what a person writes: `https://App.example/` is
- * `https://app.example`. `null` is that of files opened in a browser, and of sandboxed frames of any page.
+ * Normalizes an origin as browsers send it: `https://App.example/` becomes `https://app.example`. `null` is
+ * the origin of local files and of any sandboxed frame.
  * @throws CairnError BAD_REQUEST
  */
 export function originOf(text: string): string {

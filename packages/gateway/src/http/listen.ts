@@ -1,45 +1,42 @@
-/** How each server of this package is made, listens and closes: that of the API, of S3, and of files. */
+/** HTTP server setup, connection limits and graceful shutdown, shared by the API, S3 and the file gateway. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import { CairnError } from '@cairn/core'
 
-/** How long the head of a request may take, ms. A head is one packet or two, and slow-loris tools drip it. */
+/** Timeout for request headers, ms. They fit in a packet or two; this stops slowloris clients. */
 const HEAD_MS = 10_000
-/** How often node:http looks for requests that take too long, ms. Its default of 30 s would undo HEAD_MS. */
+/** Interval of node:http's timeout check, ms. Its default of 30 s would defeat HEAD_MS. */
 const CHECK_MS = 2_000
-/**
- * The most connections at once. Below the usual limit of 4,096 files or so, with room for the store's. A
- * guess.
- */
+/** Connection limit. A guess: below the usual 4,096 file descriptors, leaving enough for the store. */
 const CONNECTIONS_MAX = 2_000
 /** Bytes that each connection buffers. `readBody` reads further ahead for a body that is being consumed. */
 const READ_BYTES = 64 * 1024
-/** How long requests under way may take to end before `close` cuts them, ms. */
+/** Grace period for running requests at shutdown, ms. */
 const CLOSE_MS = 2_000
 
 export interface Answering {
   answer(req: IncomingMessage, res: ServerResponse): Promise<void>
-  /** Tells the asker what `answer` has thrown. */
+  /** Sends the error that `answer` has thrown. */
   refuse(cause: unknown, req: IncomingMessage, res: ServerResponse): void
-  /** For how long an idle connection is kept, ms. */
+  /** Keep-alive timeout, ms. */
   keepAliveMs: number
 }
 
 export function createHttpServer({ answer, refuse, keepAliveMs }: Answering): Server {
   const options = {
     headersTimeout: HEAD_MS,
-    requestTimeout: 0, // a file takes as long as it takes; a body that stalls is cut off by who reads it
+    requestTimeout: 0, // uploads may take any time; the body's reader detects stalls
     connectionsCheckingInterval: CHECK_MS,
     keepAliveTimeout: keepAliveMs,
     highWaterMark: READ_BYTES
   }
   const server = createServer(options, async (req, res) => {
-    // a connection that breaks is seen by whoever reads or writes it; without a listener it ends the process
+    // Readers and writers see a broken connection. Without a listener it would crash the process.
     res.on('error', () => {})
     try {
       await answer(req, res)
     } catch (cause) {
-      if (!res.destroyed) refuse(cause, req, res) // otherwise nobody is left to be told
+      if (!res.destroyed) refuse(cause, req, res) // otherwise the client is gone
     } finally {
       drain(req)
     }
@@ -48,12 +45,15 @@ export function createHttpServer({ answer, refuse, keepAliveMs }: Answering): Se
   return server
 }
 
-/** Bytes of an unwanted body that are read so that the client hears why. Beyond it the connection is cut. */
+/**
+ * Bytes of a refused body that are discarded so that the client sees the error. Beyond this the connection is
+ * closed.
+ */
 const DRAINED_BYTES_MAX = 64 * 1024 * 1024
 
-/** Reads the rest of a body and drops it. A client that is cut while it sends never sees the answer. */
+/** Discards the rest of a body. A client that is disconnected while sending never sees the response. */
 function drain(req: IncomingMessage): void {
-  const isOver = req.complete && req.readableLength === 0 // as of most requests: they have no body
+  const isOver = req.complete && req.readableLength === 0 // true of most requests, which have no body
   if (isOver || req.readableEnded || req.destroyed) return
   let left = DRAINED_BYTES_MAX
   req.on('data', (part: Uint8Array) => {
@@ -67,7 +67,7 @@ export interface Where {
   host: string
   /** 0 takes a free port. */
   port: number
-  /** The option by which the command takes its port. */
+  /** The CLI flag that sets the port, for the error's hint. */
   flag?: string
 }
 
@@ -99,14 +99,14 @@ export async function listen(
   return { url: `http://${inBrackets(host)}:${taken}`, close }
 }
 
-/** The host, as a URL has it. */
+/** The host as written in a URL, with brackets around an IPv6 address. */
 export function inBrackets(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }
 
 /**
- * What node:http could not read, and what is told of it. Anything else is no HTTP. Under a load that the
- * machine can't bear the head of a good request is late, too: nothing was done, and it may come again.
+ * Responses to node:http's parse errors; any other one means "not HTTP". Under overload the headers of a
+ * valid request can time out too, so that error is retryable.
  */
 const BROKEN: Readonly<Record<string, readonly [status: number, error: CairnError]>> = {
   HPE_HEADER_OVERFLOW: [431, new CairnError('BAD_REQUEST', 'the headers are too long')],
@@ -116,7 +116,7 @@ const NO_HTTP = new CairnError('BAD_REQUEST', 'this is not an HTTP request', {
   hint: 'use HTTP/1.1 without TLS'
 })
 
-/** Answers what can't be read as a request, in the form of all other errors. */
+/** Answers unparsable requests with the usual JSON error. */
 export function answerMalformedRequests(server: Server): void {
   const busy = new WeakSet<object>()
   server.on('request', ({ socket }, res: ServerResponse) => {
@@ -140,10 +140,10 @@ export function answerMalformedRequests(server: Server): void {
   })
 }
 
-/** Lets what is under way end, for CLOSE_MS, and drops every other connection. */
+/** Gives running requests CLOSE_MS to finish, and closes all other connections at once. */
 function closer(server: Server): () => Promise<void> {
-  // node:http's own closeIdleConnections spares connections that have not asked yet, and lets those that
-  // were busy stay open once they are done
+  // node:http's closeIdleConnections misses connections that have sent no request yet, and those that become
+  // idle later.
   const idle = new Set<Socket>()
   let closing = false
   server.on('connection', (socket: Socket) => {

@@ -2,8 +2,8 @@
 import type { Range } from '@cairn/node'
 
 /**
- * The bytes that a Range header asks for. Undefined means all of them: a header with no range of bytes, or
- * with several, is not heeded, as HTTP allows. `none` means that there is nothing in that range.
+ * The requested range. Undefined means everything: other units and multiple ranges are ignored, as HTTP
+ * allows. `none` means that the range is unsatisfiable.
  */
 export function rangeOf(header: string | undefined, size: number): Range | 'none' | undefined {
   const [, from, to] = /^bytes=\s*(\d*)\s*-\s*(\d*)\s*$/i.exec(header ?? '') ?? []

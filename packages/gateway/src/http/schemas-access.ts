@@ -30,5 +30,5 @@ function rightIn(text: string): Right {
   })
 }
 
-/** The schemas, for the description of the API. */
+/** Exported for the OpenAPI description. */
 export const ACCESS_SCHEMAS = { token: TOKEN, origin: ORIGIN, signIn: SIGN_IN }

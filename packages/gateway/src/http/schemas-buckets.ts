@@ -4,7 +4,7 @@ import type { Change, ChangedBucket } from '@cairn/node'
 import * as z from 'zod'
 import { check } from './schemas.ts'
 
-/** U+0000 begins the keys of those who build on buckets. */
+/** Keys that begin with U+0000 are reserved for internal use, such as multipart uploads. */
 const KEY = z
   .string()
   .min(1)
@@ -13,7 +13,7 @@ const KEY = z
 const ETAG = z.string().max(100)
 const CHANGE = z.strictObject({
   key: KEY,
-  /** The object, which was uploaded before. Without it the key is removed. */
+  /** An object that was already uploaded. If absent, the key is deleted. */
   object: z
     .strictObject({
       cid: z.string().max(160),
@@ -34,14 +34,14 @@ export function parseObjectChange(body: unknown, nowMs: number): Change {
 }
 
 /**
- * The most bytes of a change that a client has made to an encrypted bucket: nodes of the tree, each with keys
- * and facts of 64 KiB at most.
+ * Limit on a client-side change to an encrypted bucket, bytes. It holds tree nodes, each with up to 64 KiB of
+ * keys and metadata.
  */
 export const CHANGED_BODY_BYTES_MAX = 16 * 1024 * 1024
 const CID_TEXT = z.string().max(160)
 const CHANGED = z.strictObject({
   id: z.string().regex(/^[A-Za-z0-9_-]{8}$/, 'must be eight base64url characters'),
-  /** The root from which the change was made. Without it the bucket is new. */
+  /** The root on which the change is based. Absent for a new bucket. */
   before: CID_TEXT.exactOptional(),
   /** The ref version that had this root. The commit applies to no other. */
   base: z.strictObject({ epoch: z.int().nonnegative(), sequence: z.int().nonnegative() }).exactOptional(),
@@ -50,7 +50,7 @@ const CHANGED = z.strictObject({
   root: CID_TEXT,
   /** The new blocks of the tree. */
   nodes: z.array(z.base64url()).min(1),
-  /** The new files, which were uploaded before. */
+  /** The new files, already uploaded. */
   files: z.array(CID_TEXT)
 })
 
@@ -68,12 +68,9 @@ export function parseBucketChange(body: unknown): ChangedBucket {
 
 const BUCKET = z.strictObject({
   name: z.string().min(1).max(255),
-  /**
-   * Encrypts with the secret of the node's home, so that no other member can read what is put into the
-   * bucket.
-   */
+  /** Encrypts the bucket with this node's encryption key, so that nodes without it cannot read it. */
   encrypt: z.boolean().optional()
 })
 
-/** The schemas, for the description of the API. */
+/** Exported for the OpenAPI description. */
 export const OBJECT_SCHEMAS = { change: CHANGE, bucket: BUCKET, changed: CHANGED }

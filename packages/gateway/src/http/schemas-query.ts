@@ -3,7 +3,7 @@ import * as z from 'zod'
 
 const TEXT_MAX = 4_096
 const text = z.string().max(TEXT_MAX).exactOptional()
-/** Whatever it says: `?force`, `?force=1`. */
+/** True if present, whatever its value: `?force`, `?force=1`. */
 const flag = text
 
 export const QUERIES = {

@@ -15,7 +15,7 @@ import { type BroughtBlocks, blocksIn, type PromoteAsked, type RefAsked } from '
 import * as z from 'zod'
 import { check, SMALL_BODY_BYTES_MAX } from './schemas.ts'
 
-/** The most bytes of a body with a record as hex, and what is around it. */
+/** Limit on a proposal's body, bytes: a record in hexadecimal and its JSON envelope. */
 export const PROPOSE_BODY_BYTES_MAX = 2 * REF_BYTES_MAX + 1_024
 const CID_TEXT = z.string().max(160)
 const HEX = z.string().regex(/^([0-9a-f]{2})+$/)
@@ -36,9 +36,7 @@ const ASKED = z.strictObject({
   recover: z.boolean().exactOptional(),
   share: z.boolean().exactOptional()
 })
-/**
- * The most hexadecimal digits of a CAR that comes with a new name. Twice what clients send so, and its frame.
- */
+/** Limit on the CAR sent with a new name, in hexadecimal digits: twice what clients send, plus framing. */
 const CAR_CHARS_MAX = 256 * 1024
 export const SET_BODY_BYTES_MAX = CAR_CHARS_MAX + SMALL_BODY_BYTES_MAX
 const SET = ASKED.extend({
@@ -59,7 +57,7 @@ export function parseRefUpdate(body: unknown): RefAsked {
   return toAsked(check(ASKED, body))
 }
 
-/** The same, with what the name is to point to, if that comes along. @throws BAD_REQUEST, BAD_CAR */
+/** Parses a ref update, with the blocks of its root if they are included. @throws BAD_REQUEST, BAD_CAR */
 export async function parseSetRef(
   body: unknown
 ): Promise<{ asked: RefAsked; brought?: BroughtBlocks | undefined }> {
@@ -104,7 +102,7 @@ export function parseOwner(text: string | undefined, self: PeerId): PeerId {
   })
 }
 
-/** The schemas, for the description of the API. */
+/** Exported for the OpenAPI description. */
 export const REF_SCHEMAS = {
   set: SET,
   update: ASKED,

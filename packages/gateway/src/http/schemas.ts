@@ -6,9 +6,9 @@ import type { NodeEvent, PutOptions } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 
-/** The most CIDs of one `keep`. A claim for each is written before the answer. */
+/** Limit on the CIDs of one `keep`. A claim for each is written before the response. */
 const KEEP_CIDS_MAX = 8_192
-/** The most CIDs of one `blocks`. The answer has at most as many blocks. */
+/** Limit on the CIDs of one `blocks` request, and so on the blocks of its response. */
 const BLOCKS_CIDS_MAX = 256
 /** A CID as text is about 60 characters, a sha2-512 one 115; with slack for the quotes. */
 const CID_CHARS_MAX = 160
@@ -20,7 +20,7 @@ const cidList = (max: number) =>
   z.strictObject({ cids: z.array(z.string().max(CID_CHARS_MAX)).min(1).max(max) })
 const KEEP = cidList(KEEP_CIDS_MAX)
 const BLOCKS = cidList(BLOCKS_CIDS_MAX).extend({
-  /** The ref that keeps them, as `OWNER/NAME`, so that its mirrors are asked, too. */
+  /** The ref that retains the blocks, as `OWNER/NAME`, so that its mirrors are tried too. */
   ref: z
     .string()
     .regex(/^12D3[1-9A-HJ-NP-Za-km-z]{48}\/[^/]+$/)
@@ -82,7 +82,7 @@ export function parseFinishRequest(body: unknown): Finish {
   return { root: parseCid(root), about: { ...about, ...checked } }
 }
 
-/** How many copies the pin of an upload wants. Unless told, as many as the network. */
+/** The replication factor of an upload's pin. The network's by default. */
 const FINISH_QUERY = PUT.pick({ replicas: true })
 
 export const parseFinishQuery = (query: URLSearchParams): { replicas?: number } =>
@@ -94,13 +94,13 @@ export function parsePutQuery(query: URLSearchParams): PutOptions {
 }
 
 const PUT_FILES = PUT.pick({ replicas: true, ack: true }).extend({
-  /** What the pin is called, if the form does not say. */
+  /** The pin's name, if the form gives no file name. */
   name: z.string().max(4_096).exactOptional()
 })
 
 /**
- * How many members a question may suppose lost, and the most characters that name one. A zone has 32, an id
- * 64.
+ * Limits on the assumed losses of a what-if query, and on the length of each. A zone has up to 32 characters,
+ * an id 64.
  */
 const LOSSES_MAX = 256
 const LOSS_CHARS_MAX = 5 + 64
@@ -111,7 +111,7 @@ export function parseLossesQuery(query: URLSearchParams): { without?: string[] }
   return query.has('without') ? { without: check(LOSSES, query.getAll('without')) } : {}
 }
 
-/** The most characters of a prefix. No key is longer. */
+/** Limit on a prefix. No key is longer. */
 const PREFIX = z.string().max(2_048)
 
 /** `?prefix=2024/`, of a bucket. @throws BAD_REQUEST */
@@ -163,7 +163,7 @@ export function check<T>(schema: z.ZodType<T>, value: unknown): T {
   })
 }
 
-/** What stands behind the question mark of a URL. @throws CairnError BAD_REQUEST */
+/** Validates a query string. @throws CairnError BAD_REQUEST */
 export function queryOf<T>(schema: z.ZodType<T>, query: URLSearchParams): T {
   return check(schema, Object.fromEntries(query))
 }
@@ -192,7 +192,7 @@ const TYPES = z.object({
     .describe(`comma-separated event types: ${Object.keys(EVENT_TYPES).join(', ')}`)
 })
 
-/** The schemas, for the description of the API. */
+/** Exported for the OpenAPI description. */
 export const SCHEMAS = {
   without: WITHOUT,
   statusOf: WITHOUT.extend(PUT.pick({ replicas: true }).shape),

@@ -2,23 +2,20 @@
 import { randomBytes } from 'node:crypto'
 import { CairnError, createLru } from '@cairn/core'
 
-/**
- * The address of the page with a code. What stands after # is sent to no server, and the page removes it at
- * once.
- */
+/** The web UI's path with a new code. Browsers never send the fragment, and the page removes it at once. */
 export function pathToSignIn(signIns: Pick<SignIns, 'add'>): string {
   return `/#sign-in=${signIns.add()}`
 }
 
-/** For how long a code is good, ms. Somebody who reads what `start` printed must still find the browser. */
+/** Lifetime of a code, ms. Long enough to get from the output of `start` to a browser. */
 const SIGN_IN_MS = 3_600_000
-/** How many codes wait to be used. The oldest goes first. */
+/** Limit on unused codes. The oldest is evicted. */
 const CODES_MAX = 100
 const CODE_BYTES = 16
 
 export interface SignIns {
   add(): string
-  /** Uses up a code. @throws CairnError UNAUTHORIZED for one that was used, is too old, or never was */
+  /** Consumes a code. @throws CairnError UNAUTHORIZED if it is used, expired or unknown */
   use(code: string): void
 }
 

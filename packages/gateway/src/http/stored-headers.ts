@@ -1,6 +1,6 @@
 /** HTTP headers that are stored with an object, and their encoding in responses. */
 
-/** Headers that are given back as they came. */
+/** Headers that are returned as they were uploaded. */
 export const STORED_HEADERS = [
   'cache-control',
   'content-disposition',
@@ -14,7 +14,7 @@ export function isPlain(text: string): boolean {
   return /^[ -~]*$/.test(text)
 }
 
-/** The text for a header of an answer. An object that came in another way may hold any text. */
+/** Makes text safe for a response header. An object stored through another interface may hold any text. */
 export function headerBytes(text: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   if (isPlain(text)) return text
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what a header cannot have

@@ -8,19 +8,19 @@ import { CairnError, type ErrorCode } from '@cairn/core'
 import { toJson } from '@cairn/node'
 import { retryAfterMs } from './admission.ts'
 
-/** A reader or a sender that moves no byte for this long is cut off, ms. A guess. */
+/** A client that neither sends nor reads for this long is disconnected, ms. A guess. */
 export const STALL_MS = 30_000
 /**
- * The fewest bytes that a reader must take within STALL_MS. A longer write gets as much more time, because
- * only its end is seen.
+ * Minimum that a client must read per STALL_MS. A larger write gets proportionally more time, because only
+ * its completion is visible.
  */
 const STALL_BYTES = 256 * 1024
-/** A reader is slow when a write waits for it this long, ms. It is then asked for room as often. A guess. */
+/** A client is slow once a write has blocked this long, ms. Also the interval of `onSlow`. A guess. */
 const SLOW_MS = 500
 
 const NOTHING = new Uint8Array(0)
 
-/** The headers of every answer. Nothing that the API returns is a page, or may be framed, or guessed at. */
+/** Security headers of every API response: no rendering as a page, no framing, no type sniffing. */
 export const SAFE_HEADERS: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff',
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'; sandbox",
@@ -29,13 +29,10 @@ export const SAFE_HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store'
 }
 
-/** What can be wrong with the node's own disk and passes. Another error of the system is a bug. */
+/** Transient errors of the node's disk. Any other system error is a bug. */
 const OF_DISK: readonly ErrorCode[] = ['FULL', 'READ_ONLY', 'TOO_MANY_FILES']
 
-/**
- * The error as HTTP tells it. Anything but a CairnError is a bug, and is told to `onBug` and not to the
- * asker.
- */
+/** Converts to a CairnError. An unexpected error goes to `onBug`, and the client gets no details. */
 export function toCairnError(error: unknown, onBug: (error: unknown) => void): CairnError {
   if (CairnError.is(error)) return error
   const ofDisk = diskError(error, 'the node')
@@ -47,7 +44,7 @@ export function toCairnError(error: unknown, onBug: (error: unknown) => void): C
   })
 }
 
-/** Headers that go with an error beside its body. */
+/** The headers of an error response. */
 export function errorHeaders(error: CairnError): Record<string, string> {
   if (error.code === 'UNAUTHORIZED') return { 'www-authenticate': 'Bearer' }
   if (error.code === 'BUSY') return { 'retry-after': String(Math.ceil(retryAfterMs(error) / 1_000)) }
@@ -60,7 +57,7 @@ export function sendJson(res: ServerResponse, value: unknown, status = 200): voi
   res.end(body)
 }
 
-/** The error as the whole answer, or, when one has begun, a cut: a torn answer must not look whole. */
+/** Sends the error, or aborts a response that has begun, so that a truncated one never looks complete. */
 export function sendError(res: ServerResponse, error: CairnError): void {
   if (res.headersSent) {
     res.destroy()
@@ -72,13 +69,13 @@ export function sendError(res: ServerResponse, error: CairnError): void {
 
 export interface WriteOptions {
   signal: AbortSignal
-  /** Called when the system has the bytes, so that their memory may be used again. */
+  /** Called once the kernel has the bytes, so that their buffer can be reused. */
   onTaken?: () => void
-  /** Called again and again while the reader is slow and is waited for. */
+  /** Called repeatedly while the write waits for a slow client. */
   onSlow?: () => void
 }
 
-/** Writes, and waits while the reader is behind. @throws TIMEOUT when it takes too little */
+/** Writes with backpressure. @throws TIMEOUT if the client reads too slowly */
 export async function write(
   res: ServerResponse,
   bytes: Uint8Array | string,
@@ -97,31 +94,28 @@ export async function write(
   }
 }
 
-/** Waits until all that was written is on its way. @throws TIMEOUT as `write` does */
+/** Waits until everything written has been flushed. @throws TIMEOUT as `write` does */
 export async function flushed(res: ServerResponse, signal: AbortSignal): Promise<void> {
   await stalling(res, signal, (resolve) => {
-    // called after all before it; below the high-water mark no `drain` would come
+    // This callback runs after all earlier writes. Below the high-water mark no `drain` would come.
     res.write(NOTHING, () => resolve())
     return () => {}
   })
 }
 
 export interface ReadOptions {
-  /**
-   * Whether the reader has copied a piece, or is done with it, when it asks for the next. Then its memory is
-   * free.
-   */
+  /** Whether the consumer is done with a piece when it requests the next, so that its memory can be freed. */
   copied?: boolean
   /** The error when nothing comes for STALL_MS. A TIMEOUT by default. */
   late?: Error
 }
 
-/** For a reader that has copied a piece when it asks for the next. */
+/** For a consumer that copies each piece before it requests the next. */
 export const COPIED: ReadOptions = { copied: true }
 
 /**
- * A small body that came with its head is given as one piece: nobody has to be waited for, nor watched. It is
- * no longer than what a socket brings at once, so that hardly anything is joined for that, bytes.
+ * A body up to this size that arrived with its headers is yielded as one piece, without a stall timer, bytes.
+ * It is about one socket read, so joining copies little.
  */
 const AT_ONCE_BYTES_MAX = 64 * 1024
 
@@ -140,7 +134,7 @@ export async function* readBody(
     req.destroy(late ?? new CairnError('TIMEOUT', `nothing was sent for ${STALL_MS / 1_000} s`))
   })
   try {
-    // `piecesOf` leaves the connection open when we stop reading, so that the client still hears why.
+    // `piecesOf` leaves the connection open when reading stops, so that the client still gets the error.
     for await (const chunk of piecesOf(req)) {
       sender.gave()
       yield chunk
@@ -156,8 +150,8 @@ export async function* readBody(
 const QUEUED_BYTES_MAX = 1024 * 1024
 
 /**
- * What comes, piece by piece. The stream's own iterator joins all that waits, so that whoever reads slower
- * than the sender sends has all bytes copied once more, and each piece is garbage.
+ * Yields the body's pieces unchanged. The stream's own iterator concatenates all buffered pieces, which costs
+ * a slow consumer an extra copy of every byte.
  */
 async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
   const pieces: Uint8Array[] = []
@@ -201,9 +195,8 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Calls `cut` when a sender has given nothing for so long. The time for which its last piece is worked on
- * does not count: holders may be slow. One timer for all pieces, since winding it up costs as much as reading
- * one.
+ * Calls `cut` when the sender has been silent for `limitMs`. Time spent processing a piece does not count,
+ * because holders may be slow. One timer serves all pieces: resetting it costs as much as reading one.
  */
 export function watchSender(limitMs: number, cut: () => void) {
   let dueSinceMs: number | undefined = performance.now()
@@ -251,7 +244,7 @@ export function tooLarge(bytesMax: number): CairnError {
   })
 }
 
-/** A signal that is aborted when the connection goes away before the answer is whole. */
+/** A signal that is aborted if the connection closes before the response is complete. */
 export function disconnectSignal(res: ServerResponse): AbortSignal {
   const gone = new AbortController()
   res.once('close', () => {
@@ -261,8 +254,8 @@ export function disconnectSignal(res: ServerResponse): AbortSignal {
 }
 
 /**
- * Waits until `listen` is told so; it returns what takes its listener away. By plain listeners: signals made
- * of others, one for each write, were a sixth of what the garbage collector found old.
+ * Waits for the event that `listen` subscribes to; `listen` returns its unsubscribe function. Uses plain
+ * listeners, because a composite signal per write caused a sixth of the old-generation garbage.
  */
 function stalling(
   res: ServerResponse,

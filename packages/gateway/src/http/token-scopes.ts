@@ -2,17 +2,15 @@
 import { CairnError } from '@cairn/core'
 import type { AccessToken, Right } from '@cairn/node'
 
-/** Who holds a token, and what it may. Only the node's own token may do `all`. */
+/** An authenticated token and its scopes. Only the node's own token has `all`. */
 export type Principal = Partial<Omit<AccessToken, 'may'>> & { may: readonly (Right | 'all')[] }
 
-/**
- * What opens a route: any token, one that may read, one that may put, or one for the name that it changes.
- */
+/** The scope that a route requires: any token, `read`, `put`, or that of the name that it changes. */
 export type Need = 'any' | 'read' | 'put' | 'name'
 
 /**
- * @param needs of which one is enough; with none only the node's own token is
- * @param name that is changed; where none is, a token of any name will do
+ * @param needs any one suffices; if empty, only the node's own token is allowed
+ * @param name the name being changed; if absent, any name scope suffices
  * @throws CairnError FORBIDDEN
  */
 export function checkRight({ may }: Principal, needs: readonly Need[], name?: string): void {

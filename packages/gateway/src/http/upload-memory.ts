@@ -4,33 +4,25 @@
  */
 import { createSemaphore } from '@cairn/node'
 
-/**
- * Room for what is on its way to a slow client's next block, bytes: the size of a chunk. A larger block takes
- * no more.
- */
+/** Memory that a slow upload keeps for its next block, bytes: one chunk, even if the block is larger. */
 export const COMING_BYTES = 1024 * 1024
-/**
- * A client is slow when it has been sending one group for this long, ms. A batch of 6 MiB takes that at 12
- * MB/s.
- */
+/** A client is slow once it has been sending one group for this long, ms: 6 MiB at 12 MB/s. */
 const SLOW_MS = 500
-/** How often to look for room while somebody waits, ms. */
+/** Interval at which memory is reclaimed while uploads wait, ms. */
 const LOOK_MS = 250
 
 export interface Room {
-  /**
-   * Says that this many bytes more are here. Returns false if they are to be handed on before the next come.
-   */
+  /** Accounts for received bytes. Returns false if they must be stored before more are read. */
   hold(bytes: number): boolean
-  /** Says that what is here is being handed on, so that nobody waits for the client now. */
+  /** Marks the received bytes as being stored; that time does not count against the client. */
   handOn(): void
-  /** Says that it was handed on, and that the client may send more. */
+  /** Marks them as stored; the client may send more. */
   goOn(): void
   leave(): void
 }
 
 export interface Rooms {
-  /** @param announced how many bytes the client says that it will send */
+  /** @param announced the size that the client has declared, bytes */
   take(announced: number, signal: AbortSignal): Promise<Room>
   used(): number
 }
@@ -38,13 +30,13 @@ export interface Rooms {
 interface Held {
   bytes: number
   here: number
-  /** Since when the client has been sending this group, ms. Undefined while the group is handed on. */
+  /** When the client began sending this group, ms. Undefined while the group is being stored. */
   sinceMs: number | undefined
   isSlow: boolean
   give(part?: number): void
 }
 
-/** @param onWait is called again and again while somebody waits */
+/** @param onWait called repeatedly while an upload waits */
 export function createRooms(total: number, nowMs: () => number, onWait: () => void): Rooms {
   const budget = createSemaphore(total)
   const all = new Set<Held>()
@@ -97,7 +89,7 @@ function roomOf(held: Held, nowMs: () => number, onLeave: () => void): Room {
   }
 }
 
-/** Gives back the room of what is neither here nor in the block on its way. */
+/** Releases the reservation beyond the received bytes and the next block. */
 function shrink(held: Held): void {
   const spare = held.bytes - held.here - COMING_BYTES
   if (spare <= 0) return

@@ -14,7 +14,7 @@ const RULES = [
 
 export interface Part {
   name: string
-  /** Where pictures, films and sounds may come from, as a Content-Security-Policy has it. */
+  /** The allowed image and media sources, in Content-Security-Policy syntax. */
   media: string
 }
 

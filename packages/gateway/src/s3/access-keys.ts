@@ -8,20 +8,17 @@ import { CairnError, createLru, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, CairnNode, Files, GetOptions } from '@cairn/node'
 import type { Access, Keys } from './signature-v4.ts'
 
-/** Each key is sealed by itself. */
+/** The bucket itself is not encrypted, because each key is. */
 const SEALED = { encrypt: false }
-/**
- * A key is looked up again after this, ms, and others are asked for news as often: one that was removed stops
- * after twice as long at most.
- */
+/** Cache age and refresh interval of keys, ms. A removed key stops working within twice this time. */
 const KNOWN_MS = 5_000
-/** A node that no majority told of the keys for so long, ms, opens nothing: some may have been removed. */
+/** After this long without a quorum, ms, a minority rejects all keys: some may have been removed. */
 const UNHEARD_MS = 3_600_000
-/** Keys known at once; beyond them the one that was asked for first is looked up again. */
+/** Size of the key cache. */
 const KNOWN_MAX = 1_000
-/** All keys of a network. A guess: one for each application on each machine. */
+/** Limit on the keys of a network. A guess: one per application and machine. */
 const KEYS_MAX = 1_000
-/** Says that there was a first key, so that nobody makes another. */
+/** Marker that a first key was created, so that no node creates another. */
 const BEGUN = 'begun'
 /** Prefix of the entries of private keys. Nodes of 0.1.0 do not look there. */
 const PRIVATE = 'private/'
@@ -34,24 +31,24 @@ export interface AccessKey extends Access {
 }
 
 export interface KeyRing extends Keys {
-  /** @throws NOT_FOUND when a named bucket is not there, BAD_REQUEST when there are too many keys */
+  /** @throws NOT_FOUND if a named bucket does not exist, BAD_REQUEST if there are too many keys */
   add(options?: { buckets?: readonly string[]; readOnly?: boolean; private?: boolean }): Promise<AccessKey>
   /** Makes a shared key private, keeping its id and secret. @throws NOT_FOUND, WRONG_SECRET */
   makePrivate(id: string): Promise<AccessKey>
   /** Oldest first. */
   list(): Promise<AccessKey[]>
-  /** False: there is no such key. */
+  /** Returns false if the key does not exist. */
   remove(id: string): Promise<boolean>
-  /** Makes the network's first key, unless there ever was one. Of nodes that ask at once one makes it. */
+  /** Creates the network's first key, unless there ever was one. Of concurrent callers, one creates it. */
   begin(options?: { private?: boolean }): Promise<void>
 }
 
 export interface KeyRingOptions {
   files: Files
   buckets: Buckets
-  /** Encrypts by what all nodes of the network know, and nobody else. */
+  /** Encrypts with the network secret. */
   seal(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
-  /** @throws when it was not sealed in this network */
+  /** @throws if the bytes were not encrypted in this network */
   open(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
   /** Ms since 1970. */
   now?: () => number
@@ -118,7 +115,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
         return found && !found.private && options.hasOtherReaders?.() ? { ...found, exposed: true } : found
       })
       known.set(id, key)
-      // only what is there is remembered: a key that was just made works at once
+      // Misses are not cached, so a new key works at once.
       const found = await key.catch((error: unknown) => {
         known.delete(id)
         throw error

@@ -5,11 +5,11 @@ import { S3Error } from './errors.ts'
 export const KEY_BYTES_MAX = 1_024
 
 export interface Address {
-  /** The path as text, from its first slash. */
+  /** The decoded path, with its leading slash. */
   path: string
-  /** Empty if the service itself is asked. */
+  /** Empty in a request to the service. */
   bucket: string
-  /** Empty if the bucket itself is asked. */
+  /** Empty in a request to a bucket. */
   key: string
   /** Present if the Host header names the bucket. */
   hostBucket?: string
@@ -45,11 +45,11 @@ export function parseAddress(url: string, hostBucket?: string): Address {
   return { path: decode(rawPath), bucket, key, query, ...(hostBucket === undefined ? {} : { hostBucket }) }
 }
 
-/** A name may have slashes, and no client lets a bucket have them: to clients they are `%2F`. */
+/** Names may contain slashes and S3 bucket names may not, so clients see `%2F`. */
 export const escapeBucketName = (name: string): string => name.replaceAll('/', '%2F')
 export const unescapeBucketName = (shown: string): string => shown.replaceAll('%2F', '/')
 
-/** The first value of that name. */
+/** The first value of a query parameter. */
 export function queryValue({ query }: Pick<Address, 'query'>, name: string): string | undefined {
   return query.find(([each]) => each === name)?.[1]
 }
@@ -63,14 +63,12 @@ export function decode(text: string): string {
   } catch {
     throw new S3Error('InvalidURI', 'The URL has a percent-escape that is not valid UTF-8.')
   }
-  // the keys of unfinished uploads begin with it, and XML cannot tell it
+  // Keys of unfinished uploads begin with U+0000, and XML cannot represent it.
   if (decoded.includes('\0')) throw new S3Error('InvalidURI', 'A key cannot contain U+0000.')
   return decoded
 }
 
-/**
- * Escapes a text as S3 signs and lists it: all but letters, digits, `-._~`, and the slash where it divides.
- */
+/** S3's URI encoding: escapes everything except letters, digits, `-._~` and, optionally, slashes. */
 export function encode(text: string, slash: '/' | '%2F' = '%2F'): string {
   if ((slash === '/' ? /^[\w.~/-]*$/ : /^[\w.~-]*$/).test(text)) return text
   const encoded = encodeURIComponent(text.toWellFormed()).replace(/[!'()*]/g, (one) => {

@@ -13,14 +13,14 @@ import { element, type Xml } from './xml.ts'
 const NAMES_HEADER = 'x-amz-object-attributes'
 
 interface Page {
-  /** The number of the last part that the client has. */
+  /** The part number marker. */
   after: number
   limit: number
 }
 
-/** What is in each attribute, in the order of S3's answer. An object may have no checksum, and no parts. */
+/** The content of each attribute, in S3's order. An object may lack a checksum or parts. */
 const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => (Xml | string)[]>> = {
-  ETag: ({ etag }) => [etag], // here alone S3 tells it without quotes
+  ETag: ({ etag }) => [etag], // the only place where S3 omits the quotes
   Checksum: (object) => tellSums(checksumHeaders(object)),
   ObjectParts: tellParts,
   StorageClass: () => ['STANDARD'],
@@ -46,7 +46,7 @@ export async function getObjectAttributes(asked: S3Request): Promise<void> {
   sendXml(asked, 'GetObjectAttributesResponse', told)
 }
 
-/** @throws S3Error InvalidArgument for none, or one that is not known */
+/** @throws S3Error InvalidArgument if the list is empty or has an unknown attribute */
 function namesOf(asked: S3Request): string[] {
   const text = headerOf(asked, NAMES_HEADER) ?? ''
   const names = text.split(',').map((name) => name.trim())
@@ -70,7 +70,7 @@ function tellSums(headers: Readonly<Record<string, string>> = {}): Xml[] {
   return Object.entries(headers).map(([name, value]) => element(checksumElement(name), value))
 }
 
-/** Parts are numbered from 1 without gaps, as a GET of one has them. */
+/** Parts are numbered from 1 without gaps, as in a GET by part number. */
 function tellParts(object: StoredObject, { after, limit }: Page): Xml[] {
   const parts = partSizesOf(object)
   if (parts === undefined) return []

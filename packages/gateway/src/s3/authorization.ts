@@ -8,10 +8,10 @@ import type { Buckets } from '@cairn/node'
 import { S3Error } from './errors.ts'
 import { type Access, headerText } from './signature-v4.ts'
 
-/** Everything belongs to the network. */
+/** The owner of every bucket and object. */
 export const OWNER = 'cairn'
 
-/** Whoever names the owner of a bucket wants no other's. @throws S3Error AccessDenied */
+/** Checks the expected bucket owner, if the request names one. @throws S3Error AccessDenied */
 export function checkOwner(headers: IncomingHttpHeaders): void {
   for (const name of ['x-amz-expected-bucket-owner', 'x-amz-source-expected-bucket-owner']) {
     const expected = headerText(headers, name) ?? OWNER
@@ -31,7 +31,7 @@ export function opens({ buckets }: Access, bucket: string): boolean {
   return buckets?.some((one) => toRefName(one) === toRefName(bucket)) ?? true
 }
 
-/** Names that Cairn keeps for itself, or for who put something encrypted, are no buckets to clients. */
+/** Internal names, and those that track encrypted uploads, are hidden from S3 clients. */
 export function isHidden(bucket: string): boolean {
   const name = toRefName(bucket)
   return name.startsWith('.cairn') || name.startsWith(HIDDEN_PREFIX)

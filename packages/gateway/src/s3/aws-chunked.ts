@@ -6,21 +6,21 @@ import { createHash } from 'node:crypto'
 import { S3Error } from './errors.ts'
 import { type Chain, constantTimeEqual } from './signature-v4.ts'
 
-/** Of a line between the pieces, bytes: a length, a signature, or a checksum. */
+/** Limit on a chunk header or trailer line, bytes. */
 const LINE_BYTES_MAX = 1_024
-/** The most lines behind the body. S3 defines only a checksum and a signature. */
+/** Limit on trailer lines. S3 defines only a checksum and a signature. */
 const TRAILER_LINES_MAX = 8
 
 export interface ChunkedOptions {
-  /** Absent if the pieces are not signed. */
+  /** Absent if the chunks are unsigned. */
   chain?: Chain
-  /** Whether headers follow the last piece. */
+  /** Whether a trailer follows the last chunk. */
   trailer: boolean
 }
 
 /**
- * The bytes, and once they are through, `trailers` filled.
- * @throws S3Error IncompleteBody, SignatureDoesNotMatch, …
+ * Yields the decoded bytes, then fills `trailers`.
+ * @throws S3Error IncompleteBody, SignatureDoesNotMatch, MalformedTrailerError
  */
 export async function* readChunked(
   body: AsyncIterable<Uint8Array>,
@@ -62,7 +62,7 @@ async function readTrailers(
   let signed = ''
   for (let lines = 1; !(await source.ended()); lines++) {
     const line = await source.line()
-    // MinIO's Go client leaves a line free before the signature, and two at the end
+    // MinIO's Go client sends an empty line before the signature, and two at the end.
     if (line === '' && lines <= TRAILER_LINES_MAX) continue
     const at = line.indexOf(':')
     const [name, value] = [line.slice(0, at).trim().toLowerCase(), line.slice(at + 1).trim()]
@@ -92,9 +92,9 @@ function incomplete(why: string): S3Error {
 }
 
 interface Source {
-  /** The text up to the next line end, without that. */
+  /** The next line, without its line ending. */
   line(): Promise<string>
-  /** The bytes that are there: at least one, and at most so many. */
+  /** The next available bytes: from 1 to `bytesMax`. */
   some(bytesMax: number): Promise<Uint8Array>
   ended(): Promise<boolean>
   close(): Promise<unknown>
@@ -123,7 +123,7 @@ function createSource(body: AsyncIterable<Uint8Array>): Source {
     async line() {
       let text = ''
       for (;;) {
-        // the last line's end may be left out
+        // The last line ending is optional.
         if (!(await more())) return text
         const end = rest.indexOf(0x0a)
         const part = end < 0 ? rest : rest.subarray(0, end)

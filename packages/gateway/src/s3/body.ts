@@ -11,28 +11,28 @@ import { S3Error } from './errors.ts'
 import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
 import { admitted } from './upload-admission.ts'
 
-/** The longest body of XML, bytes: a thousand keys of 1,024 bytes, each escaped. */
+/** Limit on an XML body, bytes: enough for 1,000 escaped keys of 1,024 bytes. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
 
 export interface Body {
-  /** The bytes. Each piece is gone once the next is asked for. */
+  /** Each piece is valid only until the next is requested. */
   bytes: AsyncIterable<Uint8Array>
-  /** The length that the headers say. Undefined with `Transfer-Encoding: chunked` alone. */
+  /** The declared length. Undefined with only `Transfer-Encoding: chunked`. */
   length: number | undefined
-  /** Takes all of the bytes once more, in order and in long pieces, into the sums that the client sent. */
+  /** Feeds the checksums. The caller passes all bytes again, in order and in large pieces. */
   add(bytes: Uint8Array): Promise<unknown>
   /**
-   * Compares the sums. Nothing of the body may count before. @param md5 hexadecimal
+   * Verifies the checksums. The body must not be committed before. @param md5 hexadecimal
    * @throws S3Error BadDigest, XAmzContentSHA256Mismatch, MalformedTrailerError
    */
   check(md5: string): Promise<void>
   /** Call this in place of `check` if the body could not be stored. */
   giveUp(): void
-  /** The checksum that was sent or asked for, once it was compared. */
+  /** The sent or requested checksum. Available after `check`. */
   checksum(): { algorithm: Algorithm; value: string } | undefined
 }
 
-/** How the payload is signed, of the values that `x-amz-content-sha256` has. */
+/** The streaming values of `x-amz-content-sha256`. */
 const STREAMING: Readonly<Record<string, { signed: boolean; trailer: boolean }>> = {
   'STREAMING-AWS4-HMAC-SHA256-PAYLOAD': { signed: true, trailer: false },
   'STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER': { signed: true, trailer: true },
@@ -42,15 +42,15 @@ const STREAMING: Readonly<Record<string, { signed: boolean; trailer: boolean }>>
 export interface BodyOptions {
   /** The checksum that is computed if the client sent none. */
   algorithm?: Algorithm | undefined
-  /** Set if the checksum in the headers is that of an object made of parts, and not of this body. */
+  /** Set if the checksum header covers a whole multipart object, not this body. */
   ofParts?: true
-  /** Set if there need be none. Its length need not be said then, as curl does not for a PUT without one. */
+  /** Set if the body may be absent. No length is required then: curl sends none for an empty PUT. */
   optional?: true
 }
 
 /**
- * Nothing is read before `bytes` is.
- * @throws S3Error where the headers contradict themselves
+ * Reads nothing until `bytes` is iterated.
+ * @throws S3Error if the headers contradict each other
  */
 export function openBody(
   req: IncomingMessage,
@@ -106,7 +106,7 @@ export function openBody(
   }
 }
 
-/** The sums of one body. Those of a long one are computed on other threads. */
+/** The running checksums of one body. Those of a large body are computed on worker threads. */
 export function openChecksums(names: readonly (Algorithm | undefined)[]) {
   const sums = new Map<Algorithm, RunningSum>()
   for (const name of names) if (name !== undefined) sums.set(name, openSum(name))
@@ -171,14 +171,14 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
   throw new S3Error('InvalidDigest', 'Content-MD5 must be 16 bytes in base64.')
 }
 
-/** The bytes as they arrive. @throws S3Error RequestTimeout when none come for STALL_MS */
+/** Yields the raw body. @throws S3Error RequestTimeout if nothing arrives for STALL_MS */
 async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
   const late = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
   yield* admitted(readBody(req, { copied: true, late }), res)
 }
 
-/** A small body as a whole. @throws S3Error EntityTooLarge, BadDigest */
+/** Reads and verifies a small body. @throws S3Error EntityTooLarge, BadDigest */
 export async function readWhole(body: Body): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let length = 0

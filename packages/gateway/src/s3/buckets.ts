@@ -40,7 +40,7 @@ function pageOf<T extends { name: string }>(
   return { page, next }
 }
 
-/** A new one is named as S3 wants it, so that every client can reach it. */
+/** New buckets follow S3's naming rules, so that every client can address them. */
 export async function createBucket(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   if (!isBucketName(bucket))
@@ -51,7 +51,7 @@ export async function createBucket(asked: S3Request): Promise<void> {
     )
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
   if (body.length > 0) checkConfiguration(readXml(body))
-  // once more is no error, as in AWS's first region
+  // Creating an existing bucket succeeds, as in AWS's us-east-1.
   await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
   res.setHeader('location', `/${bucket}`)
   sendEmpty(asked, 200)

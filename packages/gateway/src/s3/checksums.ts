@@ -12,7 +12,7 @@ export type ChecksumType = 'FULL_OBJECT' | 'COMPOSITE'
 
 export const ALGORITHMS = Object.keys(KINDS) as Algorithm[]
 const PREFIX = 'x-amz-checksum-'
-/** Headers that begin as checksums do and are none. */
+/** Headers with the checksum prefix that carry no checksum. */
 const NO_CHECKSUMS = new Set(['x-amz-checksum-algorithm', 'x-amz-checksum-mode', 'x-amz-checksum-type'])
 
 export function checksumHeader(algorithm: Algorithm): string {
@@ -25,7 +25,7 @@ export function checksumElement(header: string): string {
   return name === 'type' ? 'ChecksumType' : `Checksum${name.toUpperCase()}`
 }
 
-/** `CRC32` as S3 writes it, in whatever letters. @throws S3Error */
+/** Parses an algorithm name such as `CRC32`, ignoring case. @throws S3Error */
 export function parseAlgorithm(text: string): Algorithm {
   const found = ALGORITHMS.find((each) => each === text.toLowerCase())
   if (found !== undefined) return found
@@ -34,11 +34,11 @@ export function parseAlgorithm(text: string): Algorithm {
 
 export interface Expected {
   algorithm: Algorithm
-  /** The checksum in base64. Absent if it comes behind the body. */
+  /** The checksum in base64. Absent if it comes in the trailer. */
   value?: string
 }
 
-/** What a request says of its body. @throws S3Error for several, or one that is not known */
+/** The checksum that a request declares. @throws S3Error if there are several, or it is unknown */
 export function expectedChecksum(headers: IncomingHttpHeaders): Expected | undefined {
   const given = Object.keys(headers).filter((name) => name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name))
   const trailing = (headerText(headers, 'x-amz-trailer') ?? '')
@@ -59,7 +59,7 @@ export function verifyChecksum(algorithm: Algorithm, expected: string, actual: s
   throw new S3Error('BadDigest', `The ${name} does not match the received body, ${actual}.`)
 }
 
-/** The checksum of an object made of parts. Undefined if a part has none. */
+/** The checksum of a multipart object. Undefined if a part has none. */
 export function combineChecksums(
   algorithm: Algorithm,
   type: ChecksumType,
@@ -84,12 +84,12 @@ export function combineChecksums(
   )
 }
 
-/** A checksum as S3 writes it. */
+/** Converts a digest to base64, as S3 writes checksums. */
 export function base64Of(hex: string): string {
   return Buffer.from(hex, 'hex').toString('base64')
 }
 
-/** The type that S3 takes if the client does not say one. @throws S3Error for a pair that does not exist */
+/** The requested checksum type, or S3's default. @throws S3Error if the algorithm does not support it */
 export function checksumType(algorithm: Algorithm, asked: string | undefined): ChecksumType {
   const usual = algorithm === 'crc64nvme' ? 'FULL_OBJECT' : 'COMPOSITE'
   const type = asked ?? usual

@@ -11,7 +11,7 @@ export function evaluateConditions(asked: S3Request, facts: ObjectFacts, prefix 
   return evaluateRead((name) => headerOf(asked, prefix + name), facts)
 }
 
-/** One object changed. @throws S3Error NoSuchKey where one had to be there, PreconditionFailed */
+/** Changes one object. @throws S3Error NoSuchKey if If-Match finds no object, PreconditionFailed */
 export async function changeOne(buckets: Buckets, bucket: string, change: Change): Promise<void> {
   try {
     await buckets.change(bucket, [change])

@@ -11,7 +11,7 @@ import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts
 /** The most keys of one DeleteObjects. S3's own limit. */
 const DELETED_MAX = 1_000
 
-/** What an object must be to be removed. What is undefined does not matter. */
+/** A key to delete, with its optional preconditions. */
 interface Doomed {
   key: string
   etag: string | undefined
@@ -42,10 +42,10 @@ async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): P
       Key: key
     })
   try {
-    // This removes only the object that was compared above, not one that took its place since.
+    // Compare-and-swap: deletes only the object that was checked above, not a replacement.
     await changeOne(buckets, bucket, { key, ifMatch: etag === undefined ? object.etag : etag })
   } catch (error) {
-    if (!(error instanceof S3Error && error.code === 'NoSuchKey')) throw error // it is gone, as was asked
+    if (!(error instanceof S3Error && error.code === 'NoSuchKey')) throw error // already deleted
   }
 }
 
@@ -62,7 +62,7 @@ function isMeant(object: StoredObject, { etag, size, modified }: Doomed): boolea
   )
 }
 
-/** Those without a condition go together; a condition that fails is told of its own key alone. */
+/** Unconditional deletes form one batch. A failed condition is reported for its own key only. */
 export async function deleteObjects(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   const { doomed, quiet } = readDoomed(readXml(await readWhole(openBody(req, res, signed))))

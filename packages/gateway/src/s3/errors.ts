@@ -59,18 +59,15 @@ const STATUS = {
 
 export type S3Code = keyof typeof STATUS
 
-/**
- * What a client is told. Clients repeat what ends with 500, 502, 503 or 504, and give up at once on 507: a
- * full network is not less full a second later.
- */
+/** An S3 error response. Clients retry 500, 502, 503 and 504, but not 507, which suits a full network. */
 export class S3Error extends Error {
   override readonly name = 'S3Error'
   readonly code: S3Code
-  /** More elements of the answer, such as the size that is allowed. */
+  /** Additional XML elements of the response, such as the allowed size. */
   readonly facts: Readonly<Record<string, string>>
 
   constructor(code: S3Code, message: string, facts: Readonly<Record<string, string>> = {}) {
-    // nobody is shown its stack, and a client that looks whether objects are there gets thousands
+    // No stack trace: it is never shown, and existence checks create thousands of these errors.
     const { stackTraceLimit } = Error
     Error.stackTraceLimit = 0
     super(message)
@@ -84,7 +81,7 @@ export class S3Error extends Error {
   }
 }
 
-/** Whatever is not here went wrong inside, and is told as that. */
+/** Codes that are not listed become InternalError. */
 const OF_CAIRN: Partial<Record<ErrorCode, S3Code>> = {
   BAD_REQUEST: 'InvalidRequest',
   FORBIDDEN: 'AccessDenied',
@@ -109,7 +106,7 @@ const OF_CAIRN: Partial<Record<ErrorCode, S3Code>> = {
   WRONG_SECRET: 'AccessDenied'
 }
 
-/** The error as S3 tells it. What nobody foresaw is told to `onBug`, and to the client only as a fact. */
+/** Converts to an S3 error. An unexpected error goes to `onBug`, and the client gets no details. */
 export function toS3Error(error: unknown, onBug: (error: unknown) => void): S3Error {
   if (error instanceof S3Error) return error
   const code = CairnError.is(error) ? OF_CAIRN[error.code] : undefined

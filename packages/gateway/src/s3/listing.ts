@@ -14,7 +14,7 @@ export function owner(name = 'Owner'): Xml {
   return element(name, element('ID', OWNER), element('DisplayName', OWNER))
 }
 
-/** How keys are written in this answer. @throws S3Error InvalidArgument */
+/** The key encoding that the request selects. @throws S3Error InvalidArgument */
 export function keyWriter(asked: S3Request): { write: (key: string) => string; told: Xml | undefined } {
   const type = queryOf(asked, 'encoding-type')
   if (type === undefined || type === '') return { write: (key) => key, told: undefined }
@@ -27,12 +27,12 @@ interface Listed {
   limit: number
   /** Where the next page begins. Undefined if there is none. */
   next: string | undefined
-  /** The parts of the question that the answer repeats. */
+  /** The request parameters that the response echoes. */
   repeated: (Xml | undefined)[]
   write: (key: string) => string
 }
 
-/** `writePrefix`: how the prefix of the question is repeated. */
+/** `writePrefix` encodes the echoed prefix. */
 async function listed(
   asked: S3Request,
   after: string | undefined,
@@ -44,7 +44,7 @@ async function listed(
   const delimiter = queryOf(asked, 'delimiter')
   const limit = numberOf(asked, 'max-keys', PAGE_MAX, PAGE_MAX)
   const found = await s3.buckets.page(bucket, {
-    limit: Math.max(limit, 1), // one entry at least, or nobody would notice that there is no bucket
+    limit: Math.max(limit, 1), // at least one, so that a missing bucket is detected
     signal,
     ...(prefix ? { prefix } : {}),
     ...(delimiter ? { delimiter } : {}),
@@ -90,7 +90,7 @@ export async function listObjectsV2(asked: S3Request): Promise<void> {
 
 export async function listObjects(asked: S3Request): Promise<void> {
   const marker = queryOf(asked, 'marker')
-  // botocore decodes all of this answer's keys but this one
+  // botocore decodes every key of this response except the prefix.
   const list = await listed(asked, marker, (prefix) => prefix)
   const { next, repeated, write } = list
   sendXml(asked, 'ListBucketResult', [
@@ -137,7 +137,7 @@ export async function listObjectVersions(asked: S3Request): Promise<void> {
   ])
 }
 
-/** Makes a token of the last key, in letters that need no escape anywhere. */
+/** The continuation token: the last key, in characters that never need escaping. */
 function writeToken(key: string): string {
   return Buffer.from(key).toString('base64url')
 }

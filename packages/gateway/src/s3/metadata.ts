@@ -7,11 +7,11 @@ import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
 
 const META = 'x-amz-meta-'
-/** The header that is kept if the metadata came in Latin-1. Whoever sent it so reads it so. */
+/** Stored if the metadata arrived in Latin-1, so that it is returned in the same encoding. */
 const LATIN = 'x-amz-meta-encoding'
-/** The most bytes of a user's metadata, names and values together. S3's own limit. */
+/** Limit on user metadata, names and values together, bytes. S3's own limit. */
 const METADATA_BYTES_MAX = 2_048
-/** The type that S3 tells if nobody gave one. */
+/** S3's default content type. */
 const UNKNOWN_TYPE = 'binary/octet-stream'
 
 export type ObjectMetadata = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
@@ -52,7 +52,7 @@ function checkMetadata(headers: IncomingHttpHeaders, names: readonly string[]): 
   )
 }
 
-/** `aws-chunked` is how the body came, not how the object is encoded. */
+/** `aws-chunked` is a transfer encoding, and is not stored with the object. */
 function withoutChunks(value: string | undefined): string | undefined {
   return value
     ?.split(',')
@@ -61,7 +61,7 @@ function withoutChunks(value: string | undefined): string | undefined {
     .join(', ')
 }
 
-/** Node gives a character for each byte; clients mean UTF-8, old ones Latin-1. */
+/** Node decodes headers as Latin-1, but most clients send UTF-8. */
 function textOf(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headerText(headers, name)
   if (value === undefined || isPlain(value)) return value
@@ -74,7 +74,7 @@ function isUtf8(value: string): boolean {
   return Buffer.from(bytes.toString('utf8')).equals(bytes)
 }
 
-/** What clients ask to be kept private is; everything else these headers ask for is not there. */
+/** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'x-amz-acl': ['private', 'bucket-owner-full-control', 'bucket-owner-read'],
   'x-amz-storage-class': ['STANDARD'],
@@ -106,7 +106,7 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
   }
 }
 
-/** Headers of an answer about an object, but for its length. */
+/** The response headers of an object, except its length. */
 export function headersOf(object: StoredObject, withChecksum: boolean): Record<string, string> {
   const headers: Record<string, string> = {
     etag: `"${headerBytes(object.etag)}"`,
@@ -125,7 +125,7 @@ export function headersOf(object: StoredObject, withChecksum: boolean): Record<s
   return withChecksum ? { ...headers, ...checksumHeaders(object) } : headers
 }
 
-/** The object's checksum as headers; none where nobody sent one. */
+/** The object's checksum headers. Empty if it was stored without a checksum. */
 export function checksumHeaders({ headers = {} }: Pick<ObjectFacts, 'headers'>): Record<string, string> {
   const algorithm = ALGORITHMS.find((each) => headers[checksumHeader(each)] !== undefined)
   if (algorithm === undefined) return {}

@@ -58,7 +58,7 @@ function tell(entry: Entry, write: (key: string) => string): Xml {
   )
 }
 
-/** Uploads have ids behind their keys, where a delimiter must not be looked for: they are grouped here. */
+/** Groups by the delimiter here, because the stored keys end in an upload id that must not be searched. */
 async function entriesOf(asked: S3Request, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
   const { s3, bucket } = asked
   const prefix = queryOf(asked, 'prefix') ?? ''
@@ -67,7 +67,7 @@ async function entriesOf(asked: S3Request, limit: number): Promise<{ entries: En
   const idMarker = queryOf(asked, 'upload-id-marker') ?? ''
   const entries: Entry[] = []
   let group: string | undefined
-  // with a key alone, all uploads of that key are behind; the ids are below `g`
+  // A key marker alone skips all uploads of that key; every id sorts before `g`.
   const after = keyMarker === '' ? undefined : uploadKey(keyMarker, idMarker === '' ? 'g' : idMarker)
   for await (const upload of uploadsOf(s3.buckets, bucket, { prefix, ...(after ? { after } : {}) })) {
     const end = delimiter ? upload.key.indexOf(delimiter, prefix.length) : -1

@@ -7,12 +7,9 @@ import { CairnError } from '@cairn/core'
 import type { Buckets, Change, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
 
-/** How often each node looks for uploads that were given up, ms. */
+/** Interval at which each node sweeps for abandoned uploads, ms. */
 export const SWEEP_MS = 3_600_000
-/**
- * An upload that was not finished ends once it was seen for so many times as long: the seven days that AWS
- * suggests for its own.
- */
+/** An unfinished upload is aborted after this many sweeps: seven days, as AWS recommends. */
 export const SWEEPS_MAX = (7 * 24 * 3_600_000) / SWEEP_MS
 /**
  * `\0upload\0KEY\0ID`, so that uploads are listed by key, and `\0part\0ID\0NUMBER`, so that parts are in
@@ -21,19 +18,19 @@ export const SWEEPS_MAX = (7 * 24 * 3_600_000) / SWEEP_MS
 const UPLOADS = '\0upload\0'
 const PARTS = '\0part\0'
 const ID = /^[0-9a-f]{32}$/
-/** How many entries are read or removed at once. */
+/** Entries per read or delete batch. */
 const PAGE = 1_000
 
 export interface Upload {
   key: string
   id: string
-  /** When it was begun, ms since 1970, as the node's clock had it that began it. For people only. */
+  /** Start time by the clock of the initiating node, ms since 1970. For display only. */
   begunMs: number
-  /** What is kept of it. */
+  /** The stored object that represents the upload. */
   entry: StoredObject
 }
 
-/** An id begins with its time, which lists tell. */
+/** An id begins with the start time, which listings show. */
 export function createUploadId(nowMs: number): string {
   return nowMs.toString(16).padStart(12, '0') + randomBytes(10).toString('hex')
 }
@@ -67,7 +64,7 @@ export interface UploadedPart extends StoredObject {
   number: number
 }
 
-/** The parts of an upload, by their numbers. */
+/** The parts of an upload, in ascending order. */
 export async function* partsOf(
   buckets: Buckets,
   bucket: string,
@@ -105,17 +102,17 @@ async function* below(
   }
 }
 
-/** The upload, then its parts: what comes in between is found by the next look for those given up. */
+/** Deletes the upload, then its parts. The next sweep removes any part that arrives in between. */
 export async function endUpload(buckets: Buckets, bucket: string, { key, id }: Pick<Upload, 'key' | 'id'>) {
   await buckets.change(bucket, [{ key: uploadKey(key, id) }])
   await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
 }
 
 /**
- * Returns a function to call each LOOK_MS, which ends uploads that were given up, in all buckets, and tells
- * how many. Any node may. No clock says how old an upload is, since one that is wrong would end those of
- * others: a look that finds it as the one before has left it notes that so much more time has passed, as the
- * number behind its ETag. So nodes count together, and go on where they were before a restart.
+ * Returns the sweep, which any node runs every SWEEP_MS. It aborts abandoned uploads in all buckets and
+ * returns their number. Age is counted in sweeps, because a wrong clock would abort active uploads: a sweep
+ * that finds an upload unchanged since its last run increments a counter in the ETag's suffix. The counter is
+ * thus shared by all nodes and survives restarts.
  */
 export function createUploadSweep(buckets: Buckets): () => Promise<number> {
   let before: ReadonlyMap<string, string> = new Map()
@@ -127,7 +124,7 @@ export function createUploadSweep(buckets: Buckets): () => Promise<number> {
       try {
         ended += await lookAt(buckets, name, { before, seen })
       } catch (error) {
-        // others can read what this node can't, and voters that are away are back at another look
+        // Another node may be able to read this bucket, and offline voters may be back at the next sweep.
         if (!CairnError.is(error)) bugs.push(error)
       }
     }
@@ -143,7 +140,7 @@ async function lookAt(
   bucket: string,
   { before, seen }: { before: ReadonlyMap<string, string>; seen: Map<string, string> }
 ): Promise<number> {
-  const left = await idsOfParts(buckets, bucket) // first, since a part comes after its upload
+  const left = await idsOfParts(buckets, bucket) // first, because a part is created after its upload
   let ended = 0
   for await (const { key, id, entry } of uploadsOf(buckets, bucket)) {
     left.delete(id)
@@ -163,7 +160,7 @@ async function lookAt(
   return ended
 }
 
-/** Unless the upload was finished meanwhile, or another node was faster. */
+/** Applies the change, unless the upload has finished or another node changed it first. */
 async function note(buckets: Buckets, bucket: string, change: Change): Promise<void> {
   try {
     await buckets.change(bucket, [change])

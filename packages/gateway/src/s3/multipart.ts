@@ -47,10 +47,10 @@ import {
 } from './request.ts'
 import { childText, element, readXml, type XmlElement } from './xml.ts'
 
-/** The shortest and the longest part, bytes, except for the last. S3's own limits. */
+/** Minimum (except for the last part) and maximum part size, bytes. S3's own limits. */
 const PART_BYTES_MIN = 5 * 1024 * 1024
 const PARTS_MAX = 10_000
-/** The key under which an upload keeps by what its parts are summed up. */
+/** The header in which an upload stores the checksum algorithm of its parts. */
 const ALGORITHM = 'x-amz-checksum-algorithm'
 const TYPE = 'x-amz-checksum-type'
 
@@ -114,7 +114,7 @@ export async function uploadPartCopy(asked: S3Request): Promise<void> {
   const algorithm = algorithmOf(await findUpload(s3.buckets, bucket, uploadOf(asked)))?.algorithm
   const { object: source } = await copySource(asked)
   const range = copyRange(headerOf(asked, 'x-amz-copy-source-range'), source.size)
-  // it is read through: a part's ETag is the MD5 of its bytes
+  // The source must be read, because a part's ETag is the MD5 of its bytes.
   const bytes =
     source.size === 0 ? nothing() : s3.files.get(source.cid, range ? { range, signal } : { signal })
   const sums = openChecksums([algorithm])
@@ -135,7 +135,7 @@ export async function uploadPartCopy(asked: S3Request): Promise<void> {
 }
 
 /**
- * Stricter than a Range: it names both ends, within the source.
+ * Stricter than Range: both ends are required, and must lie within the source.
  * @throws S3Error InvalidArgument, InvalidRange
  */
 function copyRange(text: string | undefined, size: number): ReturnType<typeof parseRange> {
@@ -274,11 +274,11 @@ function readParts(root: XmlElement): NamedPart[] {
     }
   })
   if (named.every(({ number }, i) => number >= (named[i - 1]?.number ?? 0)))
-    return named.filter(({ number }, i) => number !== named[i + 1]?.number) // sent again: the last one counts
+    return named.filter(({ number }, i) => number !== named[i + 1]?.number) // of duplicates, the last counts
   throw new S3Error('InvalidPartOrder', 'Parts must be listed in ascending order.')
 }
 
-/** Those of the kept parts that the client names. @throws S3Error InvalidPart, EntityTooSmall, BadDigest */
+/** The stored parts that the request lists. @throws S3Error InvalidPart, EntityTooSmall, BadDigest */
 function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedPart>): UploadedPart[] {
   return named.map(({ number, etag, checksum }, i) => {
     const part = kept.get(number)
@@ -302,14 +302,14 @@ function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedP
   })
 }
 
-/** The MD5 of the parts' MD5s, and how many parts there are. */
+/** The multipart ETag: the MD5 of the parts' MD5s, and the part count. */
 function etagOf(parts: readonly NamedPart[]): string {
   const hash = createHash('md5')
   for (const { etag } of parts) hash.update(Buffer.from(etag, 'hex'))
   return `${hash.digest('hex')}-${parts.length}`
 }
 
-/** @throws S3Error BadDigest where the client knows of another */
+/** @throws S3Error BadDigest if the client expects a different checksum */
 function wholeSum(
   asked: S3Request,
   upload: StoredObject,
@@ -332,7 +332,7 @@ function wholeSum(
   if (sum === undefined)
     throw new S3Error('InvalidRequest', `Cannot verify ${name}: name its algorithm in CreateMultipartUpload.`)
   const expected = headerOf(asked, name)
-  // MinIO's Go client leaves out the number of parts behind it
+  // MinIO's Go client omits the part count suffix.
   const said = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
   if (expected !== undefined) verifyChecksum(algorithm, expected, said)
   return { [name]: sum, [TYPE]: type, ...writePartChecksums(sums.map(({ checksum }) => checksum ?? '')) }

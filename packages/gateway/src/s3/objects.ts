@@ -25,7 +25,7 @@ import {
 } from './request.ts'
 import { element } from './xml.ts'
 
-/** If a body is longer than this, bytes, the bucket is looked for before the body is read. A guess. */
+/** Above this body size, bytes, the bucket's existence is checked before the body is read. A guess. */
 const LOOK_FIRST_BYTES = 1024 * 1024
 
 export async function putObject(asked: S3Request): Promise<void> {
@@ -52,7 +52,7 @@ export async function putObject(asked: S3Request): Promise<void> {
   sendEmpty(asked, 200)
 }
 
-/** The body as a file. @throws S3Error BadDigest where it is not what the client hashed */
+/** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
 export async function storeBody({ s3, signal }: S3Request, body: Body): Promise<StoredFile> {
   const storing = s3.files.put(body.bytes, { signal, carried: true, beside: body.add })
   const file = await storing.catch((error) => {
@@ -68,7 +68,7 @@ export async function storeBody({ s3, signal }: S3Request, body: Body): Promise<
   return file
 }
 
-/** The checksum that came with the body, as it is kept. */
+/** The body's checksum, as headers to store. */
 export function bodyChecksumHeaders(body: Body): Record<string, string> {
   const checksum = body.checksum()
   return checksum === undefined ? {} : { [checksumHeader(checksum.algorithm as Algorithm)]: checksum.value }
@@ -79,7 +79,7 @@ export function objectOf(file: StoredFile, facts: ObjectMetadata, nowMs: number)
   return { ...facts, cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: nowMs }
 }
 
-/** The parameters of a GET that name headers for the answer. */
+/** Query parameters that override response headers. */
 const OVERRIDES = [
   'content-type',
   'content-language',
@@ -137,7 +137,7 @@ interface AskedBytes {
   range: ReturnType<typeof parseRange>
   status: number
   parts?: number | undefined
-  /** Of the part that is asked for. */
+  /** The requested part number. */
   number?: number
 }
 
@@ -226,7 +226,7 @@ function directive(asked: S3Request): boolean {
   throw new S3Error('InvalidArgument', 'x-amz-metadata-directive must be COPY or REPLACE.')
 }
 
-/** @throws S3Error when it is not there, may not be read, or is not what the request's conditions say */
+/** @throws S3Error if the source is missing, is not accessible, or fails a precondition */
 export async function copySource(asked: S3Request): Promise<{ bucket: string; object: StoredObject }> {
   const text = headerOf(asked, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')

@@ -3,21 +3,21 @@ import type { StoredObject } from '@cairn/node'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { checksumHeaders } from './metadata.ts'
 
-/** The header that keeps them: in base64, with commas between. */
+/** The stored header: comma-separated checksums in base64. */
 const SUMS_HEADER = 'x-amz-mp-sums'
 /**
- * The longest such text; beyond it none is kept. Every change near the key writes it again, and an object's
- * facts have 16 KiB in all. It is enough for 455 parts by CRC32, and for 91 by SHA-256.
+ * Limit on that header; longer lists are not stored. Every change near the key rewrites it, and an object's
+ * metadata has 16 KiB in all. Enough for 455 parts with CRC32, or 91 with SHA-256.
  */
 const SUMS_TEXT_MAX = 4_096
 
-/** What to keep among the object's headers. */
+/** The headers to store with the object. */
 export function writePartChecksums(sums: readonly string[]): Record<string, string> {
   const text = sums.join(',')
   return text.length <= SUMS_TEXT_MAX ? { [SUMS_HEADER]: text } : {}
 }
 
-/** Of each part its checksum as a header, in order. None where they were not kept. */
+/** The checksum header of each part, in order. Empty if they were not stored. */
 export function partChecksumsOf({ headers = {} }: Pick<StoredObject, 'headers'>): Record<string, string>[] {
   const name = ALGORITHMS.map(checksumHeader).find((each) => headers[each] !== undefined)
   const text = headers[SUMS_HEADER]
@@ -25,7 +25,7 @@ export function partChecksumsOf({ headers = {} }: Pick<StoredObject, 'headers'>)
   return text.split(',').map((sum) => ({ [name]: sum }))
 }
 
-/** For the answer to a GET of one part: its own checksum, with the type of the object's. */
+/** Response headers for a GET of one part: its checksum, and the object's checksum type. */
 export function partChecksumHeaders(
   object: Pick<StoredObject, 'headers'>,
   number: number

@@ -3,7 +3,7 @@ import type { Range, StoredObject } from '@cairn/node'
 import { rangeOf } from '../http/range.ts'
 import { S3Error } from './errors.ts'
 
-/** The bytes that a Range header names; undefined: all. @throws S3Error InvalidRange */
+/** Parses a Range header. Undefined means the whole object. @throws S3Error InvalidRange */
 export function parseRange(header: string | undefined, size: number): Range | undefined {
   const range = rangeOf(header, size)
   if (range !== 'none') return range
@@ -13,11 +13,11 @@ export function parseRange(header: string | undefined, size: number): Range | un
   })
 }
 
-/** The header that keeps the sizes of an object's parts: `3*5242880,1024`. */
+/** The stored header with the part sizes, run-length encoded: `3*5242880,1024`. */
 export const PARTS_HEADER = 'x-amz-mp-parts'
 /**
- * The longest such text. Beyond it only the number of parts is kept, as `#412`. Parts are of one size, except
- * for the last.
+ * Limit on that header. Beyond it only the part count is stored, as `#412`. Usually all parts but the last
+ * have the same size.
  */
 const PARTS_TEXT_MAX = 1_024
 
@@ -33,9 +33,9 @@ export function writePartSizes(sizes: readonly number[]): string {
 }
 
 export interface Part {
-  /** Undefined for a part without bytes. */
+  /** Undefined for an empty part. */
   range: Range | undefined
-  /** Undefined for an object that was not put in parts. */
+  /** Undefined unless the object is multipart. */
   count: number | undefined
 }
 
@@ -66,11 +66,11 @@ export function partOf({ headers, size }: Pick<StoredObject, 'headers' | 'size'>
 
 export interface Parts {
   count: number
-  /** Bytes of each. Undefined where they were of too many sizes to be kept. */
+  /** Undefined if the sizes varied too much to be stored. */
   sizes: number[] | undefined
 }
 
-/** Undefined for an object that was not put in parts. */
+/** Undefined unless the object is multipart. */
 export function partSizesOf({ headers }: Pick<StoredObject, 'headers'>): Parts | undefined {
   const text = headers?.[PARTS_HEADER]
   if (text === undefined) return undefined

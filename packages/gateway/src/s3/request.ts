@@ -16,7 +16,9 @@ export interface S3Backend {
   onBug: (error: unknown) => void
   /** Interval of the keep-alive bytes of a slow copy, ms. */
   heartbeatMs: number
-  /** Lets go of what an upload kept, because a name keeps it now, or nobody wants it. Does not wait. */
+  /**
+   * Releases an upload's claim in the background, once the bucket references the file or the write failed.
+   */
   release(file: StoredFile): void
 }
 
@@ -25,7 +27,7 @@ export interface S3Request extends Address {
   req: IncomingMessage
   res: ServerResponse
   signed: Signed
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   signal: AbortSignal
 }
 
@@ -80,7 +82,7 @@ export function sendEmpty({ res }: S3Request, status: number): void {
   res.end()
 }
 
-/** A whole number of the query. @throws S3Error InvalidArgument */
+/** An integer query parameter. @throws S3Error InvalidArgument */
 export function numberOf(
   asked: S3Request,
   name: string,
@@ -93,12 +95,12 @@ export function numberOf(
   throw new S3Error('InvalidArgument', `${name} must be a non-negative integer.`, { ArgumentName: name })
 }
 
-/** What a change that keeps the file must carry, because it is stored nowhere else. */
+/** The inlined payload of a small file. The change must carry it, because it is stored nowhere else. */
 export function inlinePayloadOf({ bytes }: StoredFile): Pick<Change, 'bytes'> {
   return bytes === undefined ? {} : { bytes }
 }
 
-/** Works with a file that is kept until the work is done. */
+/** Runs the work, and releases the stored file afterwards. */
 export async function withStoredFile<T>(
   { release }: S3Backend,
   stored: Promise<StoredFile>,

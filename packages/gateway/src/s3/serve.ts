@@ -23,16 +23,11 @@ import { element, errorDocument } from './xml.ts'
 /** Part copies that run at once, each with up to 16 blocks in memory, and those that wait. */
 const COPIES_MAX = 8
 const WAITING_MAX = 1_024
-/**
- * For how long an idle connection is kept, ms. Clients keep theirs for a minute, and trip over one that just
- * closed.
- */
+/** Keep-alive timeout, ms. Clients reuse connections for a minute, and fail on one that just closed. */
 const KEEP_ALIVE_MS = 70_000
-/**
- * A connection on which nothing moves for this long is cut, ms. Longer than the longest wait for an answer.
- */
+/** Socket inactivity timeout, ms. Above the longest wait for a response. */
 const SILENT_MS = 300_000
-/** How many files are let go of in the background. With more, the next request waits for one. */
+/** Limit on background releases of files. Beyond it, new requests wait. */
 const RELEASING_MAX = 256
 
 /** Default for `heartbeatMs`. Well below botocore's read timeout of 60 s. */
@@ -50,7 +45,7 @@ export interface ServeS3Options {
   host?: string
   /** 7480 by default. 0 takes a free port. */
   port?: number
-  /** The region that clients are told. Any that they sign for will do. */
+  /** The region reported to clients. Signatures for any region are accepted. */
   region?: string
   /** Host names of this endpoint. `BUCKET.DOMAIN` addresses a bucket, as `BUCKET.localhost` always does. */
   domains?: readonly string[]
@@ -58,9 +53,9 @@ export interface ServeS3Options {
   heartbeatMs?: number
   /** Ms since 1970. */
   now?: () => number
-  /** Whether buckets that clients make are encrypted. By default only in a network for strangers. */
+  /** Whether new buckets are encrypted. By default only in a public network. */
   encrypt?: boolean
-  /** Told of what should never happen. Standard error by default. */
+  /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
 }
 
@@ -99,7 +94,8 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   })
   // A client that waits for `100 Continue` gets it once its body is read, and not if the request is refused.
   server.on('checkContinue', (req, res) => server.emit('request', req, res))
-  server.on('checkExpectation', (req, res) => server.emit('request', req, res)) // S3 heeds no other
+  // S3 ignores other expectations
+  server.on('checkExpectation', (req, res) => server.emit('request', req, res))
   server.setTimeout(SILENT_MS)
   const { url, close } = await listen(server, { host, port })
   const look = createUploadSweep(buckets)
@@ -115,7 +111,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   }
 }
 
-/** Sixteen digits, which no other run of a server has. */
+/** Random prefix of the 16-digit request ids of this process. */
 const RUN = randomBytes(5).toString('hex')
 let requests = 0
 
@@ -176,15 +172,15 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
   }
 }
 
-/** What a browser asks before it lets another page's script go on; it signs nothing. */
+/** The refusal of a CORS preflight request, which is never signed. */
 function noCors(origin: string | undefined): S3Error {
   if (origin === undefined) return new S3Error('BadRequest', 'A preflight request needs an Origin header.')
   return new S3Error('AccessForbidden', 'CORS is not supported. Add its headers in a reverse proxy.')
 }
 
 /**
- * A presigned URL may hold headers, such as the metadata of what is put by it. Its checksum is not heeded:
- * AWS's client signs that of an empty body, since nobody knows the body yet.
+ * Copies `x-amz-` parameters of a presigned URL into the headers. Checksums are ignored, because the AWS SDK
+ * presigns that of an empty body.
  */
 function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): void {
   for (const [given, value] of query) {
@@ -194,13 +190,13 @@ function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): voi
   }
 }
 
-/** The error as the whole answer, or, when one has begun, a cut: a torn answer must not look whole. */
+/** Sends the error, or aborts a response that has begun, so that a truncated one never looks complete. */
 function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): void {
   if (res.headersSent) {
     res.destroy()
     return
   }
-  // A client that got no `100 Continue` sends no body: its next request would be taken for the body.
+  // Without `100 Continue` the client sends no body, and its next request would be read as the body.
   if (req.headers.expect !== undefined) res.setHeader('connection', 'close')
   const facts = Object.entries(error.facts).map(([name, value]) => element(name, value))
   const about = [
@@ -210,14 +206,14 @@ function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): v
   ]
   const said = [element('Code', error.code), element('Message', error.message)]
   const body = Buffer.from(errorDocument(...said, ...facts, ...about))
-  // without a length some clients take the end of the connection for that of the answer, also of a HEAD
+  // Without a length, some clients wait for the connection to close, even after a HEAD.
   res.writeHead(error.status, { 'content-type': 'application/xml', 'content-length': body.length })
   res.end(req.method === 'HEAD' ? undefined : body)
 }
 
 interface Releases {
   release(file: StoredFile): void
-  /** Waits while too many are under way. */
+  /** Waits while too many releases are in progress. */
   room(): Promise<unknown>
   all(): Promise<unknown>
 }

@@ -55,7 +55,7 @@ export async function getObjectTagging(asked: S3Request): Promise<void> {
   sendXml(asked, 'Tagging', [element('TagSet')])
 }
 
-/** Whoever wants it private has it so. */
+/** Accepts only the private ACL, which is always in effect. */
 export async function putAcl(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
@@ -68,7 +68,7 @@ export async function putAcl(asked: S3Request): Promise<void> {
   sendEmpty(asked, 200)
 }
 
-/** Whether there is one grant, and that the owner's own. */
+/** Whether the only grant is the owner's. */
 function isPrivate(root: XmlElement): boolean {
   const grants = root.children.find(({ name }) => name === 'AccessControlList')?.children ?? []
   const [only] = grants

@@ -16,7 +16,7 @@ import {
   UNSIGNED
 } from './signature-v4.ts'
 
-/** The query's own parameters that are signed. Those that stand for headers are signed as headers. */
+/** The signed query parameters. Those that stand for headers are signed as headers. */
 const SIGNED = new Set([
   ...['acl', 'cors', 'delete', 'lifecycle', 'location', 'logging', 'notification', 'partNumber', 'policy'],
   ...[
@@ -33,7 +33,7 @@ export function isOldUrl(request: Signable): boolean {
   return request.headers.authorization === undefined && queryValue(request, 'AWSAccessKeyId') !== undefined
 }
 
-/** @throws S3Error that says what is wrong with the URL */
+/** @throws S3Error if the URL is malformed, expired or wrongly signed */
 export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   const field = (name: string): string => {
     const value = queryValue(request, name)
@@ -61,7 +61,7 @@ function noPieces(): never {
   throw new S3Error('InvalidRequest', 'A presigned URL cannot be used with signed chunks.')
 }
 
-/** Headers may stand in the query, where clients put those that they signed: the first of a name counts. */
+/** Clients move signed headers into the query. The first value of a name counts. */
 function stringToSign(request: Signable, expires: string): string {
   const all = new Map<string, string>()
   for (const [name, value] of [...request.query].reverse()) all.set(name.toLowerCase(), value)

@@ -4,18 +4,18 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { type Address, encode, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 
-/** How far a client's clock may be off, ms; S3's own limit. */
+/** Allowed clock skew, ms. S3's own limit. */
 export const SKEW_MS = 15 * 60_000
-/** The longest that a presigned URL is good for, s; S3's own limit. */
+/** Maximum lifetime of a presigned URL, s. S3's own limit. */
 export const EXPIRES_S_MAX = 7 * 24 * 3_600
 const ALGORITHM = 'AWS4-HMAC-SHA256'
 export const UNSIGNED = 'UNSIGNED-PAYLOAD'
 const EMPTY_SHA256 = hash('sha256', '')
 
-/** What a key of access may do. */
+/** The secret and permissions of an access key. */
 export interface Access {
   secret: string
-  /** The only ones that it opens; absent: all. */
+  /** The allowed buckets. Absent means all. */
   buckets?: readonly string[]
   readOnly: boolean
   /** Other nodes can read or create this key, so it opens no encrypted bucket. */
@@ -23,7 +23,7 @@ export interface Access {
 }
 
 export interface Keys {
-  /** Undefined: there is no such key. */
+  /** Undefined if the key does not exist. */
   find(accessKeyId: string): Promise<Access | undefined>
 }
 
@@ -34,16 +34,16 @@ export interface Signable extends Address {
   lines?: Readonly<Record<string, readonly string[] | undefined>>
 }
 
-/** A request that its signature bears out. */
+/** A request whose signature has been verified. */
 export interface Signed {
   access: Access
-  /** What the signature says of the body: its SHA-256, `UNSIGNED-PAYLOAD`, or `STREAMING-…`. */
+  /** The signed payload hash: a SHA-256, `UNSIGNED-PAYLOAD`, or `STREAMING-…`. */
   payload: string
-  /** Signs what comes in pieces after the head. */
+  /** Computes the signatures of the body's chunks. */
   chain: Chain
 }
 
-/** Each signature holds the one before it. */
+/** Chunk signatures. Each covers the previous one. */
 export interface Chain {
   next(kind: 'PAYLOAD' | 'TRAILER', sha256: string): string
 }
@@ -60,7 +60,7 @@ interface Claim {
   presigned: boolean
 }
 
-/** @throws S3Error that says what is wrong with the signature */
+/** @throws S3Error if the signature is malformed, expired or wrong */
 export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   const claim = claimOf(request)
   checkTime(request, claim, nowMs)
@@ -73,7 +73,7 @@ export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Pr
     const digest = hash('sha256', Buffer.from(canonical, encoding))
     return constantTimeEqual(sign([ALGORITHM, claim.date, claim.scope, digest].join('\n')), claim.signature)
   }
-  // some clients sign a header's letters as UTF-8 and send them as Latin-1
+  // Some clients sign a header as UTF-8 but send it as Latin-1.
   if (!isSigned('latin1') && !isSigned('utf8'))
     throw new S3Error(
       'SignatureDoesNotMatch',
@@ -98,7 +98,7 @@ export async function accessOf(keys: Keys, accessKeyId: string): Promise<Access>
   })
 }
 
-/** Compares without telling by its time how much is right. */
+/** Comparison whose duration does not reveal the matching prefix. */
 export function constantTimeEqual(one: string, other: string): boolean {
   const [a, b] = [Buffer.from(one), Buffer.from(other)]
   return a.length === b.length && timingSafeEqual(a, b)
@@ -165,7 +165,7 @@ function oldSignature(): S3Error {
   return new S3Error('InvalidRequest', `Requests must be signed with ${ALGORITHM} (Signature Version 4).`)
 }
 
-/** `KEY/20261220/REGION/s3/aws4_request`; any region will do, since every node serves every bucket. */
+/** `KEY/20261220/REGION/s3/aws4_request`. Any region is accepted, as every node serves every bucket. */
 function credentialOf(
   credential: string,
   code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError'
@@ -184,7 +184,7 @@ function dateOf(headers: IncomingHttpHeaders): string {
   return new Date(ms).toISOString().replace(/[-:]|\.\d{3}/g, '')
 }
 
-/** Of the last time that was read: the requests of one second have the same. */
+/** Cache of the last parsed timestamp, which the requests of one second share. */
 let lastRead = { date: '', atMs: Number.NaN }
 
 function signedAtMs(date: string): number {
@@ -219,7 +219,7 @@ function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: 
   if (nowMs > atMs + seconds * 1_000) throw new S3Error('AccessDenied', 'The URL has expired.', times())
 }
 
-/** Who could add a header to a signed request could change what it does. */
+/** Refuses unsigned headers that could change what a signed request does. */
 function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
   const signed = new Set(signedHeaders)
   const open = Object.keys(headers).filter((name) => {
@@ -231,10 +231,10 @@ function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
   })
 }
 
-/** It is part of what is signed anyway, by its value. */
+/** Its value is always part of the canonical request. */
 const SAYS_ITSELF = new Set(['x-amz-content-sha256'])
 
-/** Of each access that asks, the key of its latest scope: a client has one a day. */
+/** Cache of each access key's latest signing key. The scope changes once a day. */
 const signingKeys = new WeakMap<Access, { scope: string; key: KeyObject }>()
 
 function signingKey(access: Access, scope: string): KeyObject {
@@ -247,7 +247,7 @@ function signingKey(access: Access, scope: string): KeyObject {
   return key
 }
 
-/** As Node gives headers: a character for each byte. */
+/** In Latin-1, as Node decodes headers: one character per byte. */
 function canonicalRequest(request: Signable, { signedHeaders, payload, presigned }: Claim): string {
   const query = request.query
     .filter(([name]) => !(presigned && name === 'X-Amz-Signature'))
@@ -272,13 +272,13 @@ export function signedValue({ headers, lines }: Signable, name: string): string 
   return values.map((value) => value.replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, '')).join(',')
 }
 
-/** By name, then by value: `=` would stand behind a digit that goes on. */
+/** Sorts by name, then by value. Sorting whole pairs would put `a1=` before `a=`. */
 function byBytes(one: string, other: string): number {
   const [a, b] = [one.replace('=', '\0'), other.replace('=', '\0')]
   return a < b ? -1 : Number(a > b)
 }
 
-/** Node joins all values of these headers by commas: there is one text or none. */
+/** A header as one string. Node joins repeated headers with commas. */
 export function headerText(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headers[name]
   return Array.isArray(value) ? value.join(',') : value

@@ -3,18 +3,18 @@ import { isError } from '@cairn/core'
 import { SaxesParser } from 'saxes'
 import { S3Error } from './errors.ts'
 
-/** Elements of one body: 10,000 parts of a multipart upload, each of three elements and a checksum or two. */
+/** Limit on elements per body: enough for 10,000 parts with three elements and two checksums each. */
 const ELEMENTS_MAX = 100_000
-/** The deepest that S3 itself asks for is five. */
+/** Limit on nesting. S3's own documents have at most five levels. */
 const DEPTH_MAX = 16
 
-/** Written XML, which is not escaped again. */
+/** Serialized XML, which is not escaped again. */
 export interface Xml {
   readonly xml: string
 }
 export type Content = Xml | string | number | boolean
 
-/** An element; those of its contents that are undefined are left out. */
+/** An element. Undefined contents are omitted. */
 export function element(name: string, ...contents: readonly (Content | undefined)[]): Xml {
   const inside = contents.map((each) => {
     if (each === undefined) return ''
@@ -23,14 +23,14 @@ export function element(name: string, ...contents: readonly (Content | undefined
   return { xml: `<${name}>${inside.join('')}</${name}>` }
 }
 
-/** An element, or nothing where there is nothing to tell. */
+/** An element, or undefined if the content is. */
 export function maybe(name: string, content: Content | undefined): Xml | undefined {
   return content === undefined ? undefined : element(name, content)
 }
 
 export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
 
-/** A whole answer in S3's namespace. */
+/** A response document in S3's namespace. */
 export function documentOf(name: string, ...contents: readonly (Content | undefined)[]): string {
   const { xml } = element(name, ...contents)
   return XML_DECLARATION.concat(
@@ -38,14 +38,14 @@ export function documentOf(name: string, ...contents: readonly (Content | undefi
   )
 }
 
-/** An error is in no namespace: botocore finds its code in no other. */
+/** An error document. It has no namespace, or botocore would not find the code. */
 export function errorDocument(...contents: readonly Content[]): string {
   return XML_DECLARATION + element('Error', ...contents).xml
 }
 
 const NAMED: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
 
-/** Line ends by their numbers too: a reader would take each of them for a plain line feed. */
+/** Line endings are escaped too, because parsers normalize them to line feeds. */
 function escapeXml(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: keys may have them, and S3 tells them by number
   return text.replace(/[&<>"\u0000-\u001f\u007f-\u009f\ufffe\uffff]/g, (one) => {
@@ -54,16 +54,13 @@ function escapeXml(text: string): string {
 }
 
 export interface XmlElement {
-  /** Without the prefix of a namespace. */
+  /** Without a namespace prefix. */
   name: string
   text: string
   children: XmlElement[]
 }
 
-/**
- * @throws S3Error MalformedXML, also for what is well-formed and asks for more than it says: no DOCTYPE is
- * read
- */
+/** @throws S3Error MalformedXML, also for a DOCTYPE, whose entities could expand without limit */
 export function readXml(bytes: Uint8Array): XmlElement {
   try {
     return parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))

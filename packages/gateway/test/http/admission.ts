@@ -9,7 +9,7 @@ function script(total: number) {
   const at = { ms: 0 }
   const lost: string[] = []
   const { enter, dropIdle } = createPlaces(total, () => at.ms)
-  /** Its place, or after how many ms to ask again. */
+  /** The slot, or the retry time in ms. */
   const ask = (who: string): Place | number => {
     try {
       return enter(who, (error) => lost.push(`${who} ${error.code}`))
@@ -26,7 +26,7 @@ function script(total: number) {
   return { at, ask, end, entered, lost, dropIdle }
 }
 
-places('so many may enter, and one who ends twice frees one place', () => {
+places('admits up to the limit, and a double release frees one slot', () => {
   const { ask, end, entered } = script(2)
   const [a] = [ask('a'), ask('a')]
   assert.is(ask('b'), 1_000)
@@ -36,7 +36,7 @@ places('so many may enter, and one who ends twice frees one place', () => {
   assert.type(ask('c'), 'number')
 })
 
-places('the first told is the first let in, whoever asks first', () => {
+places('queued clients are admitted in order, whoever retries first', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   assert.type(ask('b'), 'number')
@@ -48,7 +48,7 @@ places('the first told is the first let in, whoever asks first', () => {
   entered(ask('b'))
 })
 
-places('who does not come back in time loses its place', () => {
+places('a client that retries too late loses its position', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   ask('b')
@@ -57,7 +57,7 @@ places('who does not come back in time loses its place', () => {
   entered(ask('c'))
 })
 
-places('whoever is far behind is told to wait for longer, never too long', () => {
+places('the retry time grows with the position, up to a limit', () => {
   const { at, ask, end } = script(2)
   for (let i = 0; i < 40; i++) {
     const one = ask('a')
@@ -72,7 +72,7 @@ places('whoever is far behind is told to wait for longer, never too long', () =>
   assert.is(told.at(-1), 10_000)
 })
 
-places('a client that does nothing for seconds loses its place while others wait, the idlest first', () => {
+places('while others wait, the longest-idle transfer is evicted', () => {
   const { at, ask, end, entered, lost, dropIdle } = script(3)
   const [busy, idle, idler] = ['busy', 'idle', 'idler'].map((who) => entered(ask(who))) as [
     Place,
@@ -99,7 +99,7 @@ places('a client that does nothing for seconds loses its place while others wait
   assert.equal(lost, ['idler TIMEOUT', 'idle TIMEOUT'], 'once each, and none that the node works for')
 })
 
-places('the line is bounded, and who is not in it is let in by luck', () => {
+places('the queue is bounded, and a client outside it gets only a free slot', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   for (let i = 0; i < LINE_MAX + 10; i++) assert.type(ask(`b${i}`), 'number')

@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { answerMalformedRequests, createHttpServer, listen } from '../../src/http/listen.ts'
 
-/** What a server of ours says to `sent`, or to one that node:http gave up with `code`. */
+/** The response to `sent`, or to a request that node:http rejected with `code`. */
 async function answerTo(sent: string, code?: string): Promise<{ status: string; error: { code: string } }> {
   const server = createHttpServer({ answer: async () => {}, refuse: () => {}, keepAliveMs: 1_000 })
   answerMalformedRequests(server)
@@ -22,9 +22,9 @@ async function answerTo(sent: string, code?: string): Promise<{ status: string; 
   }
 }
 
-const broken = suite('requests that can not be read')
+const broken = suite('unparsable requests')
 
-broken('a request whose head is late may be sent again, other text may not', async () => {
+broken('a header timeout is retryable, and malformed input is not', async () => {
   const late = await answerTo('', 'ERR_HTTP_REQUEST_TIMEOUT')
   assert.equal([late.status, late.error.code], ['408', 'BUSY'])
   const other = await answerTo('\x16\x03\x01 hello\r\n\r\n')

@@ -1,4 +1,4 @@
-/** Answers of work that takes longer than anybody waits for a first byte. */
+/** Keep-alive for responses whose work outlasts the client's timeout for the first byte. */
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
@@ -9,10 +9,10 @@ import * as assert from 'uvu/assert'
 import { serveNode } from '../../src/serve.ts'
 import { loneNode } from '../support/lone.ts'
 
-const late = suite('late answers')
+const late = suite('slow responses')
 
 const REPORT: UsageReport = { names: [], blocks: 3, bytes: 30 }
-/** Every answer is late at once, whatever the machine is busy with. */
+/** Every response counts as slow at once, so machine load does not matter. */
 const IMPATIENT = { linesMs: 0, blanksMs: 0, signMs: 1 }
 
 interface Asked {
@@ -21,7 +21,7 @@ interface Asked {
   end: (how: { value: UsageReport } | { error: unknown }) => void
 }
 
-/** Asks for what the node is at work on until the test ends that. */
+/** Sends a request whose work lasts until the test ends it. */
 async function asking(accept: string, use: (asked: Asked) => Promise<void>): Promise<void> {
   const node = loneNode()
   const { promise, resolve, reject } = Promise.withResolvers<UsageReport>()
@@ -48,7 +48,7 @@ async function rest({ reader }: Asked): Promise<string> {
   return text
 }
 
-late('who accepts lines sees how far the work is, then what it gave', async () => {
+late('an NDJSON client gets progress, then the result', async () => {
   await asking('application/x-ndjson, application/json', async (asked) => {
     assert.is(asked.answer.status, 200)
     assert.is(asked.answer.headers.get('content-type'), 'application/x-ndjson')
@@ -60,7 +60,7 @@ late('who accepts lines sees how far the work is, then what it gave', async () =
   })
 })
 
-late('an error comes as a line, with when to ask again', async () => {
+late('an error arrives as a line with its retry time', async () => {
   await asking('application/x-ndjson', async (asked) => {
     asked.end({ error: new CairnError('BUSY', 'not now') })
     const last = JSON.parse((await rest(asked)).trim().split('\n').at(-1) ?? '')
@@ -69,7 +69,7 @@ late('an error comes as a line, with when to ask again', async () => {
   })
 })
 
-late('who knows plain JSON alone gets it, after white space', async () => {
+late('a JSON client gets the result after white space', async () => {
   await asking('*/*', async (asked) => {
     assert.is(asked.answer.headers.get('content-type'), 'application/json')
     const before = (await asked.reader.read()).value ?? ''
@@ -79,7 +79,7 @@ late('who knows plain JSON alone gets it, after white space', async () => {
   })
 })
 
-late('it is never given an error for a result: such an answer is cut', async () => {
+late('a late error aborts a JSON response', async () => {
   await asking('*/*', async (asked) => {
     asked.end({ error: new CairnError('TOO_LARGE', 'too many') })
     const cut = await rest(asked).then(
@@ -90,7 +90,7 @@ late('it is never given an error for a result: such an answer is cut', async () 
   })
 })
 
-late('an upload whose holders take long is answered at once, but only when all of it has come', async () => {
+late('the response to a slow upload begins as soon as its whole body has arrived', async () => {
   const node = loneNode()
   const gate = Promise.withResolvers<void>()
   const upload = node.upload
@@ -132,7 +132,7 @@ late('an upload whose holders take long is answered at once, but only when all o
   }
 })
 
-late('what is there soon is plain JSON with its own status, whatever is accepted', async () => {
+late('a quick result is plain JSON with its own status', async () => {
   const node = loneNode()
   const serving = await serveNode(node, { onStop: () => {} })
   try {

@@ -8,7 +8,7 @@ import { COPIED, readBody, toCairnError, watchSender } from '../../src/http/stre
 const LIMIT_MS = 20
 const answer = suite('answer')
 
-answer('a sender is cut off when it gives nothing, and not while its last piece is worked on', async () => {
+answer('a silent sender is disconnected, but not while its last piece is being processed', async () => {
   const { promise, resolve } = Promise.withResolvers<void>()
   let isCut = false
   const sender = watchSender(LIMIT_MS, () => {
@@ -23,33 +23,30 @@ answer('a sender is cut off when it gives nothing, and not while its last piece 
   await promise
 })
 
-answer(
-  'what waits for its reader comes in the pieces that it had, each gone once the next is asked for',
-  async () => {
-    const sent = Buffer.alloc(1_000_000, 'body')
-    const server = createServer({ highWaterMark: 400_000 }).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    const { port } = server.address() as AddressInfo
-    const asking = fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: sent })
-    const [req, res] = (await once(server, 'request')) as [IncomingMessage, ServerResponse]
-    while (req.readableLength < 300_000) await new Promise((resolve) => setImmediate(resolve))
-    const copies: Buffer[] = []
-    let last: Uint8Array | undefined
-    for await (const piece of readBody(req, COPIED)) {
-      assert.ok(piece.length <= 65_536, `${piece.length} bytes`)
-      assert.is(last?.length ?? 0, 0)
-      copies.push(Buffer.from(Uint8Array.from(piece)))
-      last = piece
-    }
-    assert.ok(Buffer.concat(copies).equals(sent))
-    res.end()
-    await asking
-    server.close()
-    server.closeAllConnections()
+answer('buffered pieces are not joined, and each is freed when the next is requested', async () => {
+  const sent = Buffer.alloc(1_000_000, 'body')
+  const server = createServer({ highWaterMark: 400_000 }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const asking = fetch(`http://127.0.0.1:${port}`, { method: 'POST', body: sent })
+  const [req, res] = (await once(server, 'request')) as [IncomingMessage, ServerResponse]
+  while (req.readableLength < 300_000) await new Promise((resolve) => setImmediate(resolve))
+  const copies: Buffer[] = []
+  let last: Uint8Array | undefined
+  for await (const piece of readBody(req, COPIED)) {
+    assert.ok(piece.length <= 65_536, `${piece.length} bytes`)
+    assert.is(last?.length ?? 0, 0)
+    copies.push(Buffer.from(Uint8Array.from(piece)))
+    last = piece
   }
-)
+  assert.ok(Buffer.concat(copies).equals(sent))
+  res.end()
+  await asking
+  server.close()
+  server.closeAllConnections()
+})
 
-answer('a small body that is all here comes as one piece, and the connection goes on', async () => {
+answer('a small complete body is one piece, and the connection stays usable', async () => {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -73,7 +70,7 @@ answer('a small body that is all here comes as one piece, and the connection goe
   server.close()
 })
 
-answer("a full disk of the node's is told as such, and another error of the system as a bug", () => {
+answer('a full disk is reported as such, and other system errors as bugs', () => {
   const bugs: unknown[] = []
   const told = (code: string) =>
     toCairnError(Object.assign(new Error(code), { code, syscall: 'write' }), (bug) => bugs.push(bug)).code

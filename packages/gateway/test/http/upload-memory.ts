@@ -15,7 +15,7 @@ function script(total: number) {
     () => at.ms,
     () => onLook()
   )
-  /** Resolves after the next look for room. */
+  /** Resolves after the next attempt to reclaim memory. */
   const looked = () =>
     new Promise<void>((resolve) => {
       onLook = resolve
@@ -23,7 +23,7 @@ function script(total: number) {
   return { at, used, looked, take: (announced: number) => take(announced, never) }
 }
 
-rooms('whoever sends fast keeps all that it announced, and hands on large groups', async () => {
+rooms('a fast upload keeps its whole reservation and stores large groups', async () => {
   const { take, used } = script(32 * MIB)
   const room = await take(8 * MIB)
   for (let i = 0; i < 7; i++) assert.ok(room.hold(MIB))
@@ -33,7 +33,7 @@ rooms('whoever sends fast keeps all that it announced, and hands on large groups
   assert.is(used(), 0)
 })
 
-rooms('those that announce much and stop keep nobody waiting', async () => {
+rooms('stalled uploads with large reservations block nobody', async () => {
   const { at, take, used } = script(32 * MIB)
   const hung = [await take(18 * MIB), await take(14 * MIB)]
   hung[0]?.hold(3 * MIB)
@@ -50,7 +50,7 @@ rooms('those that announce much and stop keep nobody waiting', async () => {
   assert.is(used(), 0)
 })
 
-rooms('while what came is handed on, the client is not the slow one', async () => {
+rooms('time spent storing does not make a client slow', async () => {
   const { at, take, used, looked } = script(8 * MIB)
   const room = await take(8 * MIB)
   room.hold(MIB)

@@ -42,7 +42,7 @@ async function readAll(files: Files, cid: Parameters<Files['get']>[0]): Promise<
 
 const keys = suite('createKeyRing')
 
-keys('a key works on every node at once, and nowhere soon after it was removed', async () => {
+keys('a key works on every node at once, and stops working soon after removal', async () => {
   const { clock, node, buckets } = createNetwork()
   const [one, other] = [node(), node()]
   assert.equal(await one.list(), [])
@@ -59,7 +59,7 @@ keys('a key works on every node at once, and nowhere soon after it was removed',
   assert.is(await other.find(key.id), undefined)
 })
 
-keys('a node goes by the keys that it knows while no majority answers, for an hour at most', async () => {
+keys('without a quorum, a node accepts known keys for at most an hour', async () => {
   const { clock, node, buckets } = createNetwork()
   const key = await node().add()
   let asked = 0
@@ -89,7 +89,7 @@ keys('a node goes by the keys that it knows while no majority answers, for an ho
   assert.equal(await node(apart, () => true).find(key.id), key, 'a node in the majority is not cut off')
 })
 
-keys('nodes that start at once make one first key, and it does not come back', async () => {
+keys('nodes that start together create one first key, which is never re-created', async () => {
   const { node } = createNetwork()
   const nodes = [node(), node(), node()]
   await Promise.all(nodes.map((each) => each.begin()))
@@ -101,7 +101,7 @@ keys('nodes that start at once make one first key, and it does not come back', a
   assert.equal(await node().list(), [])
 })
 
-keys('what lies on the disks shows no secret', async () => {
+keys('stored keys reveal no secret', async () => {
   const { node, files, buckets } = createNetwork()
   const { id, secret } = await node().add()
   const object = await buckets.get(KEYS_BUCKET, id)
@@ -112,7 +112,7 @@ keys('what lies on the disks shows no secret', async () => {
   assert.is(files.held(), 0)
 })
 
-keys('a key for a bucket that is not there is refused', async () => {
+keys('a key for a missing bucket is refused', async () => {
   const { node } = createNetwork()
   try {
     await node().add({ buckets: ['typo'] })

@@ -32,7 +32,7 @@ async function ask({ client }: Pick<TestS3, 'client'>, more: Partial<GetObjectAt
   return told
 }
 
-/** An object that says of itself that it came in these parts, which would take gigabytes to send. */
+/** An object whose metadata claims these parts, which would take gigabytes to upload. */
 async function withParts({ client, buckets }: TestS3, text: string): Promise<void> {
   await client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
   const { key, ...object } = (await buckets.get(Bucket, Key)) as StoredObject
@@ -42,7 +42,7 @@ async function withParts({ client, buckets }: TestS3, text: string): Promise<voi
 const attributes = suite('attributes of objects')
 
 attributes(
-  'what is asked for is told and nothing else, also to a key that only reads',
+  'only the requested attributes are returned, also to a read-only key',
   withBucket(async (s3) => {
     await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: 'hello', ChecksumAlgorithm: 'SHA256' }))
     assert.equal(await ask({ client: s3.clientOf('READER') }), {
@@ -57,7 +57,7 @@ attributes(
 )
 
 attributes(
-  'parts are told page by page, each with its size and checksum',
+  'parts are paginated, each with its size and checksum',
   withBucket(async (s3) => {
     const { client } = s3
     const begun = { Bucket, Key, ChecksumAlgorithm: 'SHA256' } as const
@@ -100,7 +100,7 @@ attributes(
 )
 
 attributes(
-  'a page has a thousand parts at most, and of parts in too many sizes the number is told',
+  'a page has at most 1,000 parts; without stored sizes only the count is returned',
   withBucket(async (s3) => {
     await withParts(s3, '1000*7,2')
     const first = (await ask(s3, { MaxParts: 5_000 })).ObjectParts
@@ -112,7 +112,7 @@ attributes(
   })
 )
 
-attributes('the checksums of parts are kept all or none', () => {
+attributes('part checksums are stored for all parts or for none', () => {
   const kept = (count: number): number => {
     const sums = Array.from({ length: count }, (_, i) => sha256(`${i}`))
     return partChecksumsOf({ headers: { 'x-amz-checksum-sha256': 'any', ...writePartChecksums(sums) } })
@@ -122,7 +122,7 @@ attributes('the checksums of parts are kept all or none', () => {
 })
 
 attributes(
-  'what is not there, or no attribute, or no number is refused',
+  'a missing object, an unknown attribute and an invalid number are refused',
   withBucket(async (s3) => {
     assert.is(await codeOf(ask(s3)), 'NoSuchKey')
     assert.is(await codeOf(ask(s3, { Bucket: 'other' })), 'NoSuchBucket')
@@ -139,7 +139,7 @@ attributes(
 )
 
 attributes(
-  'conditions are heeded as by a GET',
+  'preconditions apply as in a GET',
   withBucket(async (s3) => {
     const { ETag = '' } = await s3.client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
     const codeIf = (name: string, value: string): Promise<string> => {
@@ -160,7 +160,7 @@ attributes(
 )
 
 attributes(
-  'a part that is copied has the checksum that its upload asks for, and so has the object',
+  'a copied part and its object have the checksum that the upload requested',
   withBucket(async (s3) => {
     const { client } = s3
     const Body = randomBytes(2 * MIB + 5)

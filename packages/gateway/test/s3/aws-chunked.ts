@@ -37,7 +37,7 @@ async function codeOf(answer: Promise<unknown>): Promise<string> {
   }
 }
 
-/** The example of AWS's page on signing in pieces: 65 KiB of `a`, in pieces of 64 KiB. */
+/** AWS's documented example of chunk signing: 65 KiB of `a` in chunks of 64 KiB. */
 async function example(): Promise<{ chain: Chain; body: Buffer }> {
   const headers = {
     host: 's3.amazonaws.com',
@@ -69,7 +69,7 @@ async function example(): Promise<{ chain: Chain; body: Buffer }> {
 
 const chunked = suite('readChunked')
 
-chunked("AWS's example of signed pieces is read, and not with one byte changed", async () => {
+chunked("AWS's example of signed chunks is accepted, and refused with one byte changed", async () => {
   const { chain, body } = await example()
   const { data } = await read(body, { chain, trailer: false }, [10, 70, 5_000])
   assert.is(data.toString(), 'a'.repeat(66_560))
@@ -81,9 +81,9 @@ chunked("AWS's example of signed pieces is read, and not with one byte changed",
   )
 })
 
-chunked('a trailer that was signed is heeded, and one that was not is refused', async () => {
+chunked('a signed trailer is accepted, and an unsigned one is refused', async () => {
   const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
-  // a chain of hashes stands in for the signatures: what is looked at here is what goes into each
+  // A hash chain replaces the signatures, because this test checks their inputs.
   const chainOf = () => ({ next: (kind: string, hash: string) => sha256(kind + hash) })
   const sum = 'x-amz-checksum-crc32c:sOO8/Q==\n'
   const bodyOf = (signed: string, lineEnd = '\r\n'): Buffer =>
@@ -101,7 +101,7 @@ chunked('a trailer that was signed is heeded, and one that was not is refused', 
   assert.is(await codeOf(forged), 'SignatureDoesNotMatch')
 })
 
-chunked("a trailer that ends as MinIO's Go client ends it is read, and nothing may follow", async () => {
+chunked("the trailer of MinIO's Go client is accepted, and nothing may follow it", async () => {
   const body = '1\r\na\r\n0\r\nx-amz-checksum-crc32c:sOO8/Q==\n\r\n\r\n'
   const { data, trailers } = await read(Buffer.from(body), { trailer: true })
   assert.equal([data.toString(), trailers.get('x-amz-checksum-crc32c')], ['a', 'sOO8/Q=='])
@@ -109,7 +109,7 @@ chunked("a trailer that ends as MinIO's Go client ends it is read, and nothing m
     assert.is(await codeOf(read(Buffer.from(body + more), { trailer: true })), 'MalformedTrailerError')
 })
 
-chunked('any pieces, however the network cuts them, are the bytes that were sent', async () => {
+chunked('chunks decode to the sent bytes, however the network splits them', async () => {
   const cases = fc.record({
     data: fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 6 }),
     cuts: fc.array(fc.nat(300), { maxLength: 20 }),
@@ -130,7 +130,7 @@ chunked('any pieces, however the network cuts them, are the bytes that were sent
   )
 })
 
-chunked('a body that is cut, too long or in no pieces at all is refused', async () => {
+chunked('a truncated, overlong or unchunked body is refused', async () => {
   const refused = [
     '',
     '5\r\nabc',

@@ -12,7 +12,7 @@ function sumOf(algorithm: Algorithm, ...parts: readonly Uint8Array[]): Buffer {
 
 const checksums = suite('checksums')
 
-checksums('each is the published one of 123456789', () => {
+checksums('each algorithm gives the published check value of 123456789', () => {
   const published: Record<Algorithm, string> = {
     crc32: 'cbf43926',
     crc32c: 'e3069283',
@@ -24,7 +24,7 @@ checksums('each is the published one of 123456789', () => {
     assert.is(sumOf(algorithm, Buffer.from('123456789')).toString('hex'), published[algorithm], algorithm)
 })
 
-checksums('in parts, or joined from those of the parts, they are those of the whole', () => {
+checksums('incremental and combined checksums equal that of the whole', () => {
   const parts = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 8 })
   fc.assert(
     fc.property(parts, fc.constantFrom<Algorithm>('crc32', 'crc32c', 'crc64nvme'), (data, algorithm) => {
@@ -39,7 +39,7 @@ checksums('in parts, or joined from those of the parts, they are those of the wh
   )
 })
 
-checksums('of a part without one there is none of the whole', () => {
+checksums('an object has no checksum if a part has none', () => {
   assert.is(combineChecksums('crc32', 'COMPOSITE', [{ size: 1, checksum: undefined }]), undefined)
 })
 

@@ -9,7 +9,7 @@ import { KEY, SECRET, withS3 } from '../support/s3.ts'
 
 const clients = suite('other clients')
 
-clients("MinIO's client signs its pieces, and its URLs work without a key", async () => {
+clients("MinIO's client works with signed chunks and presigned URLs", async () => {
   await withS3(async ({ serving, client }) => {
     const { hostname: endPoint, port } = new URL(serving.url)
     const minio = new Client({
@@ -48,7 +48,7 @@ clients("MinIO's client signs its pieces, and its URLs work without a key", asyn
   })
 })
 
-clients('a bucket is made without a word of a body, as by curl -X PUT', async () => {
+clients('CreateBucket works without a body or length, as from curl -X PUT', async () => {
   await withS3(async ({ serving, buckets }) => {
     const { hostname, port, host } = new URL(serving.url)
     const expires = Math.ceil(Date.now() / 1_000) + 60
@@ -61,10 +61,10 @@ clients('a bucket is made without a word of a body, as by curl -X PUT', async ()
   })
 })
 
-clients('who waits to be told to go on hears of an error first, and goes on after it', async () => {
+clients('with Expect: 100-continue, an error precedes the body and the client can go on', async () => {
   await withS3(async ({ client, buckets }) => {
     await buckets.create('photos')
-    const body = Buffer.alloc(3 * 1024 * 1024) // from 2 MiB on, AWS's client asks first
+    const body = Buffer.alloc(3 * 1024 * 1024) // from 2 MiB, the AWS SDK sends Expect: 100-continue
     const to = (Bucket: string) => client.send(new PutObjectCommand({ Bucket, Key: 'a', Body: body }))
     try {
       await to('other')

@@ -56,7 +56,7 @@ async function keysOf(client: S3Client): Promise<string[]> {
   return Contents.map(({ Key, Size }) => `${Key} ${Size}`)
 }
 
-test('an encrypted bucket is one as any other to who has its key, and to nobody else', async () => {
+test('an encrypted bucket works normally with its key, and not at all without', async () => {
   const open: Served[] = []
   try {
     const one = await serve({ create: { open: false, replicas: 2 }, secrets: [SECRET] }, true)
@@ -80,7 +80,7 @@ test('an encrypted bucket is one as any other to who has its key, and to nobody 
       const { ETag } = await client.send(new UploadPartCommand({ ...upload, UploadId, PartNumber, Body }))
       Parts.push({ PartNumber, ETag })
     }
-    // those given up are looked for meanwhile, also by who can't read the bucket
+    // The sweep for abandoned uploads also runs on nodes that cannot read the bucket.
     for (const { buckets } of [one.node, two.node]) {
       const look = createUploadSweep(buckets)
       for (let looks = 0; looks < 3; looks++) assert.is(await look(), 0)
@@ -124,7 +124,7 @@ async function refused(client: S3Client): Promise<void> {
   assert.is(await codeOf(client.send(new HeadBucketCommand({ Bucket: 'private' }))), '403')
 }
 
-/** Every block below the name, as a member without the key reads it. */
+/** Every block of the name, as a node without the key reads it. */
 async function holdersSeeNothing(node: CairnNode, words: readonly string[]): Promise<void> {
   const [ref] = (await node.refs.list()).filter(({ name }) => name === 'private')
   let count = 0
@@ -135,7 +135,7 @@ async function holdersSeeNothing(node: CairnNode, words: readonly string[]): Pro
   assert.ok(count > 8)
 }
 
-/** What is copied out of it is plain, and what is copied into it encrypted. */
+/** Copies out of the bucket are decrypted, and copies into it are encrypted. */
 async function betweenKinds(client: S3Client, text: string): Promise<void> {
   await client.send(new CreateBucketCommand({ Bucket: 'public' }))
   const out = { Bucket: 'public', Key: 'monday', CopySource: 'private/diary/monday' }

@@ -27,9 +27,9 @@ async function fill({ client }: TestS3, keys: readonly string[]): Promise<void> 
   for (const Key of keys) await client.send(new PutObjectCommand({ Bucket, Key, Body: 'a' }))
 }
 
-const listing = suite('buckets and lists')
+const listing = suite('buckets and listings')
 
-listing('keys are in byte order of UTF-8, page after page, in either version of the list', async () => {
+listing('both listing versions paginate keys in UTF-8 byte order', async () => {
   await withS3(async (s3) => {
     // by UTF-16, the last two would change places
     const keys = ['A', 'a', 'a b', 'a+b', 'a/1', 'a/2', 'b&<', 'é', '\uff5e', '🙂']
@@ -60,7 +60,7 @@ listing('keys are in byte order of UTF-8, page after page, in either version of 
   })
 })
 
-listing('keys with a delimiter after the prefix are told as one, over pages too', async () => {
+listing('a delimiter groups keys into common prefixes, also across pages', async () => {
   await withS3(async (s3) => {
     await fill(s3, ['a/1/x', 'a/1/y', 'a/2', 'a/3/z', 'b'])
     const ask = { Bucket, Prefix: 'a/', Delimiter: '/', MaxKeys: 1 }
@@ -79,7 +79,7 @@ listing('keys with a delimiter after the prefix are told as one, over pages too'
   })
 })
 
-listing('a folder that does not sort after the key to start after is left out', async () => {
+listing('a common prefix that does not sort after start-after is omitted', async () => {
   await withS3(async (s3) => {
     const keys = ['a/1', 'a/2', 'b/1', 'c']
     await fill(s3, keys)
@@ -100,7 +100,7 @@ listing('a folder that does not sort after the key to start after is left out', 
   })
 })
 
-listing('a bucket is made, made again, found, and removed when it is empty', async () => {
+listing('a bucket can be created twice, found, and deleted when empty', async () => {
   await withS3(async ({ client }) => {
     const named = (name: string): Promise<string> =>
       codeOf(client.send(new CreateBucketCommand({ Bucket: name })))
@@ -117,7 +117,7 @@ listing('a bucket is made, made again, found, and removed when it is empty', asy
   })
 })
 
-listing('a name with spaces, accents and slashes is a bucket that clients can ask for', async () => {
+listing('a name with spaces, accents and slashes is addressable as a bucket', async () => {
   await withS3(async ({ client, buckets }) => {
     await buckets.create('Mes photos/été')
     const { Buckets = [] } = await client.send(new ListBucketsCommand())
@@ -134,7 +134,7 @@ listing('a name with spaces, accents and slashes is a bucket that clients can as
   })
 })
 
-listing('a key sees and changes only what it is for, and nobody the names that Cairn keeps', async () => {
+listing('a restricted key reaches only its buckets, and no key reaches internal names', async () => {
   await withS3(async (s3) => {
     await fill(s3, ['a'])
     await s3.client.send(new CreateBucketCommand({ Bucket: 'other' }))
@@ -160,7 +160,7 @@ listing('a key sees and changes only what it is for, and nobody the names that C
   })
 })
 
-listing('what is asked about settings is answered as it is; to change them is not there', async () => {
+listing('settings can be read but not changed', async () => {
   await withS3(async (s3) => {
     await fill(s3, [])
     const { client } = s3

@@ -40,7 +40,7 @@ async function bytesOf({ client }: TestS3, key = Key, PartNumber?: number): Prom
 const multipart = suite('multipart uploads')
 
 multipart(
-  'parts in any order, through several nodes, are one object; asked again, the answer is the same',
+  'parts may arrive in any order through several nodes, and completion is idempotent',
   withBucket(async (s3) => {
     const upload = await begin(s3)
     const other = s3.clientOf(KEY, (await s3.another()).url)
@@ -75,7 +75,7 @@ multipart(
 )
 
 multipart(
-  "AWS's own uploader sends a stream of unknown length, with a checksum of the whole",
+  'the AWS uploader sends a stream of unknown length with a full-object checksum',
   withBucket(async (s3) => {
     const data = randomBytes(12 * MIB + 1)
     for (const ChecksumAlgorithm of ['CRC32', 'SHA256'] as const) {
@@ -90,7 +90,7 @@ multipart(
 )
 
 multipart(
-  'the checksum of the whole is verified where the client knows it, of the bytes or of the parts',
+  'a full-object or composite checksum is verified if the client sends it',
   withBucket(async (s3) => {
     const data = [Buffer.alloc(5 * MIB, 1), Buffer.from('end')]
     const sums = { FULL_OBJECT: createSum('crc32'), COMPOSITE: createSum('crc32') }
@@ -126,7 +126,7 @@ multipart(
 )
 
 multipart(
-  'what is not an upload, or not its parts, makes no object',
+  'an unknown upload or wrong parts create no object',
   withBucket(async (s3) => {
     const upload = await begin(s3)
     const { ETag = '' } = await s3.client.send(
@@ -178,7 +178,7 @@ multipart(
 )
 
 multipart(
-  'those under way are listed by key, in pages and by what keys begin with',
+  'unfinished uploads are listed by key, with pagination and prefixes',
   withBucket(async ({ client }) => {
     const keys = ['b', 'a/1', 'a/2', 'a', 'c', 'c']
     for (const key of keys) await client.send(new CreateMultipartUploadCommand({ Bucket, Key: key }))
@@ -198,7 +198,7 @@ multipart(
 )
 
 multipart(
-  'one that was given up ends once nodes have seen it for seven days, which no clock tells',
+  'an abandoned upload is aborted after seven days of sweeps, without using a clock',
   withBucket(async (s3) => {
     const left = async () => (await s3.buckets.page(Bucket, { prefix: '\0', limit: 10 })).entries
     const upload = await begin(s3)
@@ -208,7 +208,7 @@ multipart(
     let one = createUploadSweep(s3.buckets)
     const other = createUploadSweep(s3.buckets)
     for (let looks = 0; looks < SWEEPS_MAX; looks++) {
-      if (looks === 100) one = createUploadSweep(s3.buckets) // its node was started again
+      if (looks === 100) one = createUploadSweep(s3.buckets) // its node restarts
       assert.is((await one()) + (await other()), 0)
       assert.is((await left()).length, 2) // a part of no upload went at once
     }
@@ -219,7 +219,7 @@ multipart(
 )
 
 multipart(
-  'who begins an upload is told when it ends unless it is finished: in a week',
+  'CreateMultipartUpload returns an abort date one week ahead',
   withBucket(async ({ client }) => {
     const { AbortDate } = await client.send(new CreateMultipartUploadCommand({ Bucket, Key }))
     assert.is(Math.round((Number(AbortDate) - Date.now()) / 3_600_000), 7 * 24)

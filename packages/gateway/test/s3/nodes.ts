@@ -33,7 +33,7 @@ function clientOf({ url: endpoint }: ServingS3): S3Client {
 
 const three = suite('S3 on three nodes')
 
-three('what one node takes in parts another gives, also when the first is gone', async () => {
+three('a multipart upload is readable through another node after the first has stopped', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-s3-'))
   const nodes: CairnNode[] = []
   const serving: ServingS3[] = []

@@ -20,7 +20,7 @@ async function textOf({ client }: TestS3, Key: string, Range?: string): Promise<
 const objects = suite('objects')
 
 objects(
-  'every legal key comes back with its bytes and what was kept beside them',
+  'every legal key round-trips with its bytes and metadata',
   withBucket(async (s3) => {
     const keys = [
       'a',
@@ -56,7 +56,7 @@ objects(
 )
 
 objects(
-  'ranges, and an object of no bytes',
+  'ranges and empty objects',
   withBucket(async (s3) => {
     await s3.client.send(new PutObjectCommand({ Bucket, Key: 'digits', Body: '0123456789' }))
     assert.is(await textOf(s3, 'digits', 'bytes=2-4'), '234')
@@ -68,7 +68,7 @@ objects(
 )
 
 objects(
-  'who goes on with a download gets all of it if the object has changed since',
+  'a resumed download gets the whole object if it has changed',
   withBucket(async (s3) => {
     const { ETag = '' } = await s3.client.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'first' }))
     const goOn = async (): Promise<string | undefined> => {
@@ -90,7 +90,7 @@ objects(
 )
 
 objects(
-  'the headers that a GET asks for may have any letters',
+  'response header overrides may contain any characters',
   withBucket(async ({ client }) => {
     await client.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'a' }))
     const ResponseContentDisposition = 'attachment; filename="日本.pdf"'
@@ -100,7 +100,7 @@ objects(
 )
 
 objects(
-  'every checksum is verified, and told where it is asked for',
+  'every checksum is verified, and returned on request',
   withBucket(async (s3) => {
     for (const ChecksumAlgorithm of ['CRC32', 'CRC32C', 'SHA1', 'SHA256'] as const) {
       const Key = ChecksumAlgorithm
@@ -170,7 +170,7 @@ objects(
 )
 
 objects(
-  'a copy is the same bytes under another key, with the old facts or new ones',
+  'a copy has the same bytes, with copied or replaced metadata',
   withBucket(async (s3) => {
     const { client } = s3
     const source = {
@@ -198,7 +198,7 @@ objects(
 )
 
 objects(
-  'a thousand are removed at once, those that are not there too',
+  '1,000 keys are deleted at once, including missing ones',
   withBucket(async (s3) => {
     await s3.client.send(new PutObjectCommand({ Bucket, Key: '<&>', Body: 'a' }))
     const Objects = Array.from({ length: 999 }, (_, i) => ({ Key: `none ${i}` }))
@@ -211,7 +211,7 @@ objects(
 )
 
 objects(
-  'what asks for more than there is is refused, never taken silently',
+  'unsupported features are refused, never ignored',
   withBucket(async ({ client }) => {
     const object = { Bucket, Key: 'a', Body: 'a' }
     const put = (more: object): Promise<string> =>

@@ -4,7 +4,7 @@ import { parseRange, partOf, writePartSizes } from '../../src/s3/range.ts'
 
 const range = suite('ranges')
 
-range('a range is the bytes that it names, and what is none is all of them', () => {
+range('a valid range selects its bytes, and an invalid header selects all', () => {
   const table: [header: string | undefined, start: number | undefined, end?: number][] = [
     ['bytes=0-0', 0, 0],
     ['bytes=2-5', 2, 5],
@@ -26,7 +26,7 @@ range('a range is the bytes that it names, and what is none is all of them', () 
   assert.throws(() => parseRange('bytes=-5', 0))
 })
 
-range('the parts of an object are found again by their numbers', () => {
+range('parts are found by their numbers', () => {
   const sizes = [5, 5, 5, 2, 0]
   const text = writePartSizes(sizes)
   assert.is(text, '3*5,2,0')
@@ -40,7 +40,7 @@ range('the parts of an object are found again by their numbers', () => {
   assert.throws(() => partOf({ size: 3 }, 2), /1 part/)
 })
 
-range('of parts in a thousand sizes the number is kept, and nothing wrong is said', () => {
+range('with 1,000 different part sizes only the count is stored, and no wrong range is returned', () => {
   const text = writePartSizes(Array.from({ length: 1_000 }, (_, i) => i))
   assert.is(text, '#1000')
   assert.throws(

@@ -11,10 +11,10 @@ import { createMemoryFiles } from '../support/memory.ts'
 import { codeOf, withS3 } from '../support/s3.ts'
 
 const MIB = 1024 * 1024
-/** Far more than both ends of a connection have in memory before it is collected. */
+/** Far more than both ends of a connection hold before garbage collection. */
 const OBJECT_MIB = 256
 
-/** Keeps no byte: as many as are asked for come from nowhere. */
+/** A file store that discards uploads and generates downloads. */
 function hollowFiles(onPiece: () => void): Files {
   const memory = createMemoryFiles()
   const piece = Buffer.alloc(MIB)
@@ -43,7 +43,7 @@ async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 const serve = suite('serveS3')
 
-serve('an object larger than memory may be comes and goes in pieces', async () => {
+serve('an object above the memory limit is streamed in both directions', async () => {
   let most = 0
   const files = hollowFiles(() => {
     most = Math.max(most, process.memoryUsage().arrayBuffers)
@@ -65,7 +65,7 @@ serve('an object larger than memory may be comes and goes in pieces', async () =
   assert.ok(most < (OBJECT_MIB / 2) * MIB, `${Math.round(most / MIB)} MiB`)
 })
 
-serve('a connection goes on after a HEAD that ends with an error', async () => {
+serve('a connection stays usable after a failed HEAD', async () => {
   await withS3(async ({ serving }) => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 })
     try {
@@ -82,7 +82,7 @@ serve('a connection goes on after a HEAD that ends with an error', async () => {
   })
 })
 
-serve('what went wrong in the network has a code of its own, and a bug is no code but told', async () => {
+serve('network errors have their own codes, and a bug is reported to onBug', async () => {
   const codes: [ErrorCode, string, number][] = [
     ['FULL', 'InsufficientStorage', 507],
     ['TOO_FEW_REPLICAS', 'TooFewReplicas', 503],
@@ -127,7 +127,7 @@ serve('what went wrong in the network has a code of its own, and a bug is no cod
   assert.equal(told, [bug])
 })
 
-serve('an answer that breaks in the middle does not look whole', async () => {
+serve('a response that fails midway does not look complete', async () => {
   const memory = createMemoryFiles()
   const files: Files = {
     ...memory,
@@ -153,7 +153,7 @@ serve('an answer that breaks in the middle does not look whole', async () => {
   )
 })
 
-serve('who has no key hears so while the body is still on its way', async () => {
+serve('an unauthenticated upload is refused before its body has arrived', async () => {
   await withS3(async ({ serving }) => {
     const socket = connect(Number(new URL(serving.url).port), '127.0.0.1')
     await once(socket, 'connect')

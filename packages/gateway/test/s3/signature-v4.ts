@@ -5,7 +5,7 @@ import { S3Error } from '../../src/s3/errors.ts'
 import { verifyV2 } from '../../src/s3/signature-v2.ts'
 import { type Keys, type Signed, verifyV4 } from '../../src/s3/signature-v4.ts'
 
-// the examples of AWS's own pages on Signature Version 4 for S3
+// The examples of AWS's documentation of Signature Version 4 for S3.
 const KEY = 'AKIAIOSFODNN7EXAMPLE'
 const SECRET = 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'
 const NOW = Date.UTC(2013, 4, 24)
@@ -57,7 +57,7 @@ const GET: Example = {
 
 const signature = suite('authenticate')
 
-signature('a URL of Signature Version 2 opens what it was signed for, until it ends', async () => {
+signature('a Signature Version 2 URL allows only the signed request, until it expires', async () => {
   // AWS's example, in path style
   const url = (path: string, query = '') =>
     `${path}?AWSAccessKeyId=${KEY}&Expires=1175139620${query}&Signature=NpgCjnDzrM%2BWFzoENXmpNDUsSn8%3D`
@@ -78,7 +78,7 @@ signature('a URL of Signature Version 2 opens what it was signed for, until it e
   for (const [answer, code] of wrong) assert.is(await codeOf(answer), code)
 })
 
-signature("AWS's examples are signed as they say", async () => {
+signature("AWS's example signatures verify", async () => {
   await ask(GET)
   await ask({
     url: '/?lifecycle',
@@ -97,20 +97,20 @@ signature("AWS's examples are signed as they say", async () => {
   })
 })
 
-signature('a request that was changed on its way is refused, and why is told', async () => {
+signature('a modified request is refused with the reason', async () => {
   assert.is(await codeOf(ask({ ...GET, url: '/other.txt' })), 'SignatureDoesNotMatch')
   assert.is(await codeOf(ask({ ...GET, method: 'PUT' })), 'SignatureDoesNotMatch')
   assert.is(await codeOf(ask({ ...GET, headers: { range: 'bytes=0-99' } })), 'SignatureDoesNotMatch')
   assert.is(await codeOf(ask({ ...GET, signature: 'f0' })), 'SignatureDoesNotMatch')
 })
 
-signature('a clock that is off by more than 15 minutes is told apart from a wrong secret', async () => {
+signature('clock skew above 15 minutes is distinguished from a wrong secret', async () => {
   await ask(GET, NOW + 14 * 60_000)
   assert.is(await codeOf(ask(GET, NOW + 16 * 60_000)), 'RequestTimeTooSkewed')
   assert.is(await codeOf(ask(GET, NOW - 16 * 60_000)), 'RequestTimeTooSkewed')
 })
 
-signature('without a signature, with an old one or an unknown key nobody is let in', async () => {
+signature('a missing signature, an old signature version and an unknown key are refused', async () => {
   const plain = (headers: Record<string, string>, url = '/test.txt'): Promise<string> =>
     codeOf(verifyV4({ ...parseAddress(url), method: 'GET', headers }, keys, NOW))
   assert.is(await plain({ host: 'a' }), 'AccessDenied')
@@ -126,7 +126,7 @@ signature('without a signature, with an old one or an unknown key nobody is let 
   assert.is(await of('OTHER'), 'AuthorizationHeaderMalformed')
 })
 
-signature('a header that S3 acts on and nobody signed is refused', async () => {
+signature('an unsigned header that S3 acts on is refused', async () => {
   const headers = {
     host: 'examplebucket.s3.amazonaws.com',
     range: 'bytes=0-9',
@@ -139,7 +139,7 @@ signature('a header that S3 acts on and nobody signed is refused', async () => {
   assert.is(await codeOf(asked), 'AccessDenied')
 })
 
-signature('a presigned URL is good for its time and no longer', async () => {
+signature('a presigned URL is valid only for its lifetime', async () => {
   const open = (expires: number, nowMs: number): Promise<string> => {
     const credential = encodeURIComponent(`${KEY}/${SCOPE}`)
     const url =

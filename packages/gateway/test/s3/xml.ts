@@ -12,7 +12,7 @@ const text = fc.string({ unit: 'binary' }).map((any) => {
   return any.replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '')
 })
 
-xml('any text is read as it was written', () => {
+xml('any text round-trips', () => {
   fc.assert(
     fc.property(text, text, (one, other) => {
       const written = documentOf('Delete', element('Object', element('Key', one)), element('Key', other))
@@ -24,7 +24,7 @@ xml('any text is read as it was written', () => {
   )
 })
 
-xml('what is not whole, strict and small is refused', () => {
+xml('truncated, malformed and oversized XML is refused', () => {
   const refused = [
     '',
     'text',

@@ -1,4 +1,4 @@
-/** Files and buckets in memory, by the same interfaces as a node's: S3 is tested on them in milliseconds. */
+/** In-memory files and buckets with a node's interfaces, for fast S3 tests. */
 import { createHash } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, Files, Page, StoredObject } from '@cairn/node'
@@ -9,7 +9,7 @@ const RAW = 0x55
 const SHA256 = 0x12
 
 export interface MemoryFiles extends Files {
-  /** Files whose uploads still keep them. */
+  /** Files that have not been released yet. */
   held(): number
 }
 
@@ -55,7 +55,7 @@ export function createMemoryFiles(): MemoryFiles {
 interface MemoryBucket {
   createdMs: number
   objects: Map<string, StoredObject>
-  /** Their keys in byte order; undefined: to be sorted. */
+  /** The keys in byte order. Undefined until sorted. */
   sorted: string[] | undefined
 }
 

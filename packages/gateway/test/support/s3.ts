@@ -1,4 +1,4 @@
-/** An S3 server on files and buckets in memory, and a client of AWS's own for it. */
+/** An S3 server on in-memory files and buckets, with an AWS SDK client. */
 import { CreateBucketCommand, S3Client, S3ServiceException } from '@aws-sdk/client-s3'
 import type { Buckets } from '@cairn/node'
 import { type ServeS3Options, type ServingS3, serveS3 } from '../../src/s3/serve.ts'
@@ -63,9 +63,7 @@ export async function withS3(
   if (bugs.length > 0) throw bugs[0]
 }
 
-/**
- * The code that a request is refused with, or the status where an answer has no body; `none` when it is not.
- */
+/** A request's error code, or its status if the response has no body. `none` on success. */
 export async function codeOf(answer: Promise<unknown>): Promise<string> {
   try {
     await answer
