@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { filesBelowTests, importsUvu } from '../../scripts/test/find.ts'
 import { importsOf, lineAt, read } from './source.ts'
-import { filesBelow, none, ROOMS, ROOT, textOf } from './tree.ts'
+import { filesBelow, MODULES, none, ROOT, textOf } from './tree.ts'
 
 /** Modules without tests of their own, and where they are tested instead. */
 const UNTESTED: Record<string, string> = {
@@ -107,7 +107,7 @@ function isStarted(path: string, all: readonly string[]): boolean {
 }
 
 files('every module has tests', () => {
-  const found = Object.entries(ROOMS).flatMap(([name, modules]) =>
+  const found = Object.entries(MODULES).flatMap(([name, modules]) =>
     modules
       .map((module) => `packages/${name}/test/${module}/`)
       .filter((module) => !tests().some((path) => path.startsWith(module)) && UNTESTED[module] === undefined)

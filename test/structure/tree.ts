@@ -23,7 +23,7 @@ export const PACKAGES = Object.keys(ARROWS)
  * The modules of each package: the directories in its src, lowest layer first. A module may import only
  * earlier modules. Top-level files in src may import any module, but no module may import them.
  */
-export const ROOMS: Readonly<Record<string, readonly string[]>> = {
+export const MODULES: Readonly<Record<string, readonly string[]>> = {
   core: [
     'base',
     'claims',

@@ -39,9 +39,9 @@ import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts
 import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
 import type { Files } from './segments/files.ts'
+import type { FreeSpace } from './segments/free-space.ts'
 import { adopt, type Identity, type Known } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
-import type { Room } from './segments/room.ts'
 import { verifyLong } from './segments/verify.ts'
 
 /** Deletions per writer call. */
@@ -65,7 +65,7 @@ export interface DiskOptions extends StoreOptions {
 
 interface Parts {
   options: DiskOptions
-  room: Room
+  room: FreeSpace
   files: Files
   known: Known
   recovered: Recovered
@@ -80,7 +80,7 @@ export class DiskStore implements Store {
   readonly #directory: string
   readonly #files: Files
   readonly #catalog: Catalog
-  readonly #room: Room
+  readonly #room: FreeSpace
   readonly #totals: Totals
   readonly #segments: Map<number, SegmentRow>
   readonly #changes = new SlotChanges({ sweep: true })

@@ -11,9 +11,9 @@ import { type Recovered, type RecoveryProgress, recover, segmentNonce } from './
 import { storeError } from './segments/disk-errors.ts'
 import { Files } from './segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, segmentPage } from './segments/format.ts'
+import { dropBallast, FreeSpace } from './segments/free-space.ts'
 import { identify } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
-import { dropBallast, Room } from './segments/room.ts'
 
 export interface OpenOptions extends DiskOptions {
   /** Called during replay, after a crash or in a rebuild. */
@@ -36,7 +36,7 @@ export async function openStore(options: OpenOptions): Promise<DiskStore> {
 
 async function open(options: OpenOptions): Promise<DiskStore> {
   const { directory, capacity, onProgress, rebuild = false, direct = true } = options
-  const room = new Room(directory, capacity)
+  const room = new FreeSpace(directory, capacity)
   const files = await Files.open(directory, { direct })
   let catalog: Catalog | undefined
   try {

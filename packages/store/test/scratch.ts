@@ -14,7 +14,7 @@ import type { DiskStore } from '../src/disk.ts'
 import { type OpenOptions, openStore } from '../src/open.ts'
 import { Files } from '../src/segments/files.ts'
 import { ALIGN_BYTES, segmentPage } from '../src/segments/format.ts'
-import { Room } from '../src/segments/room.ts'
+import { FreeSpace } from '../src/segments/free-space.ts'
 
 export const CAPACITY_BYTES = 32 * 1024 * 1024
 
@@ -103,7 +103,7 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
     const segments = new Map<number, SegmentRow>([
       [1, { size: ALIGN_BYTES, live: 0, sealed: false, scrubbedAtMs: 0 }]
     ])
-    const [totals, room] = [{ blocks: 0, bytes: 0 }, new Room(directory, CAPACITY_BYTES)]
+    const [totals, room] = [{ blocks: 0, bytes: 0 }, new FreeSpace(directory, CAPACITY_BYTES)]
     const changes = new SlotChanges({ sweep: false })
     const writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
     try {

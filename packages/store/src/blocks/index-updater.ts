@@ -9,8 +9,8 @@ import type { SlotChanges } from '../catalog/slot-changes.ts'
 import { count, type Totals, weigh } from '../catalog/space-accounting.ts'
 import { storeError } from '../segments/disk-errors.ts'
 import type { Files } from '../segments/files.ts'
+import type { FreeSpace } from '../segments/free-space.ts'
 import type { Position } from '../segments/record.ts'
-import type { Room } from '../segments/room.ts'
 import type { Effect } from './operations.ts'
 import type { WriteFailure } from './write-failure.ts'
 
@@ -25,7 +25,7 @@ export interface IndexUpdaterContext {
   /** The segment rows of the index. */
   segments: Map<number, SegmentRow>
   totals: Totals
-  room: Room
+  room: FreeSpace
   changes: SlotChanges
   /** Position of the next group: the end of the active segment. */
   position: Position

@@ -9,8 +9,8 @@ import type { SegmentRow } from '../catalog/catalog.ts'
 import { partsOf, type Row } from '../catalog/row.ts'
 import { DELETION_WEIGHT_BYTES } from '../catalog/space-accounting.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
+import type { FreeSpace } from '../segments/free-space.ts'
 import type { Position } from '../segments/record.ts'
-import type { Room } from '../segments/room.ts'
 import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
 import type { RateLimiter } from './rate-limiter.ts'
 import type { ScrubContext } from './scrub.ts'
@@ -34,7 +34,7 @@ const MOVE_BYTES_MAX = 2 * 1024 * 1024
 const MOVE_OPS_MAX = 256
 
 export interface CompactContext extends ScrubContext {
-  room: Room
+  room: FreeSpace
   /** Limits the rate at which bytes are relocated. */
   pace: RateLimiter
 }

@@ -9,9 +9,9 @@ import type { Op } from '../blocks/operations.ts'
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { partsOf, type Row } from '../catalog/row.ts'
 import type { Files } from '../segments/files.ts'
+import type { FreeSpace } from '../segments/free-space.ts'
 import type { Change } from '../segments/presence.ts'
 import type { Position } from '../segments/record.ts'
-import type { Room } from '../segments/room.ts'
 import { dropSegment } from './compact.ts'
 import type { ScrubContext } from './scrub.ts'
 
@@ -27,7 +27,7 @@ export interface SegmentLoss {
 }
 
 export interface SalvageContext extends ScrubContext {
-  room: Room
+  room: FreeSpace
   /** Called for each salvaged block. */
   onSaved: (key: BlockKey) => void
 }

@@ -45,7 +45,7 @@ const BORROWED = 1 / 4
 /** Purpose of a write: new data, the tree nodes of a delete, tombstones, or freeing space at once. */
 export type Purpose = 'keep' | 'delete' | 'end' | 'free'
 
-export class Room {
+export class FreeSpace {
   readonly capacity: number
   readonly segmentBytesMax: number
   readonly writeBufferBytes: number

@@ -3,17 +3,17 @@ import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CAPACITY_MIN, Room } from '../../src/segments/room.ts'
+import { CAPACITY_MIN, FreeSpace } from '../../src/segments/free-space.ts'
 import { inScratch } from '../scratch.ts'
 
 const rooms = suite('Room')
 
 async function withRoom(
   capacity: number,
-  work: (room: Room, directory: string) => Promise<void>
+  work: (room: FreeSpace, directory: string) => Promise<void>
 ): Promise<void> {
   await inScratch(async (directory) => {
-    const room = new Room(directory, capacity)
+    const room = new FreeSpace(directory, capacity)
     await room.ballast(0)
     await work(room, directory)
   })
@@ -98,14 +98,14 @@ rooms('the ballast exists until it is released, and is then recreated', () =>
 rooms('failing to create the ballast leaves the store full, not broken', () =>
   inScratch(async (directory) => {
     mkdirSync(join(directory, 'gone'))
-    const room = new Room(join(directory, 'gone'), CAPACITY_MIN)
+    const room = new FreeSpace(join(directory, 'gone'), CAPACITY_MIN)
     assert.is(room.full, true)
   })
 )
 
 rooms('a capacity below the minimum is rejected', () => {
-  assert.throws(() => new Room('/', CAPACITY_MIN - 1), /too small/)
-  assert.throws(() => new Room('/', Number.NaN), /too small/)
+  assert.throws(() => new FreeSpace('/', CAPACITY_MIN - 1), /too small/)
+  assert.throws(() => new FreeSpace('/', Number.NaN), /too small/)
 })
 
 rooms('the ballast reserves space on a compressing file system, even if first written as zeros', () =>
@@ -117,7 +117,7 @@ rooms('the ballast reserves space on a compressing file system, even if first wr
     assert.ok(holdsRoom())
     for (const path of paths) writeFileSync(path, Buffer.alloc(length / paths.length))
     assert.not.ok(holdsRoom())
-    await new Room(directory, CAPACITY_MIN).ballast(0)
+    await new FreeSpace(directory, CAPACITY_MIN).ballast(0)
     assert.ok(holdsRoom())
     assert.is(bytes().length, length)
   })

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { importsOf, read } from './source.ts'
-import { filesBelow, none, PACKAGES, ROOMS, textOf } from './tree.ts'
+import { filesBelow, MODULES, none, PACKAGES, textOf } from './tree.ts'
 
 /** Each file with the files that it imports. */
 type Imports = ReadonlyMap<string, readonly string[]>
@@ -21,19 +21,19 @@ function importsBelow(directory: string): Imports {
 }
 
 /** `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file. */
-function roomOf(path: string): string {
+function moduleOf(path: string): string {
   return path.split('/').slice(3, -1).join('/')
 }
 
 function againstOrder(imports: Imports, modules: readonly string[]): string[] {
   return [...imports].flatMap(([path, targets]) => {
-    const own = roomOf(path)
+    const own = moduleOf(path)
     if (own === '') return []
     const at = modules.indexOf(own)
     if (at < 0) return [`${path}: its module is not in ROOMS`]
     return targets
-      .filter((target) => roomOf(target) !== own)
-      .filter((target) => roomOf(target) === '' || modules.indexOf(roomOf(target)) > at)
+      .filter((target) => moduleOf(target) !== own)
+      .filter((target) => moduleOf(target) === '' || modules.indexOf(moduleOf(target)) > at)
       .map((target) => `${path} imports ${target}`)
   })
 }
@@ -94,7 +94,7 @@ modules('the check finds upward imports, unknown modules and cycles', () => {
 
 modules('each module imports only from lower modules', () => {
   const found = PACKAGES.flatMap((name) =>
-    againstOrder(importsBelow(`packages/${name}/src`), ROOMS[name] ?? [])
+    againstOrder(importsBelow(`packages/${name}/src`), MODULES[name] ?? [])
   )
   none(found, 'move shared code to the lower module, or pass it in (see ROOMS in tree.ts)')
 })
