@@ -12,6 +12,11 @@ import type { Network } from './home/network.ts'
 import { reportLostBlock, tellSaved } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
+type DiskDeps = Pick<
+  Shell,
+  'id' | 'network' | 'core' | 'damage' | 'events' | 'asked' | 'dispatch' | 'changed' | 'hasten' | 'usable'
+>
+
 /** Startup note for a data directory that has a network but no store. */
 const NEW_STORE =
   'the store is empty although this node has run before; its blocks will be fetched from the other nodes'
@@ -23,9 +28,9 @@ interface DiskParts extends Pick<Shell, 'home' | 'log'> {
   notes: string[]
   ending: Shutdown
   /** The running node, or undefined while it starts. */
-  shell(): Shell | undefined
+  shell(): DiskDeps | undefined
   /** The running node. @throws CairnError BUSY while it starts */
-  there(): Shell
+  there(): DiskDeps
 }
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
@@ -72,7 +77,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     damage,
     scrub: scrubOf(store, () => there().usable(), damage.isBesides),
     scrubStatus: () => ({ ...store.scrubStatus(), lost: damaged }),
-    opened(running: Shell): void {
+    opened(running: DiskDeps): void {
       for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) tellSaved(running, one)
     }

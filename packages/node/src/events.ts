@@ -14,6 +14,8 @@ import type { TransportEvents } from './net/transport.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
+type TransportEventsDeps = Pick<Shell, 'core' | 'roundTrips' | 'hasten' | 'compared' | 'fail'>
+
 const TWIN_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
 const SILENT_MS = 10_000
@@ -24,7 +26,7 @@ export function transportEvents(to: {
   found: Found
   crypto: Pick<Crypto, 'verify'>
   /** The running node. Undefined while it starts. */
-  shell(): Shell | undefined
+  shell(): TransportEventsDeps | undefined
 }): TransportEvents {
   const { dispatch, log, found } = to
   const warn = throttleLog((text) => log('warn', text), monotonicMs)

@@ -129,8 +129,10 @@ function atMostEvery(ms: number, act: () => void): () => void {
   }
 }
 
+type DamageDeps = Pick<Shell, 'network' | 'damage' | 'events' | 'dispatch' | 'changed'>
+
 /** Reports a corrupt replica, so that the core repairs it and updates its slot's summary. */
-export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.network.replicas): void {
+export function reportLostBlock(shell: DamageDeps, key: BlockKey, replicas = shell.network.replicas): void {
   shell.damage.found(key, replicas)
   shell.dispatch({ type: 'lost', key, replicas })
   shell.changed()
@@ -139,6 +141,6 @@ export function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.ne
 }
 
 /** Records a block salvaged from a lost file, so that the operator learns of the disk fault. */
-export function tellSaved(shell: Shell, key: BlockKey): void {
+export function tellSaved(shell: DamageDeps, key: BlockKey): void {
   shell.damage.found(key, shell.network.replicas)
 }

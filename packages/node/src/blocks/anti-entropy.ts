@@ -7,10 +7,12 @@ import type { BlockHead } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type AntiEntropyDeps = Pick<Shell, 'crypto' | 'store' | 'dispatch' | 'log'>
+
 type ListSlots = CoreAction & { type: 'list-slots' }
 type LookUp = CoreAction & { type: 'look-up' }
 
-export async function listSlots(shell: Shell, action: ListSlots): Promise<void> {
+export async function listSlots(shell: AntiEntropyDeps, action: ListSlots): Promise<void> {
   const { token, slots, limit } = action
   const lists = await attempt(shell, 'cannot list the blocks on this disk', async () => {
     const first = slots.filter(({ after }) => after === undefined).map(({ slot }) => slot)
@@ -27,7 +29,7 @@ export async function listSlots(shell: Shell, action: ListSlots): Promise<void> 
   shell.dispatch(lists === undefined ? { type: 'list-failed', token } : { type: 'listed', token, lists })
 }
 
-function entriesOf({ crypto }: Shell, heads: readonly BlockHead[]) {
+function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {
   return heads.map(({ key, size, replicas, claims }) => {
     // N = 0 marks an unclaimed block, which has no placement.
     return {
@@ -39,7 +41,7 @@ function entriesOf({ crypto }: Shell, heads: readonly BlockHead[]) {
   })
 }
 
-export async function lookUp(shell: Shell, { token, keys }: LookUp): Promise<void> {
+export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookUp): Promise<void> {
   const found = new Map<BlockKey, { claims: string; held: boolean }>()
   // What is unknown counts as absent. A block that is fetched without need costs one transfer.
   const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))

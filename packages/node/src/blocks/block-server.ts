@@ -23,10 +23,31 @@ import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { keepEntries } from './storing.ts'
 
+type BlockServerDeps = Pick<
+  Shell,
+  | 'id'
+  | 'home'
+  | 'lending'
+  | 'network'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'damage'
+  | 'trusted'
+  | 'dispatch'
+  | 'served'
+  | 'changed'
+  | 'during'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Blocks that are read at a time. The callers limit their bytes. */
 const READ_MAX = 256
 
-export function bulkServer(shell: () => Shell): BulkServer {
+export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   let turn = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
@@ -83,7 +104,7 @@ function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, turn: number): Uint8Arr
 }
 
 async function receive(
-  shell: Shell,
+  shell: BlockServerDeps,
   quotas: Quotas,
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {
@@ -125,6 +146,6 @@ async function receive(
   return { items, receipt: receiptFor(shell, named) }
 }
 
-function claimOf({ network, crypto, trusted }: Shell, key: BlockKey, proof: Uint8Array): HeldClaim {
+function claimOf({ network, crypto, trusted }: BlockServerDeps, key: BlockKey, proof: Uint8Array): HeldClaim {
   return readClaim(proof, { network: network.id, key }, crypto, trusted)
 }

@@ -6,12 +6,32 @@ import type { Outcome, PutOptions } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 import { replicasOf } from './uploads.ts'
 
+type ClaimExistingDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'uploads'
+  | 'clocks'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
  * uploads are new, and claiming all their blocks first would be wasted work on every holder.
  */
 export async function claimExistingBlocks(
-  shell: Shell,
+  shell: ClaimExistingDeps,
   upload: string,
   { cids, options = {} }: { cids: readonly CID[]; options?: PutOptions | undefined }
 ): Promise<Outcome> {

@@ -5,6 +5,8 @@ import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type DagDeps = Pick<Shell, 'reads'>
+
 /** Placeholder for an unavailable block. It has no links. */
 export const NOTHING = new Uint8Array()
 
@@ -24,7 +26,7 @@ const SIZES_MAX = 100_000
 
 /** Skips reading leaves whose size is in their link, so a status check transfers no file contents. */
 export async function* reachable(
-  shell: Shell,
+  shell: DagDeps,
   root: CID,
   signal?: AbortSignal
 ): AsyncGenerator<Reached, void> {
@@ -47,7 +49,7 @@ export async function* reachable(
 
 /** The same for a bucket's objects whose keys begin with a prefix. Each block comes once. */
 export async function* reachableIn(
-  shell: Shell,
+  shell: DagDeps,
   { bucket, prefix }: Folder,
   signal?: AbortSignal
 ): AsyncGenerator<Reached, void> {
@@ -64,7 +66,7 @@ export async function* reachableIn(
 
 /** The same with verified bytes, which are undefined for an unavailable block. */
 export async function* reachableBlocks(
-  shell: Shell,
+  shell: DagDeps,
   root: CID,
   signal?: AbortSignal
 ): AsyncGenerator<{ cid: CID; bytes: Uint8Array | undefined }, void> {
@@ -75,7 +77,7 @@ export async function* reachableBlocks(
 }
 
 /** Records an unavailable block and returns a placeholder for it. */
-function patientReader({ reads }: Shell, signal: AbortSignal | undefined) {
+function patientReader({ reads }: DagDeps, signal: AbortSignal | undefined) {
   const missing = new Set<string>()
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     try {

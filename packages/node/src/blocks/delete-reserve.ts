@@ -6,6 +6,8 @@ import { type BlockKey, blockKeyCodec, createLru, decode, encode, list, type Pee
 import type { Entry } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
+type DeleteReserveDeps = Pick<Shell, 'id' | 'network' | 'store' | 'transport' | 'answerers'>
+
 const SUBJECT = 'delete reserve'
 /** Keys per announcement. A commit of 1,000 deletes rewrites a few thousand nodes at most. */
 const KEYS_MAX = 8_192
@@ -18,14 +20,14 @@ const createAdmitted = () =>
   createLru<BlockKey, true>({ max: 2 * KEYS_MAX, ttl: { ms: ADMITTED_MS, nowMs: () => performance.now() } })
 const admitted = new WeakMap<Shell['store'], ReturnType<typeof createAdmitted>>()
 
-function admit({ store }: Shell, keys: readonly BlockKey[]): void {
+function admit({ store }: DeleteReserveDeps, keys: readonly BlockKey[]): void {
   const known = admitted.get(store) ?? createAdmitted()
   admitted.set(store, known)
   for (const key of keys) known.set(key, true)
 }
 
 /** Not offered in a public network, where a stranger could exhaust the reserve. */
-export function serveDeleteReserve(shell: Shell): void {
+export function serveDeleteReserve(shell: DeleteReserveDeps): void {
   if (shell.network.genesis !== undefined) return
   shell.answerers.set(SUBJECT, async (_, message) => {
     admit(shell, decode(keysCodec, message))
@@ -34,13 +36,17 @@ export function serveDeleteReserve(shell: Shell): void {
 }
 
 /** A node that does not know the RPC ignores it, and refuses the blocks if it is full. */
-export async function announceReserved(shell: Shell, to: PeerId, keys: readonly BlockKey[]): Promise<void> {
+export async function announceReserved(
+  shell: DeleteReserveDeps,
+  to: PeerId,
+  keys: readonly BlockKey[]
+): Promise<void> {
   if (to === shell.id) admit(shell, keys)
   else await shell.transport.ask(to, SUBJECT, encode(keysCodec, keys.slice(0, KEYS_MAX)))
 }
 
 /** Marks the entries that were announced. */
-export function withReserve({ store }: Shell, entries: readonly Entry[]): readonly Entry[] {
+export function withReserve({ store }: DeleteReserveDeps, entries: readonly Entry[]): readonly Entry[] {
   const known = admitted.get(store)
   if (known === undefined) return entries
   return entries.map((entry) => (known.peek(entry.key) ? { ...entry, reserve: true } : entry))

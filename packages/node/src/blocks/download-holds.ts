@@ -12,6 +12,11 @@ import { within } from '../base/within.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isLeaf, NOTHING } from './dag.ts'
 
+type DownloadHoldsDeps = Pick<
+  Shell,
+  'id' | 'network' | 'core' | 'store' | 'transport' | 'answerers' | 'reads' | 'log'
+>
+
 const SUBJECT = 'download holds'
 /** Limits per node: held roots, their blocks in total (about 40 MB), and the lifetime of a hold in ms. */
 const ROOTS_MAX = 4_096
@@ -37,7 +42,7 @@ interface Hold {
 const holdsOf = new WeakMap<Shell['store'], Map<string, Hold>>()
 
 /** Holds all blocks below `cid` until the returned function is called. */
-export function holdDownload({ store }: Shell, cid: CID): () => void {
+export function holdDownload({ store }: DownloadHoldsDeps, cid: CID): () => void {
   const holds = holdsOf.get(store) ?? new Map<string, Hold>()
   holdsOf.set(store, holds)
   const root = keptAs(folderOf(cid)?.bucket ?? cid)
@@ -64,7 +69,7 @@ export function holdDownload({ store }: Shell, cid: CID): () => void {
   }
 }
 
-export function serveDownloadHolds(shell: Shell): void {
+export function serveDownloadHolds(shell: DownloadHoldsDeps): void {
   if (shell.network.genesis !== undefined) return
   shell.answerers.set(SUBJECT, async (_, message) =>
     encode(keysCodec, await heldHere(shell, decode(keysCodec, message)))
@@ -72,7 +77,10 @@ export function serveDownloadHolds(shell: Shell): void {
 }
 
 /** The keys that a download needs, on this node or on another node of a private network. */
-export async function heldByDownloads(shell: Shell, keys: readonly BlockKey[]): Promise<Set<BlockKey>> {
+export async function heldByDownloads(
+  shell: DownloadHoldsDeps,
+  keys: readonly BlockKey[]
+): Promise<Set<BlockKey>> {
   const online = [...shell.core.holders.standing].filter(([id, { living }]) => living && id !== shell.id)
   const peers = shell.network.genesis === undefined ? online.slice(0, ASKED_MAX) : []
   const held = new Set<BlockKey>()
@@ -85,7 +93,11 @@ export async function heldByDownloads(shell: Shell, keys: readonly BlockKey[]): 
 }
 
 /** A node that cannot be reached is not reading from this one, so it holds nothing here. */
-async function heldBy(shell: Shell, peer: PeerId, keys: BlockKey[]): Promise<readonly BlockKey[]> {
+async function heldBy(
+  shell: DownloadHoldsDeps,
+  peer: PeerId,
+  keys: BlockKey[]
+): Promise<readonly BlockKey[]> {
   try {
     const answer = await within(ANSWER_MS, shell.transport.ask(peer, SUBJECT, encode(keysCodec, keys)))
     return answer === undefined ? [] : decode(keysCodec, answer)
@@ -95,7 +107,7 @@ async function heldBy(shell: Shell, peer: PeerId, keys: BlockKey[]): Promise<rea
   }
 }
 
-async function heldHere(shell: Shell, keys: readonly BlockKey[]): Promise<BlockKey[]> {
+async function heldHere(shell: DownloadHoldsDeps, keys: readonly BlockKey[]): Promise<BlockKey[]> {
   const holds = holdsOf.get(shell.store) ?? new Map<string, Hold>()
   for (const [id, { untilMs }] of holds) if (performance.now() >= untilMs) holds.delete(id)
   const all = [...holds.values()]
@@ -110,7 +122,11 @@ async function heldHere(shell: Shell, keys: readonly BlockKey[]): Promise<BlockK
   })
 }
 
-async function listBlocks(shell: Shell, { root, blocks }: Hold, budget: { blocks: number }): Promise<void> {
+async function listBlocks(
+  shell: DownloadHoldsDeps,
+  { root, blocks }: Hold,
+  budget: { blocks: number }
+): Promise<void> {
   const get = async (cid: CID) => (isLeaf(cid) ? NOTHING : await shell.reads.get(cid))
   try {
     for await (const { cid } of dagBlocks(root, get, { unread: true })) {

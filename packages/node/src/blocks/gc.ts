@@ -24,11 +24,32 @@ import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './reads.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
+type GcDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'reads'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
 
 /** Every request gets an answer, because the core waits for it. */
-export async function takeClaims(shell: Shell, action: ActionOf<'take-claims'>): Promise<void> {
+export async function takeClaims(shell: GcDeps, action: ActionOf<'take-claims'>): Promise<void> {
   const { transfer, from, keys, endedForMs } = action
   const told: Got[] = []
   const exhausted = new Set<BlockKey>()
@@ -55,7 +76,7 @@ const CLAIM_WINDOWS_MAX = 512
  * shared block, such as the root of every empty bucket, would otherwise need one anti-entropy round per
  * window.
  */
-async function withAllProofs(shell: Shell, from: PeerId, first: Got): Promise<Got> {
+async function withAllProofs(shell: GcDeps, from: PeerId, first: Got): Promise<Got> {
   const proofs = new Map<string, Uint8Array>()
   const onBlock = (got: Got): void => {
     for (const proof of got.proofs) proofs.set(Buffer.from(proof).toString('latin1'), proof)
@@ -75,7 +96,7 @@ interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'> {
 
 /** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
 async function keepClaims(
-  shell: Shell,
+  shell: GcDeps,
   told: readonly Got[],
   { from, endedForMs, exhausted }: Source
 ): Promise<Outcomes> {
@@ -104,7 +125,7 @@ async function keepClaims(
   return outcomes
 }
 
-export async function knowClaims(shell: Shell, action: ActionOf<'know-claims'>): Promise<void> {
+export async function knowClaims(shell: GcDeps, action: ActionOf<'know-claims'>): Promise<void> {
   const { token, keys } = action
   const heads = await attempt(shell, 'cannot read the claims of a block', () => shell.store.knownHeads(keys))
   const known = new Map<BlockKey, KnownClaims>()
@@ -112,7 +133,7 @@ export async function knowClaims(shell: Shell, action: ActionOf<'know-claims'>):
   shell.dispatch({ type: 'claims-known', token, known })
 }
 
-export async function listTombstoned(shell: Shell, action: ActionOf<'list-ended'>): Promise<void> {
+export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-ended'>): Promise<void> {
   const { token, ...options } = action
   const found = await attempt(shell, 'cannot list unclaimed blocks', () =>
     shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
@@ -126,7 +147,7 @@ export async function listTombstoned(shell: Shell, action: ActionOf<'list-ended'
   shell.dispatch({ type: 'ended', token, copies, spent: spent.map(copyWith), ...rest })
 }
 
-export async function collect(shell: Shell, { copies }: ActionOf<'collect'>): Promise<void> {
+export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): Promise<void> {
   const held = await heldByDownloads(
     shell,
     copies.map(({ key }) => key)
@@ -138,7 +159,7 @@ export async function collect(shell: Shell, { copies }: ActionOf<'collect'>): Pr
 }
 
 /** Claims that can't be dropped now are listed again later. */
-export async function forgetClaims(shell: Shell, { copies }: ActionOf<'forget-claims'>): Promise<void> {
+export async function forgetClaims(shell: GcDeps, { copies }: ActionOf<'forget-claims'>): Promise<void> {
   const what = 'cannot delete expired tombstones'
   await attempt(shell, what, () => shell.store.forget(copies))
 }

@@ -12,9 +12,29 @@ import {
 import type { Shell } from '../shell/shell.ts'
 import { checkedClaims } from './reads.ts'
 
+type KnownClaimsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Asks the holders in turn, including this node. An unreachable holder counts as having no claims. */
 export async function* knownClaims(
-  shell: Shell,
+  shell: KnownClaimsDeps,
   key: BlockKey,
   replicas: number
 ): AsyncGenerator<readonly HeldClaim[], void> {
@@ -26,7 +46,7 @@ export async function* knownClaims(
 }
 
 /** The replication factor that a block's claims request. Undefined if no holder has a claim. */
-export async function claimedReplicas(shell: Shell, key: BlockKey): Promise<number | undefined> {
+export async function claimedReplicas(shell: KnownClaimsDeps, key: BlockKey): Promise<number | undefined> {
   for await (const claims of knownClaims(shell, key, shell.network.replicas)) {
     const live = sharedClaims(claims).filter((claim) => claim.live)
     if (live.length > 0) return replicasOf(live)
@@ -34,7 +54,7 @@ export async function claimedReplicas(shell: Shell, key: BlockKey): Promise<numb
   return undefined
 }
 
-async function claimsAt(shell: Shell, holder: PeerId, key: BlockKey): Promise<HeldClaim[]> {
+async function claimsAt(shell: KnownClaimsDeps, holder: PeerId, key: BlockKey): Promise<HeldClaim[]> {
   const found: HeldClaim[] = []
   try {
     await shell.transport.fetchBlocks(holder, [key], {

@@ -9,17 +9,19 @@ import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
 import { copyOf } from './surplus-replicas.ts'
 
+type LeaseExpiryDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log'>
+
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
 /** Always answers, even after a failure, because core waits for it. */
-export async function listOwned(shell: Shell, action: ActionOf<'list-owned'>): Promise<void> {
+export async function listOwned(shell: LeaseExpiryDeps, action: ActionOf<'list-owned'>): Promise<void> {
   const found = await attempt(shell, 'cannot list the owners of stored blocks', () => owned(shell, action))
   const { owners = [], copies = [] } = found ?? {}
   shell.dispatch({ type: 'owned', token: action.token, owners, copies })
 }
 
 async function owned(
-  { store }: Shell,
+  { store }: LeaseExpiryDeps,
   { fromSlot, slots, by, limit }: ActionOf<'list-owned'>
 ): Promise<{ owners: PeerId[]; copies: OwnedCopy[] }> {
   const gone = new Set(by)
@@ -41,7 +43,10 @@ function liveClaimants({ claims }: BlockHead): string[] {
   return claims.flatMap(({ claimant, live }) => (live ? [claimant] : []))
 }
 
-export async function dropExpired(shell: Shell, { copies }: ActionOf<'drop-lapsed'>): Promise<void> {
+export async function dropExpired(
+  shell: LeaseExpiryDeps,
+  { copies }: ActionOf<'drop-lapsed'>
+): Promise<void> {
   const what = 'cannot delete blocks with expired leases'
   await attempt(shell, what, () => shell.store.letGo(copies))
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size

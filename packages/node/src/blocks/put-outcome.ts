@@ -6,13 +6,15 @@ import type { Outcome } from '../api/node.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf'>
+
 /** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100
 const HOUR_MS = 3_600_000
 const PEER_ID = /\b12D3[1-9A-HJ-NP-Za-km-z]{48}\b/g
 
 export function outcomeOf(
-  shell: Shell,
+  shell: PutOutcomeDeps,
   settled: readonly SettledBlock[],
   put: { entries: ReadonlyMap<BlockKey, { cid?: CID }>; replicas: number; bytes: number }
 ): Outcome {
@@ -43,14 +45,18 @@ export function outcomeOf(
 const WAITING = 'waiting for a member'
 
 /** Replaces node ids with names in a reason from core. */
-function said(shell: Shell, reason = WAITING): string {
+function said(shell: PutOutcomeDeps, reason = WAITING): string {
   const newcomers = reason === WAITING ? newcomersOf(shell) : []
   if (newcomers.length > 0)
     return `replicas on nodes without a seat do not count yet: ${namesOf(shell, newcomers)}`
   return reason.replace(PEER_ID, (id) => shell.nameOf(id as PeerId))
 }
 
-function tooFew(shell: Shell, failed: readonly SettledBlock[], cidOf: (key: BlockKey) => CID): CairnError {
+function tooFew(
+  shell: PutOutcomeDeps,
+  failed: readonly SettledBlock[],
+  cidOf: (key: BlockKey) => CID
+): CairnError {
   const [first] = failed as [SettledBlock]
   if (failed.every(({ reason }) => reason?.includes(FULL_MARK))) {
     const why = said(shell, first.reason).replace(FULL_MARK, '')

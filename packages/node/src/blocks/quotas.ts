@@ -8,6 +8,8 @@ import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
 
+type QuotasDeps = Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'during' | 'log'>
+
 /** Interval between recounts, ms. Deleted blocks count against their owner until then. A guess. */
 const COUNT_MS = 6 * 3_600_000
 /** Claimants whose owners are remembered from one count to the next, at some 200 bytes each. A guess. */
@@ -18,7 +20,7 @@ export interface Quotas {
   refuse(entries: readonly Entry[]): Map<Entry['key'], string>
 }
 
-export function createQuotas(shell: Shell): Quotas {
+export function createQuotas(shell: QuotasDeps): Quotas {
   let charged = new Map<PeerId, number>()
   /** Charged since the present count began, which may not have seen them. */
   let fresh = new Map<PeerId, number>()

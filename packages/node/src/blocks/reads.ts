@@ -27,6 +27,26 @@ import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
 import { storeEntries } from './storing.ts'
 
+type ReadsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 interface Waiting {
   cid: CID
   resolve(bytes: Uint8Array): void
@@ -50,7 +70,7 @@ type Fetch = CoreAction & { type: 'fetch-blocks' }
 
 /** What the functions below share. */
 interface State {
-  shell(): Shell
+  shell(): ReadsDeps
   /** Readers of blocks that are not on this disk. */
   waiting: Map<BlockKey, Set<Waiting>>
   /** Transfers under way, by the core's number. */
@@ -70,7 +90,7 @@ interface Wanted {
   ref: string | undefined
 }
 
-export function createReads(shell: () => Shell): Reads {
+export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
   const keep = (entries: Entry[]) => shell().during(keepAll(shell(), entries))
   const look = (asTheyAre: boolean) =>
@@ -116,7 +136,7 @@ export function createReads(shell: () => Shell): Reads {
   }
 }
 
-function wantAll(shell: Shell, blocks: readonly Wanted[]): void {
+function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
   for (const [ref, some] of Map.groupBy(blocks, (one) => one.ref)) {
     const event = { type: 'want', keys: some.map(({ key }) => key), replicas } as const
@@ -254,7 +274,7 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
 }
 
 /** Stores all that came in one turn with one call, which shares a signature check, a record and a sync. */
-async function keepAll(shell: Shell, entries: readonly Entry[]): Promise<Answer['items']> {
+async function keepAll(shell: ReadsDeps, entries: readonly Entry[]): Promise<Answer['items']> {
   const byKey = new Map(entries.map((entry) => [entry.key, entry]))
   const { items } = await storeEntries(shell, [...byKey.values()])
   shell.changed()
@@ -263,7 +283,7 @@ async function keepAll(shell: Shell, entries: readonly Entry[]): Promise<Answer[
 }
 
 async function lastLook(
-  shell: Shell,
+  shell: ReadsDeps,
   key: BlockKey,
   { readers, tried }: { readers: ReadonlySet<Waiting>; tried: readonly Tried[] }
 ): Promise<void> {
@@ -283,7 +303,7 @@ async function lastLook(
 }
 
 /** Counts repaired blocks, and emits an event at most once a second. */
-function repairs(shell: () => Shell) {
+function repairs(shell: () => ReadsDeps) {
   const all = { blocks: 0, bytes: 0 }
   let told = { ...all }
   let timer: NodeJS.Timeout | undefined
@@ -308,7 +328,7 @@ function repairs(shell: () => Shell) {
 }
 
 /** The claims that came with a block and have a good signature. */
-export function checkedClaims(shell: Shell, got: Got, from: PeerId): HeldClaim[] {
+export function checkedClaims(shell: ReadsDeps, got: Got, from: PeerId): HeldClaim[] {
   const { network, crypto, trusted } = shell
   const claims: HeldClaim[] = []
   for (const proof of got.proofs) {
@@ -335,12 +355,12 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
   return tried.some(isDamaged) && tried.every((one) => isDamaged(one) || one.outcome === 'absent')
 }
 
-function whyNobody(shell: Shell, tried: readonly Tried[]): string {
+function whyNobody(shell: ReadsDeps, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
-function nobodyHas(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
+function nobodyHas(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const hindered = tried.filter(({ reason }) => reason !== ABSENT)
   const told = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {

@@ -12,13 +12,15 @@ import type { Entry } from '@cairn/store'
 import type { HeldReceipt } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type ReceiptsDeps = Pick<Shell, 'id' | 'network' | 'crypto'>
+
 /** A block and the first of its claims, as a receipt names them. */
-export function receiptItem({ crypto }: Shell, entry: Pick<Entry, 'key' | 'claims'>): ReceiptItem {
+export function receiptItem({ crypto }: ReceiptsDeps, entry: Pick<Entry, 'key' | 'claims'>): ReceiptItem {
   return { key: entry.key, claim: crypto.sha256(entry.claims[0]?.proof ?? new Uint8Array()) }
 }
 
 /** A receipt of this node for blocks that are durable here. */
-export function receiptFor(shell: Shell, items: readonly ReceiptItem[]): Uint8Array {
+export function receiptFor(shell: ReceiptsDeps, items: readonly ReceiptItem[]): Uint8Array {
   const facts = { network: shell.network.id, holder: shell.id, timeMs: Date.now() }
   return encodeReceipt(signReceipt(facts, items, shell.crypto))
 }

@@ -4,6 +4,8 @@ import { actingHolders, type BlockKey, CairnError, type PeerId, slotOf } from '@
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 
+type ServingPolicyDeps = Pick<Shell, 'home' | 'lending' | 'network' | 'core'>
+
 /** Reason given to a reader when the local replica was corrupt. */
 export const DAMAGED = 'its copy was damaged and is put aside'
 
@@ -12,7 +14,7 @@ export const DAMAGED = 'its copy was damaged and is put aside'
  * network would lose a replica with each failed disk.
  */
 export function refusalToServe(
-  { home, core, lending, network }: Shell,
+  { home, core, lending, network }: ServingPolicyDeps,
   { from, key, forRepair }: { from: PeerId; key: BlockKey; forRepair: boolean }
 ): string | undefined {
   const keepsIt = () => actingHolders(core.holders, slotOf(key), network.replicas).includes(from)

@@ -9,8 +9,13 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withReserve } from './delete-reserve.ts'
 
+type StoringDeps = Pick<
+  Shell,
+  'id' | 'network' | 'core' | 'store' | 'transport' | 'answerers' | 'dispatch' | 'log'
+>
+
 /** Stores entries with distinct keys. Returns their outcomes in order, once they are durable. */
-export async function storeEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
+export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
   const absent = new Set<BlockKey>()
   try {
     if (entries.length > 0) await shell.store.put(withReserve(shell, entries), absent)
@@ -30,7 +35,7 @@ export async function storeEntries(shell: Shell, entries: readonly Entry[]): Pro
 }
 
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
-export async function keepEntries(shell: Shell, entries: readonly Entry[]): Promise<Answer> {
+export async function keepEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
   // A replica that is being deleted gets no receipt, so that the sender tries the next node.
   const staying = entries.filter(({ key }) => !isDeleting(shell.core, key))
   const answer = await storeEntries(shell, staying)

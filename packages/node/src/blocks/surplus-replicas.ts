@@ -15,6 +15,8 @@ import type { Identity } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log'>
+
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
 /** Bytes of an incarnation id, which is unique per run of a store. */
@@ -29,7 +31,7 @@ export function incarnationOf({ id, openings }: Identity): string {
 const LIST_LIMIT = 256
 
 /** Always answers, even after a failure, because core waits for it. */
-export async function listCopies(shell: Shell, action: ActionOf<'list-copies'>): Promise<void> {
+export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'list-copies'>): Promise<void> {
   const { token, places, limit } = action
   const slots = [...new Set(places.map(({ slot }) => slot))]
   const lists = await attempt(shell, 'cannot list surplus replicas', () =>
@@ -43,7 +45,10 @@ export async function listCopies(shell: Shell, action: ActionOf<'list-copies'>):
 }
 
 /** Verifies local replicas of blocks that a peer wants to delete. An unreadable one is not promised. */
-export async function verifyCopies(shell: Shell, action: ActionOf<'verify-copies'>): Promise<void> {
+export async function verifyCopies(
+  shell: SurplusReplicasDeps,
+  action: ActionOf<'verify-copies'>
+): Promise<void> {
   const { token, keys } = action
   const known = new Map<BlockKey, KnownClaims>()
   await attempt(shell, 'cannot verify replicas that another node relies on', async () => {
@@ -57,7 +62,10 @@ export async function verifyCopies(shell: Shell, action: ActionOf<'verify-copies
   shell.dispatch({ type: 'verified', token, known })
 }
 
-export async function trimReplicas(shell: Shell, { copies }: ActionOf<'let-go'>): Promise<void> {
+export async function trimReplicas(
+  shell: SurplusReplicasDeps,
+  { copies }: ActionOf<'let-go'>
+): Promise<void> {
   await attempt(shell, 'cannot delete surplus replicas', () => shell.store.letGo(copies))
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()

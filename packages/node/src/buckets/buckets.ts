@@ -24,7 +24,28 @@ import { createFlattener } from './flatten.ts'
 import { createBucketLeader } from './leader.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
 
-export function createBuckets(shell: Shell): NodeBuckets {
+type BucketsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'home'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'secrets'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'uploads'
+  | 'reads'
+  | 'refs'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
+export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const { refs, claimer } = shell
   const contents = createBucketTrees(shell)
   const votes: Committer = createCommitter(shell, contents, (name) => folding.due(name))
@@ -88,7 +109,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
 
 /** The root and blocks of an empty bucket. @throws CairnError WRONG_SECRET */
 async function newBucket(
-  { secrets }: Shell,
+  { secrets }: BucketsDeps,
   encrypt: boolean
 ): Promise<{ root: CID; blocks: readonly Block[] }> {
   if (!encrypt) {

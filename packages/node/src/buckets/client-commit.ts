@@ -21,6 +21,8 @@ import type { Shell } from '../shell/shell.ts'
 import { outcomeUnknown } from './batch.ts'
 import { blocksOf, type Committer, isConflict } from './committer.ts'
 
+type ClientCommitDeps = Pick<Shell, 'id' | 'claimer' | 'reads' | 'refs' | 'usable'>
+
 /** Metadata key with the ids of the latest client commits, newest first, as in 0.1.0, and its size limit. */
 const COMMIT_IDS = 'changes'
 const COMMIT_IDS_BYTES_MAX = 512
@@ -30,7 +32,11 @@ const BACKOFF_MS = 20
 
 type Commit = ChangedBucket & { name: string }
 
-export async function replaceBucket(shell: Shell, committer: Committer, commit: Commit): Promise<void> {
+export async function replaceBucket(
+  shell: ClientCommitDeps,
+  committer: Committer,
+  commit: Commit
+): Promise<void> {
   shell.usable()
   const { name, before, root, files } = commit
   const nodes = commit.nodes.map(checkedNode)
@@ -79,7 +85,7 @@ function isCommitted(found: RefRecordView | undefined, { name, id, before, base,
   })
 }
 
-function refUpdate(shell: Shell, found: RefRecordView | undefined, { id }: Commit) {
+function refUpdate(shell: ClientCommitDeps, found: RefRecordView | undefined, { id }: Commit) {
   const metadata = metadataOf(found)
   const table = tableOf(found)
   const ids = `${id} ${metadata?.[COMMIT_IDS] ?? ''} `

@@ -25,6 +25,8 @@ import type { Pending } from '../shell/subsystems.ts'
 import { type Batch, inDoubt, isRemoval, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
+type CommitterDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
+
 /** Attempts of a quorum read. Each takes up to a second, and busy or just-failed voters need longer. */
 const LOOKS_MAX = 5
 /**
@@ -78,7 +80,7 @@ export interface Committer {
 
 /** @param overBase called after each commit to a bucket that overlays a directory */
 export function createCommitter(
-  shell: Shell,
+  shell: CommitterDeps,
   contents: BucketTrees,
   overBase: (name: string) => void = () => {}
 ): Committer {
@@ -221,7 +223,7 @@ function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef 
 
 /** All blocks of these files. Inlined bytes must already be verified. */
 export async function blocksOf(
-  shell: Shell,
+  shell: CommitterDeps,
   stored: readonly { cid: CID; bytes?: Uint8Array | undefined }[]
 ): Promise<Pending[]> {
   const found = cidSet({ apart: true })

@@ -10,6 +10,8 @@ import type { Shell } from '../shell/shell.ts'
 import type { Committer } from './committer.ts'
 import type { BucketTrees } from './trees.ts'
 
+type FlattenDeps = Pick<Shell, 'during' | 'usable' | 'log'>
+
 /** Delay after the first write, ms, because writes come in bursts. A guess. */
 const AFTER_MS = 60_000
 /** Conflicts after which flattening is postponed. */
@@ -22,7 +24,7 @@ export interface Flattener {
   due(name: string): void
 }
 
-export function createFlattener(shell: Shell, contents: BucketTrees, votes: Committer): Flattener {
+export function createFlattener(shell: FlattenDeps, contents: BucketTrees, votes: Committer): Flattener {
   const waiting = new Map<string, NodeJS.Timeout>()
   /** Buckets whose flattening failed permanently in this run. */
   const impossible = new Set<string>()

@@ -8,6 +8,8 @@ import { within } from '../base/within.ts'
 import { QUESTION_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type ForwardingDeps = Pick<Shell, 'transport' | 'answerers' | 'nameOf' | 'log'>
+
 /**
  * RPC subject. Nodes of 0.1.0 use another one, whose batches have no stamp and can be replayed. Neither
  * version answers the other's subject, so each commits its own batches.
@@ -32,7 +34,7 @@ export interface Forwarder {
 }
 
 export function createForwarder(
-  shell: Shell,
+  shell: ForwardingDeps,
   serve: (message: Uint8Array) => Promise<Uint8Array>
 ): Forwarder {
   const bypassed = createLru<PeerId, { why: Failure; probeAtMs: number }>({ max: BYPASSED_MAX })

@@ -23,6 +23,11 @@ import type { Committer } from './committer.ts'
 import { createForwarder, FORWARD_BYTES_MAX } from './forwarding.ts'
 import { type BatchQueue, batchQueue, type ChangeQueue, changeQueue } from './queue.ts'
 
+type LeaderDeps = Pick<
+  Shell,
+  'id' | 'crypto' | 'claimer' | 'core' | 'transport' | 'answerers' | 'usable' | 'nameOf' | 'log'
+>
+
 const SESSION_BYTES = 6
 /** Buckets whose latest version is cached, for stamping batches. */
 const VERSIONS_MAX = 1_000
@@ -34,7 +39,7 @@ export interface BucketLeader {
   change(name: string, changes: readonly Change[]): Promise<void>
 }
 
-export function createBucketLeader(shell: Shell, committer: Committer): BucketLeader {
+export function createBucketLeader(shell: LeaderDeps, committer: Committer): BucketLeader {
   const { claimer, core, crypto } = shell
   const outgoing = new Map<string, ChangeQueue>()
   const incoming = new Map<string, BatchQueue>()

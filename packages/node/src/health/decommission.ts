@@ -10,6 +10,24 @@ import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 import { localProblems, titleOf } from './name-status.ts'
 
+type DecommissionDeps = Pick<
+  Shell,
+  | 'id'
+  | 'claimer'
+  | 'core'
+  | 'transport'
+  | 'answerers'
+  | 'refs'
+  | 'asked'
+  | 'dispatch'
+  | 'hasten'
+  | 'told'
+  | 'settled'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Polling interval during the handover, ms. */
 const LOOK_MS = 200
 /** A handover without progress is given up after this, ms. Retries of a repair are up to 30 s apart. */
@@ -20,7 +38,7 @@ const FAREWELL_MS = 300
 const NAMED_MAX = 5
 
 /** Resolves once the data is handed over (unless forced) and the departure is announced. */
-export async function depart(shell: Shell, options: LeaveOptions): Promise<void> {
+export async function depart(shell: DecommissionDeps, options: LeaveOptions): Promise<void> {
   options.signal?.throwIfAborted()
   shell.usable()
   if (options.force !== true) {
@@ -38,7 +56,7 @@ export async function depart(shell: Shell, options: LeaveOptions): Promise<void>
 }
 
 /** Waits until N other nodes have confirmed each block, and that they are staying. */
-async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS }: LeaveOptions) {
+async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs = STALL_MS }: LeaveOptions) {
   let least = Number.POSITIVE_INFINITY
   let movedMs = performance.now()
   for (;;) {
@@ -65,7 +83,7 @@ async function handedOver(shell: Shell, { onProgress, signal, stallMs = STALL_MS
 }
 
 /** An empty inquiry is answered only by nodes that are not leaving. */
-async function othersStay(shell: Shell): Promise<boolean> {
+async function othersStay(shell: DecommissionDeps): Promise<boolean> {
   const { silent } = await inquire(shell, [])
   await shell.told()
   return mayLeave(shell.core, silent).verdict === 'go'
@@ -76,7 +94,7 @@ async function othersStay(shell: Shell): Promise<boolean> {
  * not chosen as a next voter. If a name cannot be reconfigured, such as one signed with a user's key, the
  * node stays.
  */
-async function handOverVotes(shell: Shell): Promise<void> {
+async function handOverVotes(shell: DecommissionDeps): Promise<void> {
   if (!shell.claimer.shared || dependentNames(shell).length === 0) return
   // A configuration drops only voters that are off the roster. If this node stays, it rejoins the roster.
   shell.dispatch({ type: 'ref-forget-nodes', ids: [shell.id] })
@@ -97,7 +115,7 @@ async function handOverVotes(shell: Shell): Promise<void> {
 }
 
 /** Names that have a quorum now, and would have none without this node. */
-function dependentNames(shell: Shell): RefProblem[] {
+function dependentNames(shell: DecommissionDeps): RefProblem[] {
   return localProblems(shell, [shell.id]).filter(({ problem, voters, offline }) => {
     return problem === 'no-quorum' && offline.includes(shell.id) && 2 * (voters - offline.length + 1) > voters
   })
@@ -114,7 +132,7 @@ function stalled(blocks: number): CairnError {
 }
 
 /** The refusal to leave, with the replica counts that would remain. */
-async function tooFew(shell: Shell, { short }: Departure): Promise<CairnError> {
+async function tooFew(shell: DecommissionDeps, { short }: Departure): Promise<CairnError> {
   const others = members(shell.core.membership).filter(({ id }) => id !== shell.id)
   const leaving = others.filter(({ state }) => state === 'leaving').map(({ id }) => shell.nameOf(id))
   const rivals = leaving.length === 0 ? '' : `; leaving already: ${leaving.join(', ')}`
@@ -136,7 +154,7 @@ function copiesText(copies: number): string {
 }
 
 /** Names and pins whose replication factor exceeds `copies`. */
-async function namesAbove(shell: Shell, copies: number): Promise<string> {
+async function namesAbove(shell: DecommissionDeps, copies: number): Promise<string> {
   const refs = await shell.refs.list()
   const short = refs.filter(({ root, replicas }) => root !== undefined && replicas > copies)
   if (short.length === 0) return ''

@@ -5,21 +5,26 @@
 import { CairnError, isLiving, type Member, members, missedMembers, type PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
+type ForgetDeps = Pick<
+  Shell,
+  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'answerers' | 'dispatch' | 'nameOf' | 'log'
+>
+
 const SUBJECT = 'forget-node'
 
 /** All known nodes, and those remembered from the last run, except the forgotten ones. */
-export function listedNodes(shell: Shell): Member[] {
+export function listedNodes(shell: ForgetDeps): Member[] {
   return allNodes(shell).filter((member) => !shell.home.forgotten.has(member))
 }
 
 /** Offline nodes that have neither left nor been forgotten. */
-export function offlineNodes({ core, home }: Shell): PeerId[] {
+export function offlineNodes({ core, home }: ForgetDeps): PeerId[] {
   const missed = missedMembers(core.membership).map(({ id }) => id)
   return missed.filter((id) => !home.forgotten.has({ id, state: 'dead' }))
 }
 
 /** @throws CairnError NOT_FOUND, or BAD_REQUEST for a node that is online */
-export async function forgetNode(shell: Shell, id: PeerId): Promise<void> {
+export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
   const member = listedNodes(shell).find((one) => one.id === id)
   if (member === undefined)
     throw new CairnError('NOT_FOUND', `no node has the id ${id}`, { hint: 'cairn peers lists the nodes' })
@@ -38,7 +43,7 @@ export async function forgetNode(shell: Shell, id: PeerId): Promise<void> {
   await Promise.all(online.map((one) => notify(one.id)))
 }
 
-export function serveForget(shell: Shell): void {
+export function serveForget(shell: ForgetDeps): void {
   if (!shell.claimer.shared) return
   shell.answerers.set(SUBJECT, async (_from, content) => {
     const id = Buffer.from(content).toString()
@@ -48,12 +53,12 @@ export function serveForget(shell: Shell): void {
   })
 }
 
-async function forgetHere(shell: Shell, member: Member): Promise<void> {
+async function forgetHere(shell: ForgetDeps, member: Member): Promise<void> {
   await shell.home.forgotten.add(member)
   shell.dispatch({ type: 'ref-forget-nodes', ids: [member.id] })
 }
 
-function allNodes({ core: { membership, refs }, nameOf }: Shell): Member[] {
+function allNodes({ core: { membership, refs }, nameOf }: ForgetDeps): Member[] {
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
   // The roster also has nodes that membership has expired. Names wait for them until they are forgotten.

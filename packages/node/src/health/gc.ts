@@ -5,6 +5,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'told' | 'usable'>
+
 /** Polling interval, ms. */
 const LOOK_MS = 200
 /** Time without progress after which the rest is left to wait for peers, ms. Longer than a GC round. */
@@ -17,7 +19,7 @@ const HURRY_MS = 2_000
 
 /** Counts unclaimed blocks. With `now` it has them collected, as far as a majority of the holders agrees. */
 export async function collectGarbage(
-  shell: Shell,
+  shell: GcStatusDeps,
   { now = false, onProgress, signal }: GcOptions = {}
 ): Promise<GcResult> {
   signal?.throwIfAborted()

@@ -28,6 +28,8 @@ import {
 import type { NameProblem } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'answerers' | 'nameOf'>
+
 const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
 const PROBLEMS_MAX = 400
@@ -51,7 +53,7 @@ const response = struct({
   )
 })
 
-export function serveNameStatus(shell: Shell): void {
+export function serveNameStatus(shell: NameStatusDeps): void {
   if (!shell.claimer.shared) return
   shell.answerers.set(SUBJECT, async (_from, content) => {
     const problems = localProblems(shell, decode(request, content).without)
@@ -60,7 +62,7 @@ export function serveNameStatus(shell: Shell): void {
 }
 
 /** @param without nodes to treat as offline */
-export function localProblems(shell: Shell, without: readonly PeerId[] = []): RefProblem[] {
+export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] = []): RefProblem[] {
   const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
   const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
   for (const { id, state } of members(shell.core.membership)) if (state === 'left') gone.add(id)
@@ -71,7 +73,7 @@ export function localProblems(shell: Shell, without: readonly PeerId[] = []): Re
 
 /** `silent` are the nodes that did not answer in time. Nodes of version 0.1.0 answer with nothing. */
 export async function nameProblems(
-  shell: Shell,
+  shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
   const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
@@ -95,11 +97,11 @@ export async function nameProblems(
   }
 }
 
-function onlineNodes({ core }: Shell): PeerId[] {
+function onlineNodes({ core }: NameStatusDeps): PeerId[] {
   return members(core.membership).flatMap(({ id, state }) => (isLiving(state) ? [id] : []))
 }
 
-function describe(shell: Shell, found: RefProblem): NameProblem {
+function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {
   const { owner, name, problem, voters } = found
   const offline = found.offline.map(shell.nameOf)
   const title = titleOf(name)

@@ -11,6 +11,8 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Outside } from '../shell/subsystems.ts'
 
+type ReachabilityDeps = Pick<Shell, 'network' | 'core' | 'transport' | 'during' | 'log'>
+
 const SUBJECT = 'outlook'
 /** Limit on peers asked to dial back. */
 const ASKED_MAX = 5
@@ -23,7 +25,7 @@ const answer = struct({ host: optional(text(ADDRESS_BYTES_MAX)), reached: list(u
 
 /** @param opened additional ports that a router forwards to this node */
 export async function outlookOf(
-  { core, transport, network }: Shell,
+  { core, transport, network }: ReachabilityDeps,
   opened: readonly number[] = []
 ): Promise<Outlook> {
   const ports = [...new Set([...transport.ports(), ...opened])].slice(0, PORTS_MAX)
@@ -64,7 +66,7 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
  * External address discovery behind NAT. When peers cannot dial this node, it asks them for its observed
  * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping by UPnP.
  */
-export function createOutside(shell: () => Shell): Outside {
+export function createOutside(shell: () => ReachabilityDeps): Outside {
   let isLooking = false
   let isOver = false
   let told = ''

@@ -11,6 +11,8 @@ import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NetworkScrubs } from '../shell/subsystems.ts'
 
+type ScrubNetworkDeps = Pick<Shell, 'id' | 'network' | 'core' | 'send' | 'usable' | 'nameOf' | 'log'>
+
 /** Polling interval per node, ms. */
 const ASK_MS = 500
 /** A member that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
@@ -23,7 +25,7 @@ const RUNS_MAX = 8
 type Told = Extract<ScrubMessage, { type: 'tell-scrub' }>
 const NOTHING = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
 
-export function createNetworkScrubs(shell: () => Shell, own: CairnNode['scrub']): NetworkScrubs {
+export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNode['scrub']): NetworkScrubs {
   const served = new Map<string, Told>()
   const asking = new Map<string, Map<PeerId, Told & { atMs: number }>>()
   let beganMs = Number.NEGATIVE_INFINITY
@@ -98,7 +100,7 @@ export function createNetworkScrubs(shell: () => Shell, own: CairnNode['scrub'])
   }
 }
 
-function livingOthers({ core, id: self }: Shell): PeerId[] {
+function livingOthers({ core, id: self }: ScrubNetworkDeps): PeerId[] {
   const living = members(core.membership).filter(({ state }) => state === 'alive' || state === 'suspect')
   return living.flatMap(({ id }) => (id === self ? [] : [id]))
 }

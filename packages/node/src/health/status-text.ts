@@ -17,6 +17,28 @@ import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { offlineNodes } from './forget.ts'
 
+type StatusTextDeps = Pick<
+  Shell,
+  | 'id'
+  | 'home'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 export interface ReasonInput {
   verdict: Verdict
   wanted: number
@@ -27,7 +49,10 @@ export interface ReasonInput {
   silent: readonly PeerId[]
 }
 
-export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }: ReasonInput): string {
+export function reasonOf(
+  shell: StatusTextDeps,
+  { verdict, wanted, fewer, short, silent }: ReasonInput
+): string {
   const placed = membersPlaced(shell)
   const quiet = quietText(shell, silent)
   const blocks = counted(short, 'block')
@@ -74,7 +99,7 @@ interface Counted extends Pick<ReasonInput, 'wanted' | 'silent'> {
 
 /** The reason for a DAG that has blocks without a copy, or that nobody claims. Undefined for others. */
 export async function unpinnedReason(
-  shell: Shell,
+  shell: StatusTextDeps,
   root: CID,
   { blocks, byCopies, wanted, silent }: Counted
 ): Promise<string | undefined> {
@@ -100,7 +125,7 @@ export async function unpinnedReason(
  * @param told `short`: the number of blocks that would lack copies, by those left
  */
 export function whatIfReason(
-  shell: Shell,
+  shell: StatusTextDeps,
   lost: readonly PeerId[],
   { short, wanted, fewer, silent }: Omit<ReasonInput, 'verdict' | 'short'> & { short: readonly number[] }
 ): string {
@@ -119,7 +144,7 @@ export function whatIfReason(
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
-function awayText(shell: Shell): string {
+function awayText(shell: StatusTextDeps): string {
   const away = offlineNodes(shell)
   if (away.length === 0) return ''
   const text = `; offline: ${namesOf(shell, away)}`
@@ -129,7 +154,7 @@ function awayText(shell: Shell): string {
 }
 
 /** A peer that is connected but counts as offline is talking to another process with this node's identity. */
-function whyAlone({ transport }: Shell, away: readonly PeerId[]): string {
+function whyAlone({ transport }: StatusTextDeps, away: readonly PeerId[]): string {
   const connected = new Set(transport.connectedPeers())
   return away.some((id) => connected.has(id)) ? TWIN : MOVED
 }
@@ -143,19 +168,19 @@ const MOVED =
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
-export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
+export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
   const nearby = shell.transport.looks() ? ' This node now asks for them on the local network.' : ''
   const why = whyAlone(shell, missed)
   return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${nearby} ${why}`
 }
 
-function quietText(shell: Shell, silent: readonly PeerId[]): string {
+function quietText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
   if (silent.length === 0) return ''
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
 /** Nodes whose replicas count. In a public network they need a seat. */
-function membersPlaced({ core: { membership, holders } }: Shell): Member[] {
+function membersPlaced({ core: { membership, holders } }: StatusTextDeps): Member[] {
   const { standing, newcomers } = holders
   return members(membership).filter(({ id }) => standing.get(id)?.living && !newcomers.has(id))
 }

@@ -15,6 +15,31 @@ import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 
+type StatusDeps = Pick<
+  Shell,
+  | 'id'
+  | 'home'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'reads'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'asked'
+  | 'dispatch'
+  | 'changed'
+  | 'hasten'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Network-wide health. */
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. `StatusOptions` describes `foretell`. */
@@ -23,7 +48,7 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(shell: Shell): SafetyReporter {
+export function createSafetyReporter(shell: StatusDeps): SafetyReporter {
   const forecasts = createForecasts(shell, async () => {
     const { tally, silent } = await survey(shell)
     return tally.short.length === 0 && silent.length === 0
@@ -71,7 +96,7 @@ const AGAIN_MS = 250
  * dead node awaiting replacement, and enough nodes with free space. Under continuous writes it returns at
  * once and reports them as unconfirmed.
  */
-function surveysOf(shell: Shell): () => Promise<Surveyed> {
+function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
   /** Whether the shortage outlasted the wait. The next caller then does not wait. */
   let isShort = false
   /** End of the assumed continuous write load, ms. */
@@ -98,16 +123,16 @@ function surveysOf(shell: Shell): () => Promise<Surveyed> {
 }
 
 /** Whether anything besides anti-entropy differences indicates a shortage. */
-function lacks({ core: { holders }, network }: Shell, { tally, silent }: Surveyed): boolean {
+function lacks({ core: { holders }, network }: StatusDeps, { tally, silent }: Surveyed): boolean {
   const { wanted, waitMs } = tally
   return wanted > 0 || waitMs > 0 || silent.length > 0 || takersIn(holders).length < network.replicas
 }
 
-function etaMsOf({ core }: Shell, tally: Tally): number | undefined {
+function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
   return safeInMs(core.holders, core.config, tally)
 }
 
-function tell(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safety {
+function tell(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
   const { tally, silent } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
@@ -180,7 +205,7 @@ export interface DagStatusOptions {
 }
 
 /** Asks every online node which blocks of a DAG it holds. */
-export async function safetyOfDag(shell: Shell, root: CID, asked: DagStatusOptions): Promise<DagStatus> {
+export async function safetyOfDag(shell: StatusDeps, root: CID, asked: DagStatusOptions): Promise<DagStatus> {
   const { wanted, onProgress, signal, without, prefix } = asked
   const gone = new Set(without)
   const counted = newCount(wanted)
@@ -246,7 +271,7 @@ function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly Pe
 }
 
 async function dagStatus(
-  shell: Shell,
+  shell: StatusDeps,
   root: CID,
   counted: DagCount,
   { wanted, without }: DagStatusOptions
@@ -276,6 +301,6 @@ async function dagStatus(
   }
 }
 
-async function networkEtaMs(shell: Shell): Promise<number | undefined> {
+async function networkEtaMs(shell: StatusDeps): Promise<number | undefined> {
   return etaMsOf(shell, (await survey(shell)).tally)
 }

@@ -24,6 +24,11 @@ import { reachableBlocks } from '../blocks/dag.ts'
 import { ask } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type StorageProofsDeps = Pick<
+  Shell,
+  'id' | 'crypto' | 'core' | 'store' | 'reads' | 'asked' | 'dispatch' | 'hasten' | 'usable' | 'nameOf'
+>
+
 interface Batch {
   nonce: Uint8Array
   keys: BlockKey[]
@@ -37,7 +42,7 @@ interface Tally extends Pick<ProofResult, 'byProofs' | 'blocks' | 'bytes' | 'unr
 
 /** Asks all members that must hold a block of the DAG, this node included. @throws the signal's reason */
 export async function proofOf(
-  shell: Shell,
+  shell: StorageProofsDeps,
   root: CID,
   { wanted, onProgress, signal }: ProofOptions & { wanted: number }
 ): Promise<ProofResult> {
@@ -76,7 +81,7 @@ function newBatch(): Batch {
 }
 
 function addBlock(
-  shell: Shell,
+  shell: StorageProofsDeps,
   { nonce, keys, asked }: Batch,
   { key, bytes, wanted }: { key: BlockKey; bytes: Uint8Array; wanted: number }
 ): void {
@@ -90,7 +95,11 @@ function addBlock(
   }
 }
 
-async function challenge(shell: Shell, { nonce, keys, asked }: Batch, tally: Tally): Promise<void> {
+async function challenge(
+  shell: StorageProofsDeps,
+  { nonce, keys, asked }: Batch,
+  tally: Tally
+): Promise<void> {
   const proofs = new Map<BlockKey, number>(keys.map((key) => [key, 0]))
   const answers = await Promise.all(
     [...asked].map(async ([to, items]) => ({ to, items, said: await answersOf(shell, { to, nonce, items }) }))
@@ -112,7 +121,7 @@ async function challenge(shell: Shell, { nonce, keys, asked }: Batch, tally: Tal
 }
 
 async function answersOf(
-  shell: Shell,
+  shell: StorageProofsDeps,
   { to, nonce, items }: { to: PeerId; nonce: Uint8Array; items: readonly Asked[] }
 ): Promise<Proven[]> {
   if (to === shell.id) return ownAnswers(shell, items)
@@ -122,13 +131,13 @@ async function answersOf(
 }
 
 /** Reads our own copies again. The store verifies them. */
-async function ownAnswers(shell: Shell, items: readonly Asked[]): Promise<Proven[]> {
+async function ownAnswers(shell: StorageProofsDeps, items: readonly Asked[]): Promise<Proven[]> {
   const answers: Proven[] = []
   for (const { key } of items) answers.push((await shell.store.get(key)) === undefined ? 'absent' : 'proven')
   return answers
 }
 
-function resultOf(shell: Shell, root: CID, wanted: number, tally: Tally): ProofResult {
+function resultOf(shell: StorageProofsDeps, root: CID, wanted: number, tally: Tally): ProofResult {
   const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
   const holders = [...tally.holders].map(([peer, count]) => {
     return { peer, name: shell.nameOf(peer), state: states.get(peer) ?? 'dead', ...count }

@@ -15,6 +15,8 @@ import {
 import { ask, INQUIRY_KEYS, inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type SurplusStatusDeps = Pick<Shell, 'id' | 'core' | 'asked' | 'dispatch' | 'hasten' | 'usable'>
+
 /** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
 /** Limit on pages per node. With one key per placement group, that is `KEYS_MAX` keys. */
@@ -28,7 +30,7 @@ interface Told {
 
 /** Corrects the tally for apparently lost blocks that have a surplus replica. */
 export async function countSurplusReplicas(
-  shell: Shell,
+  shell: SurplusStatusDeps,
   tally: Tally,
   without: readonly PeerId[]
 ): Promise<Tally> {
@@ -46,7 +48,7 @@ export async function countSurplusReplicas(
 }
 
 /** Blocks with no holder left, as reported by every online node, including those treated as lost. */
-async function doomedKeys(shell: Shell, without: readonly PeerId[]): Promise<Told> {
+async function doomedKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<Told> {
   const told: Told = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
   for (const { id, state } of members(shell.core.membership)) {
     let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
@@ -97,7 +99,7 @@ function change(count: Count, size: number, blocks: number): void {
 
 /** Selects the lost replicas that were surplus and that N other nodes hold. */
 export async function keptByOthers(
-  shell: Shell,
+  shell: SurplusStatusDeps,
   some: readonly { key: BlockKey; replicas: number }[]
 ): Promise<ReadonlySet<BlockKey>> {
   const { holders } = shell.core

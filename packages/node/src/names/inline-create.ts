@@ -12,9 +12,11 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import { rootsOf } from './trees.ts'
 
+type InlineCreateDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs'>
+
 /** @throws CairnError REF_STALE if the name exists, BAD_REQUEST for an incomplete tree */
 export async function nameBrought(
-  shell: Shell,
+  shell: InlineCreateDeps,
   name: string,
   { asked, by, brought }: { asked: RefAsked; by: Pick<Claimer, 'id' | 'crypto'>; brought: BroughtBlocks }
 ): Promise<RefUpdate & { stored: Outcome }> {
@@ -37,7 +39,7 @@ export async function nameBrought(
  * Refuses early if the name is known to exist, also under this node's own key, as older versions created
  * names.
  */
-function checkNone({ id, core, crypto }: Shell, name: string, owner: PeerId): void {
+function checkNone({ id, core, crypto }: InlineCreateDeps, name: string, owner: PeerId): void {
   for (const one of new Set([id, owner])) {
     if (bestRef(core.refs, refId({ owner: one, name }, crypto.sha256))?.root === undefined) continue
     throw new CairnError('REF_STALE', `${fromRefName(name)} already exists`)

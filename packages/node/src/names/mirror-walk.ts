@@ -19,6 +19,11 @@ import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type MirrorWalkDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'store' | 'reads' | 'changed' | 'during' | 'log'
+>
+
 /** How many blocks are looked up, or put, together. */
 const GATHERING = { most: 256, soon: setImmediate }
 /** How many keys one look at the index returns. Their claims end together. */
@@ -92,7 +97,7 @@ export interface Walk {
   onProgress(walked: Walked): void
 }
 
-function mirrorClaimant({ id: owner, crypto }: Shell, id: string): string {
+function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): string {
   return claimantOf({ kind: 'mirror', owner, id }, crypto.sha256)
 }
 
@@ -104,7 +109,7 @@ export interface Held {
 }
 
 /** @throws NO_PROVIDER, BLOCK_CORRUPT, FULL, BAD_DAG, or the signal's reason */
-export async function holdAll(shell: Shell, walk: Walk): Promise<Held> {
+export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<Held> {
   const { signal } = walk
   const [first, ...rest] = walk.roots as [CID, ...CID[]]
   const hold = holder(shell, walk)
@@ -123,7 +128,7 @@ export async function holdAll(shell: Shell, walk: Walk): Promise<Held> {
 }
 
 /** Returns a function that claims all blocks below a root, and reports what was walked so far. */
-function holder(shell: Shell, walk: Walk): (root: CID) => Promise<Walked> {
+function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walked> {
   const { marks, signal } = walk
   const walked: Walked = { blocks: 0, bytes: 0 }
   const met = cidSet()
@@ -168,7 +173,7 @@ function holder(shell: Shell, walk: Walk): (root: CID) => Promise<Walked> {
 }
 
 async function keepAll(
-  shell: Shell,
+  shell: MirrorWalkDeps,
   { id, generation }: Walk,
   blocks: readonly { key: BlockKey; bytes: Uint8Array }[]
 ): Promise<void> {
@@ -195,7 +200,7 @@ async function keepAll(
 }
 
 function claimsOf(
-  { network, id: owner, crypto }: Shell,
+  { network, id: owner, crypto }: MirrorWalkDeps,
   { id, generation, live }: { id: string; generation: number; live: boolean },
   keys: readonly BlockKey[]
 ): Map<BlockKey, HeldClaim> {
@@ -209,7 +214,7 @@ function claimsOf(
  * @throws the signal's reason
  */
 export async function freeRest(
-  shell: Shell,
+  shell: MirrorWalkDeps,
   { id, generation, signal }: Pick<Walk, 'id' | 'generation' | 'signal'>,
   keeps: (key: BlockKey) => boolean
 ): Promise<number> {
@@ -232,7 +237,7 @@ export async function freeRest(
 }
 
 /** Reads a block from this disk, and from no other. @throws NO_PROVIDER */
-export async function getHere({ store }: Shell, cid: CID): Promise<Uint8Array> {
+export async function getHere({ store }: MirrorWalkDeps, cid: CID): Promise<Uint8Array> {
   const bytes = await store.get(keyOf(cid))
   if (bytes !== undefined) return bytes
   throw new CairnError('NO_PROVIDER', `${cidOfKey(keyOf(cid), 'raw')} is not on this disk`)

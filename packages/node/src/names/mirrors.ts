@@ -28,6 +28,23 @@ import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirro
 import { promote } from './promotion.ts'
 import { parseCid, rootsOf } from './trees.ts'
 
+type MirrorsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'reads'
+  | 'refs'
+  | 'dispatch'
+  | 'taken'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'log'
+>
+
 /** Minimum lag, ms, which bounds the polling rate. */
 const LAG_MS_LEAST = 1_000
 const LAG_MS_MOST = 24 * 3_600_000
@@ -45,7 +62,7 @@ interface Work {
 
 /** State shared by the functions below. */
 interface State {
-  shell(): Shell
+  shell(): MirrorsDeps
   files: MirrorFiles
   works: Map<string, Work>
   /** The highest generation with which each mirror claimed blocks, also of removed ones. */
@@ -54,7 +71,7 @@ interface State {
   dropping: Map<string, Promise<void>>
 }
 
-export function createNodeMirrors(shell: () => Shell, files: MirrorFiles): NodeMirrors {
+export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles): NodeMirrors {
   const generations = new Map(files.found.map(({ id, kept }) => [id, kept.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {

@@ -26,6 +26,11 @@ import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
 import { blocksBelow } from './trees.ts'
 
+type PinsDeps = Pick<
+  Shell,
+  'network' | 'crypto' | 'claimer' | 'core' | 'store' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
+>
+
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
 /** Interval between scans for finished uploads, ms. */
@@ -52,7 +57,7 @@ export interface Pins {
 
 /** State shared by the functions below. */
 interface State {
-  shell: Shell
+  shell: PinsDeps
   places: ReturnType<typeof pinPlaces>
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
   serial: ReturnType<typeof inTurnByKey>
@@ -65,7 +70,7 @@ interface Next {
   claims: Record<string, string>
 }
 
-export function createPins(shell: Shell): Pins {
+export function createPins(shell: PinsDeps): Pins {
   const state: State = { shell, places: pinPlaces(shell), serial: inTurnByKey() }
   let timer: NodeJS.Timeout | undefined
   return {
@@ -88,12 +93,12 @@ export function createPins(shell: Shell): Pins {
   }
 }
 
-function background(shell: Shell, work: Promise<unknown>): void {
+function background(shell: PinsDeps, work: Promise<unknown>): void {
   void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
 /** Ends the claims of finished and abandoned uploads. */
-async function endUploads({ uploads, core, store, log }: Shell): Promise<void> {
+async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void> {
   const { uploadIdleMs, uploadIdleFullMs } = core.config
   const idleMs = store.usage().full ? Math.min(uploadIdleMs, uploadIdleFullMs) : uploadIdleMs
   for (const id of await uploads.abandon(idleMs)) {
@@ -126,7 +131,7 @@ async function change(
 }
 
 /** Has the first pin say that there are others, before there is one. */
-async function noteMore(shell: Shell, first: RefRecordView): Promise<void> {
+async function noteMore(shell: PinsDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const about = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
@@ -134,7 +139,7 @@ async function noteMore(shell: Shell, first: RefRecordView): Promise<void> {
 }
 
 async function set(
-  shell: Shell,
+  shell: PinsDeps,
   name: string,
   { next, now }: { next: Next; now: RefRecordView | undefined }
 ): Promise<void> {
@@ -150,7 +155,7 @@ function askedOf({ pin, digests, claims }: Next, now: RefRecordView | undefined)
 
 /** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
 async function setRef(
-  shell: Shell,
+  shell: PinsDeps,
   name: string,
   { ifSequence, ...asked }: RefAsked,
   onProgress?: OnWork
@@ -168,12 +173,12 @@ async function setRef(
 }
 
 /** Whether this node knows of no pin of the root. Mostly there is none. */
-function isNewHere({ core, claimer, crypto }: Shell, root: CID): boolean {
+function isNewHere({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
 
 /** Creates a root's first pin without a read before the vote. Returns false if there is one. */
-async function addFirst({ refs, claimer }: Shell, next: Next): Promise<boolean> {
+async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolean> {
   try {
     await refs.set(`${next.pin.root.toV1()}`, { ...askedOf(next, undefined), settle: true }, claimer)
     return true
@@ -269,7 +274,7 @@ function meantIn(
 }
 
 /** A new pin for what was stored before, by anyone. */
-async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin> {
+async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<Pin> {
   const size = contentSize()
   const get = async (cid: CID): Promise<Uint8Array> => {
     const block = await shell.reads.get(cid)
@@ -285,7 +290,7 @@ async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin
 }
 
 /** The same of a bucket, of one leaf, and of what has entries that nobody can read. */
-async function contentBytes(shell: Shell, root: CID): Promise<number> {
+async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
   const read = (cid: CID): Promise<Uint8Array> => shell.reads.get(cid)
   const { type, size = 0 } = await stat(root, read)
   if (type !== 'directory') return size

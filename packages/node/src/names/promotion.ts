@@ -24,6 +24,8 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withoutPin } from './pin-record.ts'
 
+type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'>
+
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const STEADY_MS = 60_000
 const LOOK_MS = 20
@@ -34,7 +36,7 @@ type RefName = { owner: PeerId; name: string }
 
 /** @throws NOT_FOUND, BAD_REQUEST, BUSY */
 export async function promote(
-  shell: Shell,
+  shell: PromotionDeps,
   mirror: Mirror,
   { name = mirror.ref.name, owner = shell.id }: PromoteAsked
 ): Promise<Promotion> {
@@ -75,7 +77,7 @@ export async function promote(
 }
 
 /** A ref that exists is updated, not made again. */
-async function isNew(shell: Shell, old: RefName, next: RefName): Promise<void> {
+async function isNew(shell: PromotionDeps, old: RefName, next: RefName): Promise<void> {
   const same = refId(next, shell.crypto.sha256) === refId(old, shell.crypto.sha256)
   if (!same && (await shell.refs.get(next)) === undefined) return
   throw new CairnError('BAD_REQUEST', `that owner already has a name ${next.name}`, {
@@ -96,7 +98,7 @@ async function steady(mirror: Mirror): Promise<void> {
   }
 }
 
-function lineageOf({ core }: Shell, mirror: Mirror, known: RefView | undefined): Promoted {
+function lineageOf({ core }: PromotionDeps, mirror: Mirror, known: RefView | undefined): Promoted {
   const { record } = mirror.whole as NonNullable<Mirror['whole']>
   const lag = mirrorLag(mirror, monotonicMs() - core.stalledMs)
   const past = known === undefined ? [] : [known, ...known.history]

@@ -25,6 +25,11 @@ import { getHere } from './mirror-walk.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 import { blocksBelow, nameClaimer, uploadFor } from './trees.ts'
 
+type RefClaimsDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'claimer' | 'store' | 'uploads' | 'reads' | 'changed' | 'during' | 'log'
+>
+
 /** How many claims are made at a time. */
 const CLAIM_BLOCKS = 2_048
 /** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
@@ -41,7 +46,11 @@ export interface RefClaims {
   due(): Promise<string[]>
 }
 
-export function createRefClaims(shell: () => Shell, home: string, end: TombstoneWriter['end']): RefClaims {
+export function createRefClaims(
+  shell: () => RefClaimsDeps,
+  home: string,
+  end: TombstoneWriter['end']
+): RefClaims {
   const notes = openClaimNotes(join(home, 'refs'))
   const due = new Set<string>()
   let opened = false
@@ -119,7 +128,7 @@ type Putter = (batch: readonly Pending[]) => Promise<void>
 type GetBlock = (cid: CID) => Promise<Uint8Array>
 
 /** Claims what `holding` says. What it leaves out is walked first, so that it is met again at once. */
-async function claimTrees(shell: Shell, holding: Holding): Promise<void> {
+async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<void> {
   const { alone } = holding
   const shared = cidSet({ apart: true })
   // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
@@ -142,7 +151,7 @@ async function claimTrees(shell: Shell, holding: Holding): Promise<void> {
 }
 
 function putter(
-  shell: Shell,
+  shell: RefClaimsDeps,
   holding: Holding,
   added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'> = {}
 ): Putter {
@@ -176,7 +185,7 @@ function putter(
  * like any surplus replica. Returns the blocks that are not local.
  */
 async function claimHere(
-  { store, network, claimer, changed, during }: Shell,
+  { store, network, claimer, changed, during }: RefClaimsDeps,
   { kind, id, sequence, live, replicas }: Holding,
   blocks: readonly Pending[]
 ): Promise<Pending[]> {
@@ -201,7 +210,7 @@ async function claimHere(
 }
 
 async function claimBelow(
-  shell: Shell,
+  shell: RefClaimsDeps,
   root: CID,
   { shared, put, get }: { shared: CidSet; put: Putter; get?: GetBlock | undefined }
 ): Promise<void> {
@@ -217,7 +226,12 @@ async function claimBelow(
 }
 
 /** Adds the blocks below a root that can be read. The others are not taken for claimed. */
-async function addBelow(shell: Shell, root: CID, found: CidSet, get: GetBlock | undefined): Promise<void> {
+async function addBelow(
+  shell: RefClaimsDeps,
+  root: CID,
+  found: CidSet,
+  get: GetBlock | undefined
+): Promise<void> {
   try {
     for await (const cid of blocksBelow(shell, root, found, get)) {
       if (found.size >= SHARED_MAX) return

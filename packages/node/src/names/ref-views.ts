@@ -15,6 +15,8 @@ import { CID } from 'multiformats/cid'
 import type { RefDraft, RefOutcome, RefRecordView, RefUpdate, RefView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type RefViewsDeps = Pick<Shell, 'nameOf'>
+
 export function changeOf({ record, forks }: RefAction & { type: 'ref-changed' }) {
   const { owner, name, sequence } = record
   const root = cidOf(record.root)
@@ -27,7 +29,7 @@ function cidOf(bytes: Uint8Array | undefined): CID | undefined {
 
 export const rootText = (root: Uint8Array): string => `${CID.decode(root)}`
 
-export function recordView(shell: Shell, record: RefRecord): RefRecordView {
+export function recordView(shell: RefViewsDeps, record: RefRecord): RefRecordView {
   const root = cidOf(record.root)
   return {
     ...termsOf(record),
@@ -42,14 +44,14 @@ export function recordView(shell: Shell, record: RefRecord): RefRecordView {
   }
 }
 
-function receiptsView(shell: Shell, receipts: KnownRef['receipts'] | readonly { voter: PeerId }[]) {
+function receiptsView(shell: RefViewsDeps, receipts: KnownRef['receipts'] | readonly { voter: PeerId }[]) {
   const all = [...receipts.values()] as { voter: PeerId; timeMs: number; bytes: Uint8Array }[]
   return all.map(({ voter, timeMs, bytes }) => {
     return { peer: voter, name: shell.nameOf(voter), timeMs, receipt: bytes }
   })
 }
 
-export function viewOf(shell: Shell, entry: RefEntry, quorum: boolean): RefView {
+export function viewOf(shell: RefViewsDeps, entry: RefEntry, quorum: boolean): RefView {
   const best = entry.best as KnownRef
   return {
     ...recordView(shell, best.record),
@@ -60,7 +62,7 @@ export function viewOf(shell: Shell, entry: RefEntry, quorum: boolean): RefView 
   }
 }
 
-export function updateOf(shell: Shell, result: RefResult & { type: 'acknowledged' }): RefUpdate {
+export function updateOf(shell: RefViewsDeps, result: RefResult & { type: 'acknowledged' }): RefUpdate {
   return { ...recordView(shell, result.record), receipts: receiptsView(shell, result.receipts) }
 }
 
@@ -85,7 +87,7 @@ function chainView({ record, receipts }: KnownRef): { record: Uint8Array; receip
 }
 
 export function outcomeView(
-  shell: Shell,
+  shell: RefViewsDeps,
   outcome: UpdateOutcome | { type: 'failed'; reason: string }
 ): RefOutcome {
   switch (outcome.type) {

@@ -41,6 +41,29 @@ import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewO
 import { createTombstoneWriter, type TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
+type RefsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'uploads'
+  | 'reads'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** A reader's attempts to wait for a split vote to be settled, and the base of its backoff, ms. */
 const SPLITS_MAX = 4
 const SPLIT_MS = 50
@@ -64,7 +87,7 @@ interface Waiting {
 
 /** State shared by the functions below. */
 interface State {
-  shell(): Shell
+  shell(): RefsDeps
   files: RefFiles
   ending: TombstoneWriter
   claims: RefClaims
@@ -75,7 +98,7 @@ interface State {
   checking: Promise<void> | undefined
 }
 
-export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string): NodeRefs {
+export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
   const ending = createTombstoneWriter(shell, home)
   const claims = createRefClaims(shell, home, ending.end)
   const state: State = {
@@ -359,11 +382,11 @@ function split(name: string): CairnError {
   )
 }
 
-function votersOnline({ core, crypto }: Shell, ref: RefName) {
+function votersOnline({ core, crypto }: RefsDeps, ref: RefName) {
   return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
 }
 
-function unreadable(shell: Shell, ref: RefName): CairnError {
+function unreadable(shell: RefsDeps, ref: RefName): CairnError {
   const count = votersOnline(shell, ref)
   return noQuorum(
     ref.name,

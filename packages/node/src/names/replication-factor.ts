@@ -5,13 +5,15 @@
 import { COPIES_NAME } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
+type ReplicationFactorDeps = Pick<Shell, 'home' | 'network' | 'claimer' | 'core' | 'refs' | 'during' | 'log'>
+
 /** Polling interval, ms. Few networks ever change the value, and existing data is changed at once. */
 const LOOK_MS = 30_000
 /** Polling interval per node of the network, ms, because all nodes ask the same voters. */
 const LOOK_MS_A_MEMBER = 100
 
 /** Polls until the returned function is called. */
-export function followCopies(shell: Shell): () => void {
+export function followCopies(shell: ReplicationFactorDeps): () => void {
   if (!shell.claimer.shared) return () => {}
   let timer: NodeJS.Timeout | undefined
   let isOver = false
@@ -29,7 +31,7 @@ export function followCopies(shell: Shell): () => void {
   }
 }
 
-async function look({ claimer, home, log, network, refs }: Shell): Promise<void> {
+async function look({ claimer, home, log, network, refs }: ReplicationFactorDeps): Promise<void> {
   const found = await refs.get({ owner: claimer.id, name: COPIES_NAME })
   if (found?.root === undefined || found.replicas === network.replicas) return
   await home.saveNetwork({ ...network, replicas: found.replicas })

@@ -16,6 +16,29 @@ import { isOutOfSpace } from '../blocks/slot-summaries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createFound, type Found, findBelow, uploadFor } from './trees.ts'
 
+type TombstonesDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'answerers'
+  | 'uploads'
+  | 'reads'
+  | 'damage'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Most blocks that a ref may retain for its earlier roots to be collected: about 80 MB of memory. */
 const KEPT_MAX = 2_000_000
 
@@ -42,7 +65,7 @@ export interface TombstoneWriter {
   isDue(id: string): boolean
 }
 
-export function createTombstoneWriter(shell: () => Shell, home: string): TombstoneWriter {
+export function createTombstoneWriter(shell: () => TombstonesDeps, home: string): TombstoneWriter {
   let spools = 0
   const notBeforeMs = new Map<string, number>()
   const end = async (claims: TreeClaims, onProgress?: OnWork): Promise<void> => {
@@ -87,7 +110,7 @@ export function createTombstoneWriter(shell: () => Shell, home: string): Tombsto
  * Marks all blocks below a retained root. It must find every one, because an unmarked block would be
  * released.
  */
-async function addKept(shell: Shell, root: CID, keep: Found): Promise<void> {
+async function addKept(shell: TombstonesDeps, root: CID, keep: Found): Promise<void> {
   for await (const _ of findBelow(root, keep, (cid) => shell.reads.get(cid))) {
     if (keep.blocks.size <= KEPT_MAX) continue
     throw new CairnError(
@@ -126,7 +149,7 @@ async function* inTurn({ leaves, twigs, nodes }: Ends): AsyncGenerator<BlockKey[
 }
 
 async function endBelow(
-  shell: Shell,
+  shell: TombstonesDeps,
   claims: TreeClaims,
   { root, keep, ends, onProgress }: { root: CID; keep: Found; ends: Ends; onProgress?: OnWork | undefined }
 ): Promise<void> {
@@ -157,7 +180,11 @@ async function endBelow(
 }
 
 /** Whether one of the block's holders knows that the ref's claim on it has ended. */
-async function hasEnded(shell: Shell, { kind, id, replicas }: TreeClaims, cid: CID): Promise<boolean> {
+async function hasEnded(
+  shell: TombstonesDeps,
+  { kind, id, replicas }: TreeClaims,
+  cid: CID
+): Promise<boolean> {
   const key = keyOf(cid)
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
   let last: HeldClaim | undefined

@@ -8,6 +8,8 @@ import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type NameTreesDeps = Pick<Shell, 'reads'>
+
 /** Read-ahead in nodes. A large directory has hundreds of small blocks. */
 const NODES_AHEAD = 64
 /** Blocks after which a walk of local data yields to the event loop. */
@@ -41,7 +43,7 @@ export function rootsOfView({ root, history, keep, metadata }: RefRecordView): C
 
 /** The blocks below a root that are not in `shared`. Leaves are not read: their CIDs are enough. */
 export async function* blocksBelow(
-  shell: Shell,
+  shell: NameTreesDeps,
   root: CID,
   shared: CidSet,
   get: (cid: CID) => Promise<Uint8Array> = (cid) => shell.reads.get(cid)

@@ -13,12 +13,17 @@ import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
 import { blocksBelow, rootsOfView } from './trees.ts'
 
+type UsageDeps = Pick<Shell, 'reads' | 'refs'>
+
 /** Limit of distinct blocks over all names: about 100 MB of memory. */
 const BLOCKS_MAX = 1_500_000
 /** Marks a block that several names retain. */
 const SHARED = -1
 
-export async function usageOf(shell: Shell, { onProgress, signal }: WorkOptions = {}): Promise<UsageReport> {
+export async function usageOf(
+  shell: UsageDeps,
+  { onProgress, signal }: WorkOptions = {}
+): Promise<UsageReport> {
   const refs = await shell.refs.list()
   const names = refs.map((ref) => newUsage(ref))
   const blocks = cidSet()
@@ -70,7 +75,7 @@ function newUsage(ref: RefRecordView): NameUsage {
 
 /** Each block that a name keeps, once. What can't be read is counted, and the rest goes on beside it. */
 async function* below(
-  shell: Shell,
+  shell: UsageDeps,
   ref: RefRecordView,
   usage: NameUsage,
   signal: AbortSignal | undefined

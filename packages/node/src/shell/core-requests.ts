@@ -2,6 +2,8 @@
 import type { AuditEvent, BlockKey, CoreEvent, PeerId } from '@cairn/core'
 import type { Answered, Shell } from './shell.ts'
 
+type CoreRequestsDeps = Pick<Shell, 'asked' | 'dispatch' | 'hasten' | 'usable'>
+
 /** The core's limit on keys per inquiry. */
 export const INQUIRY_KEYS = 512
 /** Attempts while some nodes are silent, since they rate-limit their responses. */
@@ -16,7 +18,7 @@ type Question =
   | Omit<Extract<AuditEvent, { type: 'challenge' }>, 'request'>
 
 /** Dispatches a request and resolves with the core's result. */
-export function ask(shell: Shell, event: Question): Promise<Answered> {
+export function ask(shell: CoreRequestsDeps, event: Question): Promise<Answered> {
   const request = nextRequest++
   return new Promise((resolve, reject) => {
     shell.usable()
@@ -26,7 +28,10 @@ export function ask(shell: Shell, event: Question): Promise<Answered> {
 }
 
 /** Finds the holders of at most `INQUIRY_KEYS` blocks. Retries if some nodes are silent. */
-export async function inquire(shell: Shell, keys: BlockKey[]): Promise<Answered & { type: 'inquired' }> {
+export async function inquire(
+  shell: CoreRequestsDeps,
+  keys: BlockKey[]
+): Promise<Answered & { type: 'inquired' }> {
   const answer = await askAgain(shell, { type: 'inquire', keys })
   if (answer.type !== 'inquired') throw new TypeError('unexpected result type for an inquiry')
   return answer
@@ -34,7 +39,7 @@ export async function inquire(shell: Shell, keys: BlockKey[]): Promise<Answered 
 
 /** Aggregates all nodes' reports; with `without`, as if those nodes were lost. Retries silent nodes. */
 export async function survey(
-  shell: Shell,
+  shell: CoreRequestsDeps,
   without?: readonly PeerId[]
 ): Promise<Answered & { type: 'surveyed' }> {
   shell.hasten()
@@ -43,7 +48,7 @@ export async function survey(
   return answer
 }
 
-async function askAgain(shell: Shell, question: Question): Promise<Answered> {
+async function askAgain(shell: CoreRequestsDeps, question: Question): Promise<Answered> {
   for (let tries = 1; ; tries++) {
     const answer = await ask(shell, question)
     if (!('silent' in answer) || answer.silent.length === 0 || tries === TRIES_MAX) return answer

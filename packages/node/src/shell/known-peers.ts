@@ -7,10 +7,12 @@ import { readAddress, withoutPeer } from '../channels/address.ts'
 import { providerOf } from '../channels/public-addresses.ts'
 import type { Shell } from './shell.ts'
 
+type KnownPeersDeps = Pick<Shell, 'id' | 'network' | 'core' | 'transport'>
+
 /** The number of addresses that fit in an invite. */
 const PEERS_MAX = 8
 
-export function knownPeers(shell: Shell): string[] {
+export function knownPeers(shell: KnownPeersDeps): string[] {
   const { core, id, network, transport } = shell
   const own = transport.addresses()
   if (network.genesis === undefined) return own

@@ -2,15 +2,17 @@
 import { isLiving, members, type PeerId } from '@cairn/core'
 import type { Shell } from './shell.ts'
 
+type PeerNamesDeps = Pick<Shell, 'core' | 'nameOf'>
+
 const NAMES_MAX = 8
 
-export function namesOf(shell: Shell, peers: readonly PeerId[]): string {
+export function namesOf(shell: PeerNamesDeps, peers: readonly PeerId[]): string {
   const names = peers.slice(0, NAMES_MAX).map(shell.nameOf).join(', ')
   return peers.length > NAMES_MAX ? `${names} and ${peers.length - NAMES_MAX} others` : names
 }
 
 /** Live nodes of a permissionless network whose replicas do not count yet, because they have no seat. */
-export function newcomersOf({ core: { membership, holders } }: Shell): PeerId[] {
+export function newcomersOf({ core: { membership, holders } }: PeerNamesDeps): PeerId[] {
   if (holders.seating === undefined) return []
   const unplaced = members(membership).filter(({ id }) => !holders.placement.has(id))
   return unplaced.filter(({ state }) => isLiving(state) && state !== 'leaving').map(({ id }) => id)
