@@ -1,31 +1,113 @@
 // beside others
 /**
  * Timeouts, retries and cache ages use a monotonic clock. The wall clock jumps when it is corrected, so a
- * retry due in a second could wait for hours. The modules listed here have no use for wall time at all.
+ * retry due in a second could wait for hours. Sources may read it only to stamp an event, or in the files
+ * listed here.
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { lineAt, read } from './source.ts'
-import { filesBelow, none, textOf } from './tree.ts'
+import { filesBelow, none, PACKAGES, textOf } from './tree.ts'
 
-const MEASURED = ['base', 'channels', 'net', 'shell'].map((module) => `packages/node/src/${module}`)
+/** Files that need wall time, by reason: `PACKAGE/PATH` below the package's `src`. */
+const ALLOWED: Readonly<Record<string, readonly string[]>> = {
+  'timestamps that are stored or sent': [
+    'cli/commands/backup-run.ts',
+    'cli/commands/backup-schedule.ts',
+    'client/names/put-metadata.ts',
+    'client/upload/bucket.ts',
+    'gateway/routes/files.ts',
+    'gateway/routes/json-routes.ts',
+    'gateway/s3/access-keys.ts',
+    'gateway/web/serve.ts',
+    'gateway/web/zip.ts',
+    'node/buckets/buckets.ts',
+    'node/buckets/client-commit.ts',
+    'node/cairn-node.ts',
+    'node/health/damage-log.ts',
+    'node/health/repair-forecasts.ts',
+    'node/home/genesis.ts',
+    'node/in-process/routes.ts',
+    'node/names/pins.ts'
+  ],
+  'times and ages that are shown to people': [
+    'cli/commands/backup-list.ts',
+    'cli/commands/ls-roots.ts',
+    'cli/commands/pin.ts',
+    'cli/commands/scrub.ts',
+    'cli/commands/status.ts',
+    'cli/commands/token.ts',
+    'page/state/names.ts',
+    'page/state/polling.ts',
+    'page/state/uploads.ts',
+    'page/views/names.tsx'
+  ],
+  'expiry dates of tokens and links': [
+    'blocks/encryption/decrypt-tree.ts',
+    'client/upload/share.ts',
+    'gateway/http/bearer-token.ts',
+    'gateway/serve.ts',
+    'node/home/access.ts'
+  ],
+  'schedules and ages that span restarts or sleep': [
+    'cli/commands/backup.ts',
+    'cli/local/alert-monitor.ts',
+    'cli/local/backup-scheduler.ts',
+    'node/home/upload-journal.ts',
+    'store/catalog/catalog.ts',
+    'store/disk.ts',
+    'store/open.ts'
+  ],
+  'egress limits per clock hour': [
+    'node/blocks/block-server.ts',
+    'node/blocks/serving-policy.ts',
+    'node/home/egress-limit.ts'
+  ],
+  'comparison with the clock of another machine or of the file system': [
+    'blocks/disk/read-file.ts',
+    'gateway/s3/serve.ts',
+    'node/blocks/receipts.ts',
+    'node/health/clock-skew.ts'
+  ]
+}
+
 const WALL_CLOCK = /\bDate\s*\.\s*now\b|\bnew\s+Date\s*\(\s*\)/g
+/** The start of an event on one line, up to its timestamp: `{ type: 'pin', root, atMs: `. */
+const EVENT = /\{\s*type:.*\batMs: $/
 
 function findings(path: string, text: string): string[] {
   const { code } = read(text)
-  return [...code.matchAll(WALL_CLOCK)].map(({ index }) => `${path}:${lineAt(code, index)}`)
+  return [...code.matchAll(WALL_CLOCK)]
+    .filter(({ index }) => !EVENT.test(code.slice(0, index)))
+    .map(({ index }) => `${path}:${lineAt(code, index)}`)
 }
+
+const sources = PACKAGES.flatMap((name) => filesBelow(`packages/${name}/src`, '.ts'))
+const allowed = Object.values(ALLOWED).flatMap((files) =>
+  files.map((file) => `packages/${file.replace('/', '/src/')}`)
+)
+const findingsIn = (path: string): string[] => findings(path, textOf(path))
 
 const clock = suite('clock')
 
-clock('the transport and the event loop never read the wall clock', () => {
+clock('reads of the wall clock are found, except in comments and event timestamps', () => {
   assert.equal(findings('x', '// Date.now()\nconst a = Date.now()'), ['x:2'])
   assert.equal(findings('x', 'new Date(0)\nnew Date()'), ['x:2'])
-  const paths = MEASURED.flatMap((folder) => filesBelow(folder, '.ts'))
-  assert.ok(paths.length > 10, 'they were not found')
+  assert.equal(findings('x', "emit({ type: 'pin', atMs: Date.now() })\nset({ atMs: Date.now() })"), ['x:2'])
+})
+
+clock('only the listed files read the wall clock', () => {
+  assert.ok(sources.length > 100, 'the sources were not found')
   none(
-    paths.flatMap((path) => findings(path, textOf(path))),
-    'measure with performance.now(): the time of day can be set while the node runs'
+    sources.filter((path) => !allowed.includes(path)).flatMap(findingsIn),
+    'measure with performance.now(): the time of day can be set while the program runs'
+  )
+})
+
+clock('every listed file still needs its entry', () => {
+  none(
+    allowed.filter((path) => !sources.includes(path) || findingsIn(path).length === 0),
+    'remove it from ALLOWED'
   )
 })
 
