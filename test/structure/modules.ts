@@ -30,7 +30,7 @@ function againstOrder(imports: Imports, modules: readonly string[]): string[] {
     const own = moduleOf(path)
     if (own === '') return []
     const at = modules.indexOf(own)
-    if (at < 0) return [`${path}: its module is not in ROOMS`]
+    if (at < 0) return [`${path}: its module is not in MODULES`]
     return targets
       .filter((target) => moduleOf(target) !== own)
       .filter((target) => moduleOf(target) === '' || modules.indexOf(moduleOf(target)) > at)
@@ -96,7 +96,7 @@ modules('each module imports only from lower modules', () => {
   const found = PACKAGES.flatMap((name) =>
     againstOrder(importsBelow(`packages/${name}/src`), MODULES[name] ?? [])
   )
-  none(found, 'move shared code to the lower module, or pass it in (see ROOMS in tree.ts)')
+  none(found, 'move shared code to the lower module, or pass it in (see MODULES in tree.ts)')
 })
 
 modules('there are no import cycles', () => {
