@@ -26,8 +26,15 @@ export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turn
   })
   /** Bytes sent to each client when it last made progress. */
   const running = new Map<ServerResponse, { bytes: number; atMs: number }>()
+  /** Runs while requests wait. Shared, because a timer for each of 1,000 would keep a CPU busy. */
+  let timer: NodeJS.Timeout | undefined
 
   const cutIdle = (): void => {
+    if (slots.waiting === 0) {
+      clearInterval(timer)
+      timer = undefined
+      return
+    }
     for (const [res, seen] of running) {
       const bytes = res.socket?.bytesWritten ?? 0
       if (!res.writableNeedDrain || bytes !== seen.bytes) running.set(res, { bytes, atMs: nowMs() })
@@ -35,8 +42,9 @@ export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turn
     }
   }
   return async (res, signal, work) => {
-    const looking = setInterval(cutIdle, LOOK_MS)
-    const leave = await slots.acquire(1, signal).finally(() => clearInterval(looking))
+    const admitted = slots.acquire(1, signal)
+    if (slots.waiting > 0) timer ??= setInterval(cutIdle, LOOK_MS).unref()
+    const leave = await admitted
     running.set(res, { bytes: -1, atMs: nowMs() })
     res.once(SELF_LIMITED, () => {
       running.delete(res)
