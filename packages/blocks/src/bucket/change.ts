@@ -21,7 +21,7 @@ import {
 import { encodeFacts, type StoredObject } from './object.ts'
 import { hasBase, removedEntry } from './overlay.ts'
 
-/** The new object under a key. Without an object the key is removed, if it is there. */
+/** A write to one key. Without an object, it deletes the key if that exists. */
 export interface ObjectChange {
   readonly key: string
   readonly object?: Omit<StoredObject, 'key'> | undefined
@@ -94,7 +94,7 @@ function inOrder(edits: Iterable<Edit>): Edit[] {
 interface Tree {
   readonly root: NodePosition
   readonly getBlock: GetBlock
-  /** The last node that was read, by its distance from the root: the next one wanted is near. */
+  /** The last node read at each depth. The next lookup is usually nearby. */
   readonly last: { cid: CID; node: TreeNode }[]
   /** The new nodes, by their CIDs. */
   readonly made: Map<string, { block: Block; node: TreeNode }>
@@ -111,8 +111,8 @@ interface Located {
 }
 
 /**
- * The last node of a level that begins with a key for which `isNotAfter` holds; else the first one. The
- * root, if the level is above it.
+ * The last node of a level whose first key satisfies `isNotAfter`, or else the first node. Returns the root
+ * if the level is above it.
  */
 async function locate(tree: Tree, level: number, isNotAfter: (key: string) => boolean): Promise<Located> {
   let place = tree.root
@@ -131,7 +131,7 @@ async function readAt({ last, getBlock }: Tree, place: NodePosition, depth: numb
   return node
 }
 
-/** Makes the edits among the entries of one level. @returns what to edit in the level above */
+/** Applies the edits to one level. @returns the resulting edits for the level above */
 async function editLevel(tree: Tree, level: number, edits: readonly Edit[]): Promise<Edit[]> {
   const above = new Map<string, Edit>()
   for (let done = 0; done < edits.length; ) {
@@ -185,7 +185,7 @@ async function cutAnew(
   return done
 }
 
-/** The first edit from `start` on whose key is not before `to`. */
+/** The index of the first edit at or after `start` whose key is not before `to`. */
 function countEdits(edits: readonly Edit[], to: string, start: number): number {
   let at = start
   while (at < edits.length && compareKeys((edits[at] as Edit).key, to) < 0) at++

@@ -9,9 +9,7 @@ import { directoryEntries, type Entry } from '../dag/listing.ts'
 import type { LeaveOut } from '../dag/names.ts'
 import { compareKeys } from './keys.ts'
 
-/**
- * Where an entry of a directory may stand among the keys: as a file by its name, as a folder with a slash.
- */
+/** A possible position of a directory entry in key order: its name as a file, or with a slash as a folder. */
 export interface IndexedEntry {
   readonly key: string
   readonly entry: Entry
@@ -19,7 +17,7 @@ export interface IndexedEntry {
 
 export interface DirectoryIndex {
   readonly length: number
-  /** Made anew with each call. */
+  /** Decodes a new object on each call. */
   at(i: number): IndexedEntry
 }
 
@@ -69,18 +67,18 @@ interface Packed extends DirectoryIndex {
   readonly bytes: number
 }
 
-/** Before the CID and the name of an entry: the size of its blocks, and the length of its CID. */
+/** Header before an entry's CID and name: the size of its blocks, and the length of its CID. */
 const HEAD_BYTES = 8 + 2
-/** What a directory takes besides its entries, as a guess. */
+/** Estimated memory overhead per directory, bytes. */
 const DIRECTORY_BYTES = 512
 const FIRST_BYTES = 4_096
 
 function createPacker(): { add(entry: Entry): void; done(): Packed } {
   let bytes = new Uint8Array(FIRST_BYTES)
   let end = 0
-  /** Where each entry begins. */
+  /** The offset of each entry. */
   const starts: number[] = []
-  /** The key of each place, and twice the number of its entry, odd for a folder. */
+  /** The key of each position, and twice its entry's index, plus one for a folder. */
   const keys: { key: string; of: number }[] = []
   return {
     add({ name, cid, dagSize, type }) {
@@ -117,7 +115,7 @@ function packed(bytes: Uint8Array, { starts, order }: { starts: Uint32Array; ord
     const from = starts[n] as number
     const head = new DataView(bytes.buffer, from)
     const cidEnd = from + HEAD_BYTES + head.getUint16(8)
-    // a copy, so that whoever keeps a CID does not keep the directory
+    // copied, so that a retained CID does not keep the directory in memory
     const cid = CID.decode(bytes.slice(from + HEAD_BYTES, cidEnd))
     const name = fromUtf8(bytes.subarray(cidEnd, starts[n + 1])) as string
     const type = cid.code === CODECS.raw ? 'file' : undefined

@@ -18,15 +18,14 @@ const OBJECTS_MAX = 500_000
 export interface BaseTree {
   readonly base: Base
   readonly root: CID
-  /** Its nodes, by their CIDs. */
+  /** The tree's nodes by CID. */
   readonly nodes: ReadonlyMap<string, Block>
 }
 
 /**
- * The objects of the base as a tree of their own; undefined where there is no base.
- *
- * @param pause awaited again and again, so that others go on
- * @throws CairnError UNSAFE_PATH for a directory with something that is no object, TOO_LARGE, BAD_NAME
+ * Builds a separate tree from the objects of the base. Undefined if the bucket has no base.
+ * @param pause awaited regularly, to yield to other work
+ * @throws CairnError UNSAFE_PATH if a directory entry cannot be an object, TOO_LARGE, BAD_NAME
  */
 export async function treeOfBase(
   root: CID,

@@ -16,7 +16,7 @@ export interface Folder {
 
 const folders = new WeakMap<CID, Folder>()
 
-/** The folder that a CID stands for; undefined for all others. */
+/** The virtual folder that a CID identifies. Undefined for any other CID. */
 export function folderOf(cid: CID): Folder | undefined {
   return folders.get(cid)
 }
@@ -28,8 +28,8 @@ export function cidOfFolder({ bucket, prefix }: Folder): CID {
 }
 
 /**
- * What a path leads to in a folder: an object's file, or a folder. An empty object whose key ends in a slash
- * is how S3 clients mark a folder.
+ * Resolves a path in a folder to an object's file or a subfolder. S3 clients mark a folder with an empty
+ * object whose key ends in a slash.
  */
 export async function findIn(
   { bucket, prefix }: Folder,

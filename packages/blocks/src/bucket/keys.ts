@@ -42,7 +42,7 @@ function badKey(key: string): string | undefined {
   return textLength(key) > max ? `it has more than ${max} bytes` : undefined
 }
 
-/** The name of the key's link: the key itself, as a rule, with `%2F` for each slash. */
+/** The link name of a key: usually the key itself, with `%2F` for each slash. */
 export function nameOfKey(key: string): string {
   if (key === '.' || key === '..') return key.replaceAll('.', '%2E')
   return /[%/\0]/.test(key) ? key.replace(/[%/\0]/g, (char) => SPELLED[char] as string) : key

@@ -10,9 +10,9 @@ import { badDag, eachField, Fields, fieldOf, type Link } from '../dag/dag-pb.ts'
 import { cidOfLink, encodeBucketPart, readNode } from '../dag/unixfs.ts'
 import { compareKeys, keyOfName, nameOfKey } from './keys.ts'
 
-/** The fewest entries of a node, except for the last of a level. */
+/** Minimum entries per node, except for the last node of a level. */
 const ENTRIES_MIN = 16
-/** The most entries of a node. */
+/** Maximum entries per node. */
 export const ENTRIES_MAX = 128
 /** Between these limits, one key in this many is a chunk boundary. */
 const ENDS_BEFORE_ONE_IN = 32
@@ -21,10 +21,10 @@ const ENDS_BEFORE_ONE_IN = 32
  * 100,000 objects writes four nodes (18 KB); with twice the entries it would write three (30 KB).
  */
 const FULL_BYTES = 64 * 1024
-/** The most levels of a tree. With 16 entries a node, there is room for more objects than there will be. */
+/** Maximum tree height. Even at 16 entries per node, no real bucket reaches it. */
 export const LEVEL_MAX = 10
 
-/** The field that stands in place of all others in an encrypted node. `encryption/node.ts` reads it. */
+/** The field that replaces all others in an encrypted node. `encryption/node.ts` reads it. */
 export const ENCRYPTED_FIELD = 3
 
 const NOTHING = new Uint8Array(0)
@@ -32,10 +32,11 @@ const NOTHING = new Uint8Array(0)
 export interface NodeEntry {
   readonly key: string
   /**
-   * Leads to an object's file, or to a node. Its size is that of the file, or of all files below the node.
+   * Link to an object's file or to a child node. Its size is that of the file, or of all files below the
+   * child.
    */
   readonly link: Link
-  /** The facts as `decodeFacts` reads them. Empty for a node. */
+  /** The object's metadata, for `decodeFacts`. Empty for a child node. */
   readonly facts: Uint8Array
 }
 
@@ -44,13 +45,13 @@ export function entryFor(key: string, cid: CID, size: number, facts: Uint8Array 
 }
 
 export interface TreeNode {
-  /** How many levels are below it. Nodes of level 0 hold objects. */
+  /** Height above the leaves. Nodes of level 0 hold objects. */
   readonly level: number
   /** Sorted by key. */
   readonly entries: readonly NodeEntry[]
 }
 
-/** The entries in the order that dag-pb wants, in which `%2F` has another place than `/`. */
+/** The entries in dag-pb link order, in which `%2F` sorts differently from `/`. */
 export function inOrderOfLinks(entries: readonly NodeEntry[]): NodeEntry[] {
   return [...entries].sort((a, b) => compareKeys(a.link.name, b.link.name))
 }
@@ -116,7 +117,7 @@ export interface NodePosition {
   readonly cid: CID
   /** Absent for the root, whose level is not known. */
   readonly level?: number
-  /** The first key in it. */
+  /** The node's first key. */
   readonly from?: string
   /** The first key after the node. Absent for the last node of its level. */
   readonly to?: string | undefined
@@ -181,7 +182,7 @@ export class NodeChunker {
     return done
   }
 
-  /** The last node; none when there is nothing in it. */
+  /** Returns the last node, or undefined if it would be empty. */
   end(): TreeNode | undefined {
     const entries = this.#entries
     this.#entries = []
@@ -191,8 +192,8 @@ export class NodeChunker {
 }
 
 /**
- * FNV-1a over the level and the key's UTF-16 units, its bits mixed as murmur3 ends. (Of units, since the
- * bytes of UTF-8 would have to be made first, for each key of a node that changes.)
+ * FNV-1a over the level and the key's UTF-16 code units, with the murmur3 finalizer. Using code units avoids
+ * encoding every key of a changed node as UTF-8.
  */
 function isBorder(level: number, key: string): boolean {
   let hash = Math.imul(0x811c9dc5 ^ level, 0x01000193)

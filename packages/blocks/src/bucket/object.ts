@@ -11,11 +11,10 @@ export interface ObjectFacts {
   etag: string
   /** Milliseconds since 1970. */
   modifiedMs: number
-  /** The content type. Absent if nobody gave one. */
+  /** The content type, if one was given. */
   type?: string
   /**
-   * Other headers that are given back with the bytes: `cache-control`, `content-disposition`, … in lower
-   * case.
+   * Other headers that are returned with the object, in lower case: `cache-control`, `content-disposition`, …
    */
   headers?: Readonly<Record<string, string>>
   /** The user's own metadata, with names in lower case. */
@@ -24,18 +23,18 @@ export interface ObjectFacts {
 
 export interface StoredObject extends ObjectFacts {
   /**
-   * Any text of up to 1,024 bytes of UTF-8, slashes and dots included. One that begins with U+0000 may have
-   * 1,100: room for a user's key and what those who build on buckets put around it.
+   * Any text of up to 1,024 bytes of UTF-8, including slashes and dots. Internal keys, which begin with
+   * U+0000, may have 1,100 bytes so that they can embed a user's key.
    */
   key: string
-  /** A file. */
+  /** The root of the object's file. */
   cid: CID
   size: number
 }
 
-/** The content type of an object whose file is a symlink: from a directory that became a bucket. */
+/** The content type of a symlink object, which comes from a directory that became a bucket. */
 export const SYMLINK_TYPE = 'inode/symlink'
-/** A file without bytes, which takes no block. */
+/** The empty file, which needs no stored block. */
 export const EMPTY_FILE = CID.createV1(CODECS.raw, Digest.create(0, new Uint8Array(0)))
 /** Size limit of an object's metadata. S3 allows 2 KB of user metadata and 8 KB of headers in total. */
 export const FACTS_BYTES_MAX = 16 * 1024

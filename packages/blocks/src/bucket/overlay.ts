@@ -28,8 +28,8 @@ import { decodeFacts, EMPTY_FILE, encodeFacts, type StoredObject, SYMLINK_TYPE }
 import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
 
 /**
- * The entry that leads to the base. No key is less, so the first entry of the root tells whether there is
- * one.
+ * Key of the entry that links to the base. It sorts first, so the root's first entry shows whether a base
+ * exists.
  */
 const BASE_KEY = HIDDEN
 const NO_ETAG = '0'.repeat(32)
@@ -41,15 +41,15 @@ const ENTRIES_AHEAD = 8
 export interface Base {
   /** A directory, or a single file. */
   readonly cid: CID
-  /** The key for a single file, which is in no directory. */
+  /** The object key if the base is a single file. */
   readonly name: string
-  /** The time for files that were put without one. */
+  /** The modification time of files that were stored without one. */
   readonly modifiedMs: number
-  /** The digest record of the put, if there is one: it has the files' MD5s. */
+  /** The put's digest record, if any, which holds the files' MD5s. */
   readonly digests?: CID | undefined
 }
 
-/** The bucket with just these objects. @param bytes the root block of the base */
+/** A bucket with only the objects of this base. @param bytes the root block of the base */
 export function bucketOver({ cid, name, modifiedMs, digests }: Base, bytes: Uint8Array): Block {
   const metadata = { name, ...(digests === undefined ? {} : { digests: `${digests}` }) }
   const facts = encodeFacts({ etag: NO_ETAG, modifiedMs, metadata })
@@ -84,7 +84,7 @@ export function removedEntry(key: string): NodeEntry {
   return entryFor(key, EMPTY_FILE, 0)
 }
 
-/** @param place of the root */
+/** @param place the position of the root */
 export async function baseOf(place: NodePosition, getBlock: GetBlock): Promise<Base | undefined> {
   const node = nodeAt(place, await getBlock(place.cid))
   if (!hasBase(node)) return undefined
@@ -94,9 +94,7 @@ export async function baseOf(place: NodePosition, getBlock: GetBlock): Promise<B
   return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests)[0] }
 }
 
-/**
- * An object, or a bucket that somebody put into the directory: its objects have keys that go on after `key`.
- */
+/** An object, or a bucket nested in the directory, whose keys are appended to `key`. */
 export type InBase =
   | { readonly key: string; object(): Promise<StoredObject> }
   | { readonly key: string; readonly bucket: CID }
@@ -165,7 +163,10 @@ function objectIn({ modifiedMs, digests }: Base, key: string, { cid, what, getBl
   }
 }
 
-/** The ETag of a file whose MD5 is not known. It depends on the content, and its end marks it as no MD5. */
+/**
+ * The ETag of a file with an unknown MD5. It depends on the content, and its suffix shows that it is not an
+ * MD5.
+ */
 function etagOf(cid: CID): string {
   return `${toHex(cid.multihash.digest.subarray(0, 16)).padEnd(32, '0')}-1`
 }
@@ -200,7 +201,7 @@ export async function* entriesInBase(
       if (entry.type !== 'file') {
         const end = Math.min(i + ENTRIES_AHEAD, places.length)
         for (asked = Math.max(asked, i); asked < end; asked++)
-          whatIs(places.at(asked).entry, getBlock).catch(() => {}) // whoever awaits it gets the error
+          whatIs(places.at(asked).entry, getBlock).catch(() => {}) // the later await reports the error
       }
       const what = await whatIs(entry, getBlock)
       if (what.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
@@ -265,10 +266,10 @@ function startOf(places: DirectoryIndex, path: string, { prefix, after = '' }: R
     if (compareKeys(path + places.at(middle).key, first) <= 0) low = middle + 1
     else high = middle
   }
-  return Math.max(0, low - 1) // a folder in which the range begins comes before it
+  return Math.max(0, low - 1) // the folder that contains the range's start sorts before it
 }
 
-/** The MD5s in the record that was read last, by CID. With 100,000 files they take some 20 MB. */
+/** The MD5s of the last record read, by CID. About 20 MB for 100,000 files. */
 let latest: { id: string; md5s: Promise<ReadonlyMap<string, string>> } | undefined
 
 function md5sIn(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, string>> {
@@ -279,7 +280,7 @@ function md5sIn(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, s
   return md5s
 }
 
-/** The MD5s in a record, if it was kept and can be read. */
+/** The MD5s in a digest record, if it is stored and readable. */
 async function readMd5s(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, string>> {
   const md5s = new Map<string, string>()
   try {
@@ -287,7 +288,7 @@ async function readMd5s(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<s
       if (has.md5 !== undefined) md5s.set(`${cid}`, has.md5)
     }
   } catch (error) {
-    latest = undefined // it may be there the next time
+    latest = undefined // retry on the next call
     if (!CairnError.is(error)) throw error
   }
   return md5s

@@ -12,9 +12,11 @@ export type PathEntry =
   | { readonly type: 'directory'; readonly path: readonly string[] }
   | { readonly type: 'object'; readonly path: readonly string[]; readonly object: StoredObject }
 
-/** The longest name in a directory, bytes. Linux allows as much, and others as many letters. */
+/**
+ * Maximum length of a directory entry's name, bytes. This is the Linux limit; other systems count characters.
+ */
 const NAME_BYTES_MAX = 255
-/** How many of the keys that are left out are named. */
+/** Maximum skipped keys listed in the error. */
 const NAMED_MAX = 10
 
 /** @param objects by key, without the prefix of the folder */
@@ -23,7 +25,7 @@ export async function* pathsOf(
   leaveOut: LeaveOut
 ): AsyncGenerator<PathEntry, void> {
   const open: string[] = []
-  // Objects of which a folder of the same name may still come: each key begins with the one before it.
+  // Objects that may still collide with a later folder of the same name. Each key is a prefix of the next.
   const waiting: StoredObject[] = []
   for await (const object of objects) {
     yield* passed(object.key)

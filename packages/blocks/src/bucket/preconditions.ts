@@ -8,13 +8,13 @@ import type { StoredObject } from './object.ts'
 
 /** Precondition of a change. */
 export interface Condition {
-  /** The etag that it must have, without quotes. `*`: any, but there must be an object. */
+  /** The required ETag, without quotes. `*` matches any existing object. */
   ifMatch?: string
-  /** The etag that it must not have. `*`: there must be no object. */
+  /** An ETag that the object must not have. `*` requires that no object exists. */
   ifNoneMatch?: string
 }
 
-/** A change whose condition held, or that had none. */
+/** A change that is unconditional, or whose precondition held. */
 export interface MadeChange extends ObjectChange {
   /** The bytes of the object's file, if they are stored with the change. */
   readonly bytes?: Uint8Array
@@ -52,7 +52,7 @@ export async function settle(
   return { changes: [...made.values()], refused }
 }
 
-/** @param etag of the object that is there, if one is */
+/** @param etag the current object's ETag, if it exists */
 function failure(
   key: string,
   { ifMatch, ifNoneMatch }: Condition,

@@ -3,9 +3,9 @@ import { compareKeys, HIDDEN } from './keys.ts'
 
 export interface Range {
   readonly prefix: string
-  /** Only what comes after it, */
+  /** Exclusive lower bound. */
   after?: string
-  /** and does not begin with this. */
+  /** Keys with this prefix are skipped. */
   group?: string | undefined
 }
 

@@ -28,7 +28,10 @@ export interface PageOptions {
   prefix?: string
   /** Keys that contain it after the prefix are grouped into a common prefix. */
   delimiter?: string
-  /** Only what comes after it, in byte order of UTF-8; after a common prefix, after all of that. */
+  /**
+   * Exclusive lower bound, in UTF-8 byte order. If it is a common prefix, all keys with that prefix are
+   * skipped.
+   */
   after?: string
   limit: number
 }
@@ -40,7 +43,7 @@ export interface Page {
   more: boolean
 }
 
-/** @throws CairnError BAD_DAG when `root` is no bucket; what `getBlock` throws */
+/** @throws CairnError BAD_DAG if `root` is not a bucket; any error of `getBlock` */
 export async function getObject(
   root: CID,
   key: string,
@@ -96,7 +99,7 @@ export async function* listedEntries(
   }
 }
 
-/** All objects with the prefix, in order, the hidden ones too where it asks for them. */
+/** All objects with the prefix, in order. Includes internal keys only if the prefix selects them. */
 export async function* walkObjects(
   root: CID,
   getBlock: GetBlock,
@@ -145,7 +148,7 @@ async function* laidOver(
     while (upper !== undefined || lower !== undefined) {
       const order = upper && lower ? compareKeys(upper.key, lower.key) : upper ? -1 : 1
       const found = order > 0 ? lower : upper && !isRemoved(upper) ? foundOf(upper) : undefined
-      // The range may have grown since the other one was found.
+      // The skipped part of the range may have grown since this entry was read.
       if (found !== undefined && !isBefore(found.key, range)) yield found
       if (order <= 0) upper = (await own.next()).value
       if (order >= 0) lower = (await below.next()).value
@@ -187,7 +190,7 @@ async function* inBase(
   }
 }
 
-/** Objects of a bucket that lies in a directory. */
+/** Objects of a bucket nested in a directory. */
 async function* inBucket(
   { key: folder, bucket }: { key: string; bucket: CID },
   getBlock: GetBlock,
@@ -200,7 +203,7 @@ async function* inBucket(
   }
 }
 
-/** What the bucket's own tree has in the range. */
+/** The entries of the bucket's own tree in the range. */
 async function* ownEntries(
   root: CID,
   getBlock: GetBlock,

@@ -14,7 +14,7 @@ export interface Named {
   name: string
   /** The encrypted form that nodes see, if the name is hidden. */
   hiddenAs?: string
-  /** `pin` for a pin. Its name is a label, which is hidden in another way. */
+  /** `pin` for a pin, whose name is a label and is encrypted differently. */
   kind?: string
   root?: CID | undefined
 }
@@ -48,7 +48,7 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
   const [first] = secrets
   if (first === undefined) return all
   const shown = shownWith(secrets)
-  /** What members call it, and how it is there; no more than the first where nothing is. */
+  /** Returns the encrypted name, and its ref if that exists and was not removed. */
   const find = async (typed: string, options: RefOptions & { latest?: boolean } = {}) => {
     const name = await hideName(first, toRefName(typed))
     if (name === undefined) return undefined
@@ -86,7 +86,7 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
   }
 }
 
-/** Whether one of the names that this client updates is called so already. */
+/** Whether this client already has a plain name with this spelling. */
 async function isReadable(refs: Refs, name: string, options: RefOptions): Promise<boolean> {
   const found = await undefinedIfNotFound(refs.get(name, { signal: options.signal }))
   return found?.root !== undefined && (await refs.owners(options.signal)).includes(found.owner)

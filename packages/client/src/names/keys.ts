@@ -17,7 +17,7 @@ export interface RefKey {
   readonly memory?: RefMemory
 }
 
-/** The highest record that was seen of a name in a network. */
+/** Storage for the highest record seen of each name, per network. */
 export interface RefMemory {
   recall(name: NetworkName): Promise<RefRank | undefined>
   note(name: NetworkName, rank: RefRank): Promise<void>
@@ -39,7 +39,7 @@ export function newSeed(): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(SEED_BYTES))
 }
 
-/** The key of a seed of 32 bytes. @throws RangeError */
+/** Derives the key from a 32-byte seed. @throws RangeError */
 export async function refKey(seed: Uint8Array): Promise<RefKey> {
   if (seed.length !== SEED_BYTES) throw new RangeError(`a seed has ${SEED_BYTES} bytes, not ${seed.length}`)
   const { sign, publicKey } = await keyPair(seed)
@@ -69,13 +69,13 @@ function peerIdOf(publicKey: Uint8Array): PeerId {
   return base58btc.baseEncode(new Uint8Array([...ID_PREFIX, ...publicKey])) as PeerId
 }
 
-/** The key as libp2p writes one: any libp2p tool reads it. */
+/** Encodes the key in libp2p's format, which any libp2p tool reads. */
 export async function exportKey(seed: Uint8Array): Promise<Uint8Array> {
   const { publicKey } = await keyPair(seed)
   return new Uint8Array([...SECRET_PREFIX, ...seed, ...publicKey])
 }
 
-/** The seed of a key that libp2p wrote. @throws CairnError BAD_CONFIG */
+/** Extracts the seed from a key in libp2p's format. @throws CairnError BAD_CONFIG */
 export async function importKey(bytes: Uint8Array): Promise<Uint8Array> {
   const seed = bytes.slice(SECRET_PREFIX.length, SECRET_PREFIX.length + SEED_BYTES)
   const good = seed.length === SEED_BYTES && equalBytes(await exportKey(seed), bytes)
@@ -118,6 +118,6 @@ function publicOf(peer: string): Uint8Array | undefined {
       ? bytes.subarray(ID_PREFIX.length)
       : undefined
   } catch {
-    return undefined // no peer id: nobody's signature
+    return undefined // not a valid peer id, so no signature verifies
   }
 }

@@ -34,28 +34,30 @@ export interface MirrorOptions {
 
 export interface Mirrors {
   /**
-   * Begins to mirror `name` or `owner/name` on the first node, or takes another lag for it; with `auto` while
-   * it is read much, and for `leaseMs` after (10 min).
+   * Starts to mirror `name` or `owner/name` on the first node, or changes the mirror's lag. With `auto`, it
+   * mirrors only while the name is read often, and for `leaseMs` afterwards (default 10 min).
    */
   add(
     ref: string,
     options?: MirrorOptions & { lagMs?: number; auto?: boolean; leaseMs?: number }
   ): Promise<Mirror>
   list(options?: MirrorOptions): List<Mirror>
-  /** @throws NOT_FOUND, BAD_REQUEST when it is the name of several */
+  /** @throws NOT_FOUND, BAD_REQUEST if the name is ambiguous */
   get(ref: string, options?: MirrorOptions): Promise<Mirror>
   /** @throws NOT_FOUND */
   rm(ref: string, options?: MirrorOptions): Promise<Mirror>
   /**
-   * Makes a ref of the mirror's last whole root that stands alone, signed with this client's key, else the
-   * node's. The mirror ends.
+   * Ends the mirror and turns its last complete root into a single-voter ref, signed with this client's key
+   * or else the node's.
    * @throws NOT_FOUND, BAD_REQUEST
    */
   promote(
     ref: string,
     options?: MirrorOptions & { name?: string }
   ): Promise<{ ref: RefWithReceipts; from: Promoted }>
-  /** Resolves once the mirror has the newest root that its node knows of, whole. @throws NOT_FOUND */
+  /**
+   * Resolves once the mirror has a complete copy of the newest root that its node knows. @throws NOT_FOUND
+   */
   waitFor(
     ref: { owner: string; name: string },
     options?: MirrorOptions & { onProgress?: (mirror: Mirror) => void }
@@ -83,7 +85,7 @@ export function createMirrors(
     const { mirrors } = (await nodes.json(first, { path: '/v1/mirrors', signal })) as { mirrors: Json[] }
     return mirrors.map(toMirror)
   }
-  /** With its name as it was typed. */
+  /** Decrypts and unescapes the mirror's name. */
   const told = async (mirror: Mirror): Promise<Mirror> => {
     const { hiddenAs, ...named } = await shown<Mirror & Named>(mirror)
     return hiddenAs === undefined ? { ...named, name: fromRefName(named.name) } : named
@@ -136,7 +138,10 @@ interface Promoting {
   key: RefKey | undefined
 }
 
-/** Has the node make a ref of its mirror's last whole root. With a key, the client signs the first record. */
+/**
+ * Asks the node to promote its mirror's last complete root. A client with a key signs the first record
+ * itself.
+ */
 async function promote(
   { nodes, node, key }: Promoting,
   old: Mirror,
@@ -191,7 +196,7 @@ async function ownerOf(
 ): Promise<{ owner: string; name: string }> {
   const { owner, name } = splitRef(ref)
   if (owner !== undefined) {
-    // Of a member that is said it may be the network's; and what there is not yet can be mirrored, too.
+    // A node's id may resolve to the network's name. A name that does not exist yet can be mirrored too.
     const known = await refs.get(fromRefName(name), { owner, signal }).catch(() => undefined)
     return { owner: known?.owner ?? owner, name: known?.hiddenAs ?? name }
   }
@@ -216,7 +221,7 @@ function only<T extends { owner: string; name: string }>(ref: string, found: rea
   })
 }
 
-/** What the node would have signed, if it is what was asked for. @throws BAD_MESSAGE */
+/** Decodes the node's draft and checks that it matches the request. @throws BAD_MESSAGE */
 function checked(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
   const body = decodeRefBody(fromHex(String(json.body)))
   const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()

@@ -6,31 +6,29 @@ import { CODECS, linksOf, readNode } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 
-/**
- * The most directories and file nodes of a tree that are read. What is below others counts as gone. A guess.
- */
+/** Maximum directories and file nodes read per tree. Unread subtrees count as discarded. A guess. */
 const NODES_MAX = 2_000
-/** How many of these are read at once. */
+/** Concurrent block reads. */
 const AT_ONCE = 16
 
 export interface Staying {
-  /** Bytes of the old tree, as its links count them, without the lists of what is in the directories read. */
+  /** Size of the old tree according to its links, without the inner nodes that were read. */
   bytes: number
   newBytes: number
-  /** Bytes of the old tree that are in the new one, too. Counting ends at half. */
+  /** Bytes of the old tree that the new one shares. Counting stops at half. */
   stays: number
 }
 
 interface Part {
   readonly cid: CID
   readonly bytes: number
-  /** What the new tree has in its place. */
+  /** The new tree's entry at the same position. */
   readonly now: CID | undefined
 }
 
 interface Opened {
   bytes: number
-  /** Bytes of the node itself, if it lists others. Any change below changes it, so it never stays. */
+  /** Size of the node itself, if it has links. Any change below it changes the node, so it is not counted. */
   own: number
   links: { name: string; cid: CID; bytes: number }[]
 }
@@ -48,7 +46,7 @@ export async function stayingOf(
     const { links } = part.now === undefined ? { links: [] } : await open(part.now)
     const known = new Set(links.map(({ cid }) => `${cid}`))
     const byName = new Map(links.map((link) => [link.name, link.cid]))
-    // Parts of a file have no names: the last ones are what grows.
+    // File chunks have no names, so they are matched by index: files usually grow at the end.
     const place = (name: string, i: number) => (name === '' ? links[i]?.cid : byName.get(name))
     return { has: (cid) => known.has(`${cid}`), place }
   })
@@ -82,7 +80,7 @@ interface Counterpart {
   place(name: string, i: number): CID | undefined
 }
 
-/** Bytes of the old tree that are in the new one: level by level, the largest parts first. */
+/** Counts the old tree's bytes that the new one shares, breadth first and largest parts first. */
 async function found(
   root: Part,
   open: (cid: CID) => Promise<Opened>,

@@ -26,7 +26,7 @@ export async function ownersByName(scene: Scene, signal: AbortSignal | undefined
   }
 }
 
-/** @throws CairnError NOT_FOUND, which names those that others have */
+/** @throws CairnError NOT_FOUND, which lists other owners of the name */
 export async function readByName(scene: Scene, name: string, options: ReadOptions): Promise<RefState> {
   let missing: unknown
   let removed: RefState | undefined
@@ -43,7 +43,7 @@ export async function readByName(scene: Scene, name: string, options: ReadOption
   if (only !== undefined && more.length === 0) return read(scene, { owner: only, name }, options)
   if (only !== undefined) throw several(name, others)
   if (removed === undefined) throw missing
-  return removed // its record says that it was
+  return removed // the record shows the removal
 }
 
 /** Reads a name of a given owner, and falls back to the network's name. */

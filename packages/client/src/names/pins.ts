@@ -18,7 +18,7 @@ export interface PinOptions {
   /** Encrypts the pin's label. The default for encrypted content. */
   hide?: boolean
   replicas?: number
-  /** How long it is kept, ms. 0 is for ever. */
+  /** Lifetime, ms. 0 is unlimited. */
   lifetimeMs?: number
   signal?: AbortSignal | undefined
 }
@@ -27,14 +27,14 @@ export interface PinOptions {
 export type OpenedPin = Pin & { hiddenAs?: string }
 
 export interface Pins {
-  /** All that is pinned, whoever did it. */
+  /** Lists all pins, whoever created them. */
   list(options?: Signalled): List<OpenedPin>
-  /** Keeps what is stored already, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
+  /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   add(cid: CID | string, options?: PinOptions): Promise<Pin>
   /**
-   * Ends a pin. Each label (`name`) has a pin of its own: without one, that without goes, else the only one.
-   *
-   * @throws NOT_FOUND, BAD_REQUEST where several have labels and neither one nor `all` is given
+   * Removes a pin. Each label (`name`) is a separate pin. The default is the unlabelled pin, or else the only
+   * one.
+   * @throws NOT_FOUND, BAD_REQUEST if several labelled pins exist and neither `name` nor `all` is given
    */
   rm(cid: CID | string, which?: { name?: string; all?: boolean }): Promise<void>
 }
@@ -125,7 +125,7 @@ export async function* listPins(nodes: Nodes, signal?: AbortSignal): AsyncGenera
   if (failures.length === nodes.all.length) throw failures[0]
 }
 
-/** What pins and refs keep: that is where digests are looked for. */
+/** The content that pins and refs retain, which is searched for digests. */
 export async function* keptBy(nodes: Nodes, refs: Refs, signal?: AbortSignal): AsyncGenerator<Pin, void> {
   yield* listPins(nodes, signal)
   for (const ref of await refs.list({ all: true, signal })) {
@@ -148,7 +148,7 @@ async function removePin(nodes: Nodes, path: string): Promise<void> {
       return
     } catch (error) {
       if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'UNREACHABLE')) throw error
-      // one that can't be reached may have had the pin: that says more than that the others have not
+      // An unreachable node may have the pin, so its error takes precedence over NOT_FOUND.
       if (failure === undefined || CairnError.is(error, 'UNREACHABLE')) failure = error
     }
   }

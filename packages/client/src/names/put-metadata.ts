@@ -3,7 +3,7 @@ import { METADATA_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Ref } from './ref-types.ts'
 
-/** The key in a ref's metadata under which a root, its bytes, and the time of its put stand. */
+/** Metadata key for a put's root, size and time. */
 const KEY = 'put'
 
 export interface PutFacts {
@@ -27,7 +27,7 @@ export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): st
   return cid === `${root}` ? writer : undefined
 }
 
-/** Undefined for what was pointed to in another way than by a put. */
+/** Undefined if the current root was not set by a put. */
 export function putFacts({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): PutFacts | undefined {
   const [cid, bytes, putMs] = (metadata[KEY] ?? '').split(' ')
   return cid === `${root}` && putMs !== undefined ? { bytes: Number(bytes), putMs: Number(putMs) } : undefined

@@ -25,7 +25,7 @@ import type { Signalled } from '../nodes/types.ts'
 import { type NetworkName, type RefKey, type RefRank, verifies } from './keys.ts'
 import type { Ref, RefReceiptInfo, RefState } from './ref-types.ts'
 
-/** For how many refs the highest record that was seen is remembered. */
+/** Maximum refs whose highest seen record is remembered. */
 const SEEN_MAX = 10_000
 
 export type Json = Record<string, unknown>
@@ -36,21 +36,21 @@ export interface Scene {
   key: RefKey | undefined
   /** The highest record of each ref that was given to the caller. */
   seen: Map<string, RefRank>
-  /** The id that the first node says it has. */
+  /** The id that the first node reports. */
   firstId: Promise<PeerId> | undefined
-  /** What the first node that told said of the network. */
+  /** Network metadata from the first node that answered. */
   network: NetworkFacts | undefined
-  /** Nodes that do not take a name together with what it is to keep. */
+  /** Nodes that cannot create a name with inlined content. */
   olderNodes: Set<NodeAt>
 }
 
 export interface NetworkFacts {
   id: string
-  /** The key whose names every member can update. Absent in an open network, and from an older node. */
+  /** The shared key, whose names every node can update. Absent in an open network, and from older nodes. */
   owner?: PeerId
 }
 
-/** The first node's own id. Its names are meant where neither a key nor the network says otherwise. */
+/** The first node's id. It is the default owner if there is neither a client key nor a shared key. */
 export async function firstId(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId> {
   scene.firstId ??= scene.nodes
     .json(scene.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
@@ -105,7 +105,10 @@ export async function read(
 
 type RefName = Pick<NetworkName, 'owner' | 'name'>
 
-/** The highest record of a ref that this caller was given. For its own key, earlier clients count, too. */
+/**
+ * The highest record of a ref returned to this caller. For the caller's own key, this includes earlier
+ * clients.
+ */
 export async function seenOf(scene: Scene, { owner, name }: RefName): Promise<RefRank | undefined> {
   const { seen, key } = scene
   const id = `${owner} ${name}`
@@ -161,7 +164,10 @@ export async function signed<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>
   throw new CairnError('BAD_MESSAGE', 'invalid signature')
 }
 
-/** A record that its owner signed, of this ref. @throws BAD_MESSAGE, WRONG_NETWORK */
+/**
+ * Decodes a record, and verifies its signature and that it belongs to this ref. @throws BAD_MESSAGE,
+ * WRONG_NETWORK
+ */
 export async function recordOf(hex: unknown, { network, owner, name }: NetworkName): Promise<RefRecord> {
   const record = await signed((crypto) => readRef(fromHex(String(hex)), network, crypto))
   if (record.owner === owner && record.name === name) return record
@@ -251,7 +257,7 @@ async function noRef(
   })
 }
 
-/** A ref, made of its record. What its members are called is the node's to say. */
+/** Builds a ref from its record. Node names come from the node's answer, unverified. */
 export function refOf(record: RefRecord, told: Json = {}): Ref {
   const { root, electorate, history, metadata, bytes } = record
   const cid = (at: Uint8Array | undefined) => (at === undefined ? undefined : CID.decode(at))
@@ -276,7 +282,7 @@ function namesIn(told: unknown): Map<unknown, string> {
   return new Map(((told ?? []) as Json[]).map(({ peer, name }) => [peer, String(name)]))
 }
 
-/** The node's own ref, as the node tells it. It has the key. */
+/** Converts a node's answer about its own ref. It is not verified, because the node holds the key. */
 export function toRef(json: Json): Ref {
   const cid = (text: unknown) => (text === undefined ? undefined : CID.parse(String(text)))
   const history = (json.history ?? []) as Json[]

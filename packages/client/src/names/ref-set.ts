@@ -7,7 +7,7 @@ import type { Outcome } from '../nodes/types.ts'
 import { type Json, note, read, type Scene, toReceipts, toRef } from './ref-read.ts'
 import type { Brought, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
-/** Signed with the first node's key, by that node and no other: the ref is its. */
+/** Updates a ref of the first node's key. Only that node can sign it. */
 export async function setByNode(scene: Scene, { name, root, options }: Own): Promise<RefWithReceipts> {
   const call = callOf('self', { name, root, options })
   return await wasSet(scene, name, await scene.nodes.json(scene.nodes.all[0] as NodeAt, call))
@@ -26,7 +26,7 @@ export async function setBrought(
   const [node] = scene.nodes.ranked()
   // The first node's own names take precedence over the network's, and only that node knows them.
   if (node === undefined || node !== scene.nodes.all[0] || scene.olderNodes.has(node)) return undefined
-  if (scene.seen.has(`${owner} ${name}`)) return undefined // it is no new name
+  if (scene.seen.has(`${owner} ${name}`)) return undefined // the name already exists
   const call = callOf(owner, { name, root: brought.root, options })
   const body = { ...JSON.parse(String(call.body)), car: toHex(brought.car), ...given({ ack: brought.ack }) }
   try {
@@ -40,7 +40,7 @@ export async function setBrought(
   }
 }
 
-/** Signed with the key that all members have, by whichever node answers. */
+/** Updates a ref of the shared key. Any node can sign it. */
 export async function setByNetwork(
   scene: Scene,
   owner: PeerId,
@@ -95,7 +95,7 @@ export function askedOf(
   return asked
 }
 
-/** An update as its caller asks for it, under the name that the record has. */
+/** A requested update, with the name in its escaped record form. */
 export interface Own {
   name: string
   root: CID | string | undefined

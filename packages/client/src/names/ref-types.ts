@@ -39,9 +39,9 @@ export interface Replaced {
   root: CID
   sequence: number
   bytes: number
-  /** Keeps it for a while, whatever the name keeps. Undefined if it could not be kept. */
+  /** The temporary pin that retains it, independently of the name. Undefined if pinning failed. */
   pin: Pin | undefined
-  /** Why it could not be kept. */
+  /** The reason that pinning failed. */
   reason?: string
   /** True if another node wrote it. Such a state is retained however little it differs. */
   foreign?: boolean
@@ -49,8 +49,8 @@ export interface Replaced {
 
 export interface RefOptions {
   /**
-   * The owner of the name, by default this client's key. Without a key, the first node if it has the name,
-   * else the network, whose names belong to all members.
+   * The owner of the name, by default this client's key. Without a key, the first node if it has the name, or
+   * else the network, whose names all nodes share.
    */
   owner?: string
   signal?: AbortSignal | undefined
@@ -61,7 +61,7 @@ export interface RefSetOptions
   metadata?: Record<string, string>
   /** Encrypts a new name, as an encrypted put does. An existing name stays as it is. */
   hide?: boolean
-  /** Updates only if the ref points to this now. */
+  /** Compare-and-swap: updates only if this is the current root. */
   ifMatch?: CID | string
   signal?: AbortSignal | undefined
 }
@@ -69,12 +69,12 @@ export interface RefSetOptions
 /** A small tree inlined in the request that creates its name. */
 export interface Brought {
   root: CID
-  /** A CAR of all its blocks, and of what the metadata names. */
+  /** A CAR of all its blocks, and of the trees that the metadata refers to. */
   car: Uint8Array
   ack?: Ack | undefined
 }
 
-/** Names that can be made together with what they keep. */
+/** The refs API, plus creation of a name with inlined content. */
 export interface BringingRefs extends Refs {
   /**
    * Creates a name and stores its inlined tree in one request. Undefined after any failure; the ordinary path
@@ -87,7 +87,7 @@ export interface BringingRefs extends Refs {
   ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined>
 }
 
-/** What `name/path` leads to, and whose name it is. */
+/** The root, path and owner that `name/path` resolves to. */
 export interface Resolved {
   root: CID
   path: string[]
@@ -101,8 +101,8 @@ export interface Refs {
    */
   get(name: string, options?: RefOptions & { latest?: boolean }): Promise<RefState>
   /**
-   * Points the ref to a root; `same` leaves that. Where most of what it pointed to is not in the new content,
-   * the old one gets a pin for 30 days, unless `keep` is 0: `replaced` tells of it.
+   * Points the ref to a root; `same` leaves the root unchanged. If the update discards most of the old
+   * content, that content is pinned for 30 days and reported in `replaced`, unless `keep` is 0.
    * @throws TOO_FEW_REPLICAS, REF_CONFLICT, REF_STALE
    */
   set(

@@ -56,7 +56,10 @@ const CHANGE_MS = 250
 /** Time for a restarted node to learn its peers, ms: a join, with a margin. */
 const UNBORNE_MS = 5_000
 
-/** Signs an update here. Any node carries it, and if that one is lost, another carries the same bytes. */
+/**
+ * Signs an update locally and proposes it through any node. After a failover another node proposes the same
+ * record.
+ */
 export async function setByKey(
   scene: Scene,
   key: RefKey,
@@ -87,7 +90,7 @@ interface By {
   network: string
   writer: RefWriter
   signal: AbortSignal | undefined
-  /** What the node calls the members that voted. */
+  /** The voters' names, as the node reports them. */
   voters: unknown
   /** The last failure of each node. */
   failures: Map<NodeAt, CairnError>
@@ -142,9 +145,9 @@ async function take(
     if (++by.tries >= Math.min(CHANGES_MAX, 2 * scene.nodes.all.length) && !isUnborne)
       throw allFailed([...by.failures].map(([node, error]) => ({ node, error })))
     scene.nodes.avoid(node)
-    // The first other node is asked at once: the one before is most likely gone.
+    // The first failover is immediate, because the previous node is probably down.
     if (by.tries > 1) await wait(CHANGE_MS, signal)
-    // Where nothing was proposed nothing can have been acknowledged: it is asked for again, as it was.
+    // A failed draft proposed nothing, so nothing was committed and the same request is repeated.
     return step.type === 'draft' ? step : onRefWriter(writer, { type: 'lost' })
   }
 }
@@ -172,7 +175,9 @@ function wantOf(
   }
 }
 
-/** What a node drafted, or says of the ref, with good signatures. @throws BAD_MESSAGE, WRONG_NETWORK */
+/**
+ * Parses a node's answer to a draft request and verifies its signatures. @throws BAD_MESSAGE, WRONG_NETWORK
+ */
 async function toDraft(json: Json, whose: NetworkName): Promise<Draft | { type: 'unknown' }> {
   switch (json.type) {
     case 'draft': {
@@ -205,7 +210,9 @@ function knownOf({ record, receipts }: Json): { record: Uint8Array; receipts: Ui
   return { record: fromHex(String(record)), receipts: votes }
 }
 
-/** What is signed is what was asked for, after what was acknowledged, voted on by whom that names. */
+/**
+ * Checks that a draft matches the request, follows the committed record, and has the voters that it named.
+ */
 async function checkDraft(
   by: By,
   from: NodeAt,
@@ -220,7 +227,7 @@ async function checkDraft(
   const why = doubtOf(body, { want, chain, network, sha256 })
   if (why !== undefined) throw refused(why)
   const seen = await seenOf(scene, want)
-  // It may be honest, and have started while those that know more were away.
+  // The node may be honest, and have started while the nodes with later records were offline.
   if (seen !== undefined && compareRefs(body, seen) <= 0) throw behind(from, want.name)
   // Another node must confirm the next voters, and a first record's N.
   const others = scene.nodes.ranked().filter((node) => node !== from)
@@ -240,13 +247,16 @@ async function checkDraft(
   if (replicas !== undefined && body.replicas !== replicas) throw refused('another N than the network has')
 }
 
-/** What was begun may be what was seen; what is older is of a node that knows less. */
+/**
+ * Rejects a pending proposal older than the highest record seen, which shows a stale node. Equal rank is
+ * valid.
+ */
 async function checkBegun(scene: Scene, from: NodeAt, record: RefRecord): Promise<void> {
   const seen = await seenOf(scene, record)
   if (seen !== undefined && compareRefs(record, seen) < 0) throw behind(from, record.name)
 }
 
-/** What the first of them says that answers. */
+/** The first successful answer from these nodes, asked in order. */
 async function firstTold<T>(
   nodes: readonly NodeAt[],
   ask: (node: NodeAt) => Promise<T>

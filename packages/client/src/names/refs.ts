@@ -18,9 +18,9 @@ export type * from './ref-types.ts'
 
 /** Polling interval of `watch`, ms. */
 const WATCH_MS = 500
-/** The most words in one name, with slashes between them. */
+/** Maximum slash-separated segments in a name. */
 const NAME_WORDS_MAX = 8
-/** A text that was meant as a CID, whatever is wrong with it. */
+/** Matches text that looks like a CID, valid or not. */
 const LIKE_A_CID = /^(b[a-z2-7]{30,}|Qm\w{30,}|z\w{40,}|f01[0-9a-f]{30,})$/
 
 export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs {
@@ -37,7 +37,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
   const set = async (typed: string, root: CID | string | undefined, options: RefSetOptions = {}) => {
     const { hide: _, ...rest } = options
     const asked = { name: toRefName(typed), root, options: rest }
-    if (key !== undefined) return (await import('./ref-write.ts')).setByKey(scene, key, asked) // few need it
+    if (key !== undefined) return (await import('./ref-write.ts')).setByKey(scene, key, asked) // rarely used
     const whose = await ownerToSet(scene, asked.name, options.signal)
     return whose === 'self' ? setByNode(scene, asked) : setByNetwork(scene, whose, asked)
   }
@@ -80,17 +80,20 @@ export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
   }
 }
 
-/** Whether text may begin with the name of a ref: what is neither that nor a CID is told as no CID. */
+/**
+ * Whether the text may begin with a name. Text that is neither a name nor a CID is reported as an invalid
+ * CID.
+ */
 export function isRefWhere(where: string): boolean {
   const [first = ''] = wordsOf(where)
   if (LIKE_A_CID.test(first) || isCid(first) || /^(ipfs:|\/ipfs\/)/.test(where)) return false
   return canBeName(first.replace(/@\d+$/, '')) || canBeName(where)
 }
 
-/** What stands between slashes; `./photos/`, as a shell completes it, is `photos`. */
+/** Splits a path into segments. `./photos/`, as a shell completes it, gives `photos`. */
 const wordsOf = (where: string): string[] => where.split('/').filter((word) => word !== '' && word !== '.')
 
-/** Even one whose hash names no block. */
+/** Whether the text parses as a CID, even with an unsupported hash. */
 function isCid(text: string): boolean {
   try {
     CID.parse(text)
@@ -105,13 +108,13 @@ function canBeName(text: string): boolean {
     toRefName(text)
     return true
   } catch {
-    return false // its caller says what it is not
+    return false // the caller reports the error
   }
 }
 
 /**
- * A name may have slashes, as the path after it: the shortest name that there is is meant. Before it, one
- * that is written just so, with slashes that stand between no words.
+ * Resolves `name/path`. Names may contain slashes, so the shortest existing prefix wins. Text with empty or
+ * `.` segments is first tried literally as a name.
  */
 async function resolveWhere(
   where: string,
@@ -155,7 +158,7 @@ async function resolveName(
     return await resolveState({ name, wanted }, path, get)
   } catch (error) {
     if (wanted === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
-    // no earlier state: `dump@2024` may be all of a name
+    // No such version: `dump@2024` may be the whole name.
     return await resolveState({ name: word, wanted: undefined }, path, get).catch(() => {
       throw error
     })

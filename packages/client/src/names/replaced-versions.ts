@@ -15,16 +15,16 @@ export interface SparingMeans {
   spared: SparedCounts
 }
 
-/** Nearly how many earlier contents of each name are kept now. */
+/** Approximate number of retained replaced versions per name. */
 export interface SparedCounts {
   of(name: string, signal: AbortSignal | undefined): Promise<number>
-  /** Counts one more. */
+  /** Increments the name's count. */
   add(name: string): void
 }
 
 /**
- * How long one look at all pins is good for, ms. Without this, a thousand updates would read a thousand
- * lists. What other clients spare meanwhile is not counted, and is kept as well.
+ * Cache lifetime of the pin listing, ms, so that not every update lists all pins. Versions that other clients
+ * pin meanwhile are not counted, and are retained in addition.
  */
 const LOOK_MS = 60_000
 /** The most states of other nodes retained per name: a month of daily puts from ten machines. */
@@ -62,8 +62,8 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
 }
 
 /**
- * Keeps what a name pointed to. A name that keeps anything earlier still has that when its update is
- * acknowledged, until the next. Undefined for an update like any other.
+ * Pins a name's previous root if the update discards most of it. A name with `keep` above 0 retains that root
+ * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
 export async function spareReplaced(
   { fetchBlock, pins, spared }: SparingMeans,
@@ -83,7 +83,7 @@ export async function spareReplaced(
     } else if ((await spared.of(name, signal)) >= FOREIGN_MAX) {
       throw new CairnError('FULL', `${FOREIGN_MAX} earlier states are already retained`)
     }
-    // What is kept for a time only need not be kept for longer than that.
+    // Content with a lifetime is not pinned for longer than that lifetime.
     const forMs = lifetimeMs === 0 ? SPARED_MS : Math.min(lifetimeMs, SPARED_MS)
     const hide = hiddenAs !== undefined
     const about = { name: sparedLabel(name, sequence), hide, replicas, lifetimeMs: forMs, signal }
@@ -93,14 +93,14 @@ export async function spareReplaced(
   } catch (error) {
     signal?.throwIfAborted()
     if (!CairnError.is(error)) throw error
-    // What was there is damaged, or can't be reached: that must not keep anybody from putting it anew.
+    // Damaged or unreachable old content must not prevent its replacement.
     return { root, sequence, bytes, pin: undefined, reason: error.message, ...origin }
   }
 }
 
 /**
- * Names whose updates do the same. Once an update is acknowledged the name still keeps what it pointed to
- * before, until the next: so that is looked at then, and a new name costs nothing.
+ * Wraps the refs API so that updates pin replaced versions. The check runs after the commit, while the name
+ * still retains its previous root, so it costs nothing for a new name.
  */
 export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs {
   const { bring: _, ...refs } = means.refs
@@ -110,7 +110,7 @@ export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs 
       const set = await refs.set(name, root, options)
       const [last, ...earlier] = set.history
       const now = set.root
-      // Who goes back to an earlier content means it; who has nothing earlier kept does, too.
+      // A rollback to an earlier root is deliberate, and so is `keep: 0`.
       const isBack = earlier.some((past) => now !== undefined && past.root?.equals(now) === true)
       if (root === 'same' || now === undefined || last === undefined || isBack) return set
       if (wantsNothingSpared(set, options.keep)) return set
@@ -121,7 +121,7 @@ export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs 
   }
 }
 
-/** The same by name. */
+/** Like `spareReplaced`, but reads the name's current state first. */
 export async function spareBefore(
   means: SparingMeans & { refs: Pick<Refs, 'get'> },
   name: string,

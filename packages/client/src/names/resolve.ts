@@ -12,18 +12,18 @@ export interface Meant {
   root: CID
   /** The path below the root. */
   path: string[]
-  /** The path as it was typed, where that is another text: a bucket may have the keys `a//b` and `./a`. */
+  /** The path as typed, if that differs from `path`: a bucket may have the keys `a//b` and `./a`. */
   key?: string
   /** The ref, if it is a name. */
   ref?: Resolved['ref']
-  /** The pin, if it is no name. */
+  /** The pin, if the input matched a label instead of a name. */
   pin?: Pin
 }
 
-/** How many pins with the same title an error names. */
+/** Maximum pins listed in the error for an ambiguous title. */
 const TOLD_MAX = 5
 
-/** @throws CairnError NOT_FOUND, BAD_REQUEST where several are called so */
+/** @throws CairnError NOT_FOUND, BAD_REQUEST if the title is ambiguous */
 export async function meantBy(
   { refs, pins }: { refs: Pick<Refs, 'resolve'>; pins: Pick<Pins, 'list'> },
   where: string,
@@ -39,7 +39,7 @@ export async function meantBy(
   }
 }
 
-/** What follows the name in `where`, if that has slashes or dots which `path` has not. */
+/** The text after the name in `where`, if it has slashes or dots that `path` has lost. */
 export function keyAsTyped(where: string, path: readonly string[]): string | undefined {
   const parts = where.split('/')
   const words = parts.flatMap((part, i) => (part === '' || part === '.' ? [] : [i]))
@@ -58,7 +58,7 @@ async function titledBy(
   signal: AbortSignal | undefined
 ): Promise<Meant | undefined> {
   const typed = wordsOf(where.normalize('NFC'))
-  // words of the best title so far; 0 for one that is all that was typed, as lists show it
+  // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
   for await (const pin of pins.list({ signal })) {

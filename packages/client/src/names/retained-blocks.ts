@@ -12,32 +12,30 @@ import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { nameNow } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 
-/**
- * The most entries of a tree that are remembered, at some 130 bytes each. A larger tree is sent as a whole.
- */
+/** Maximum tree entries tracked, at about 130 bytes each. A larger tree is sent in full. */
 const ENTRIES_MAX = 500_000
 
 export interface Kept {
-  /** The sequence of the ref when it was looked at. */
+  /** The ref's sequence when it was read. */
   readonly sequence: number
   has(cid: CID): boolean
-  /** For an encrypted root: its files, by the CIDs that they have in a plain tree. */
+  /** For an encrypted root: its files, keyed by their unencrypted CIDs. */
   readonly encrypted?: ReadonlyMap<string, CID> | undefined
 }
 
-/** What a ref points to, and the earlier roots that it keeps, the latest first. */
+/** A ref's current root and its retained earlier roots, newest first. */
 export function rootsKept({ root, history, keep }: Pick<Ref, 'root' | 'history' | 'keep'>): CID[] {
   const past = history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes }))
   return keptRoots({ root: root?.bytes, history: past, keep }).map((bytes) => CID.decode(bytes))
 }
 
-/** Records of the digests of what it keeps, that of the latest put first. */
+/** The digest records of a ref's retained roots, newest first. */
 export function recordsKept({ root, keep, metadata }: Pick<Ref, 'root' | 'keep' | 'metadata'>): CID[] {
   if (root === undefined) return []
   return recordCids(metadata.digests).slice(0, keep + 1)
 }
 
-/** Undefined where there is no ref, and where what it keeps may lapse before it is updated. */
+/** Undefined if the ref does not exist, or if its content may expire before the update. */
 export async function keptBelow(
   refs: Pick<Refs, 'get' | 'owners'>,
   fetchBlock: FetchBlock,
@@ -60,7 +58,7 @@ export async function keptBelow(
   }
 }
 
-/** With these errors there is no ref, or not all of it can be read. Then everything is looked at. */
+/** Errors that mean the ref is missing or not fully readable. The update then reuses nothing. */
 const EXPECTED: readonly CairnError['code'][] = [
   'NOT_FOUND',
   'NO_PROVIDER',
@@ -69,7 +67,10 @@ const EXPECTED: readonly CairnError['code'][] = [
   'WRONG_SECRET'
 ]
 
-/** The blocks that the ref does not keep yet. Of none the root goes, to learn how many copies it has. */
+/**
+ * Filters out the blocks that the ref already retains. If none is left, yields the root, to learn its replica
+ * count.
+ */
 export async function* withoutKept(blocks: UploadBlocks, kept: Kept): UploadBlocks {
   try {
     let isNew = false

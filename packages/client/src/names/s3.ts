@@ -6,7 +6,7 @@ import type { Signalled } from '../nodes/types.ts'
 export interface S3Key {
   id: string
   secret: string
-  /** The only buckets that it opens. Absent if it opens all. */
+  /** The buckets that the key may access. Absent if it may access all. */
   buckets?: readonly string[]
   readOnly: boolean
   createdMs: number

@@ -10,7 +10,7 @@ import type { Refs } from './refs.ts'
 import { recordsKept, rootsKept } from './retained-blocks.ts'
 
 export interface WhatIfOptions {
-  /** Told how many of the pins and refs were looked at. */
+  /** Reports how many pins and refs have been checked. */
   onProgress?: (progress: { done: number; total: number }) => void
   signal?: AbortSignal | undefined
 }
@@ -19,11 +19,11 @@ interface Root {
   root: CID
   names: string[]
   replicas: number
-  /** Whether it is kept only as an earlier root. Of such a root there may be only a part. */
+  /** Whether it is retained only as an earlier root, which may be incomplete. */
   past: boolean
 }
 
-/** The safety of everything, as if the copies of `lose` were lost. */
+/** The safety of all data if the nodes in `lose` were lost. */
 export async function safetyWithout(
   nodes: Nodes,
   lose: readonly string[],
@@ -39,7 +39,7 @@ export async function whatIf(
   lose: readonly string[],
   { onProgress, signal }: WhatIfOptions
 ): Promise<WhatIf> {
-  const network = await safetyWithout(nodes, lose, signal) // first: it refuses members that are not known
+  const network = await safetyWithout(nodes, lose, signal) // first, because it rejects unknown nodes
   const roots = await rootsOf(refs, pins, signal)
   const affected: Affected[] = []
   let done = 0
@@ -51,7 +51,7 @@ export async function whatIf(
     }
     const status = await statusWithout(lose)
     if (status.verdict === 'healthy') continue
-    // let go of before the ref was told to keep so many: that is no loss of these members
+    // Already collected before `keep` was raised, so losing these nodes is not the cause.
     if (past && status.verdict === 'lost' && (await statusWithout([])).verdict === 'lost') continue
     affected.push({ ...status, names })
   }
@@ -63,7 +63,7 @@ function queryOf(lose: readonly string[]): string {
   return new URLSearchParams(lose.map((one) => ['without', one])).toString()
 }
 
-/** Each once, whatever it is kept for, with the highest N of those. */
+/** Each retained root once, with the highest N among the pins and refs that retain it. */
 async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSignal): Promise<Root[]> {
   const roots = new Map<string, Root>()
   const note = (root: CID, name: string, replicas: number, past = false): void => {
@@ -87,7 +87,7 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
   return [...roots.values()]
 }
 
-/** Copies that the worst block of it would have. */
+/** The lowest replica count that any of its blocks would have. */
 function leastOf({ byCopies }: DagStatus): number {
   return byCopies.findIndex((blocks) => blocks > 0)
 }

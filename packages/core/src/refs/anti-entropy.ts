@@ -37,7 +37,7 @@ const HANDOVER_MS = 10_000
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
-/** Records given on one page of a listing. */
+/** Maximum records per page of a listing. */
 const LISTED_MAX = 512
 /**
  * Cache of verified records that other nodes carry, so that the next listing skips their signatures. About 5

@@ -45,7 +45,7 @@ export function nextConfiguration(
   const online = order.filter((peer) => isOnline(holders, peer))
   const voters = [...online, ...offline].slice(0, count)
   if (voters.length === count || voters.length % 2 === 1) return voters
-  // One more voter leaves the majority as it is, and counts once it is back.
+  // An extra offline voter leaves the majority size unchanged, and counts once it is online.
   return [...voters, ...order.filter((peer) => !voters.includes(peer)).slice(0, 1)]
 }
 

@@ -9,14 +9,14 @@ import type { KeptMember } from '../membership/state.ts'
 import { order } from '../placement/placement.ts'
 import { type PlacedMember, weightOf } from '../placement/rendezvous.ts'
 
-/** Nodes on the roster, and removed nodes that are remembered. The largest network that Cairn is made for. */
+/** Limit on roster nodes, and on remembered removals. The largest network that Cairn supports. */
 const ROSTER_MAX = 10_000
 
 export interface NodeRoster {
   readonly nodes: Map<PeerId, PlacedMember>
   /** Nodes that left or were forgotten. Gossip that they are dead does not put them back on the roster. */
   readonly removed: Set<PeerId>
-  /** Rises with each removal. */
+  /** Incremented on each removal. */
   version: number
 }
 

@@ -74,7 +74,7 @@ export type RefAction =
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
   /** Reconfigure this ref by an update to the same root. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
-  /** The acknowledged state of a ref has changed. */
+  /** The committed state of a ref has changed. */
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
 
 export interface QuorumRead {

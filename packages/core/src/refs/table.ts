@@ -65,9 +65,9 @@ export interface RefTable {
   readonly replicas: number
   readonly carried: Map<string, HeldRef>
   readonly read: Map<string, HeldRef>
-  /** The ids of refs by the hashes of their latest records. */
+  /** Ref ids by the hashes of recent records. */
   readonly recent: Map<string, string>
-  /** Rises with each change of a carried ref. */
+  /** Incremented on each change of a carried ref. */
   version: number
   /** The ids of all carried refs, sorted. Undefined after one was added or dropped. */
   order: readonly string[] | undefined
@@ -187,7 +187,9 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
   return recent.get(toHex(sha256(record))) ?? claimedRefId(record, sha256)
 }
 
-/** Returns the ref, and remembers it from now on. `carry` keeps it on disk. @throws CairnError FULL */
+/**
+ * Returns the ref, adding it to the table if necessary. `carry` stores it on disk. @throws CairnError FULL
+ */
 export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
   const known = knownRef(table, id)
   if (known !== undefined && (known.carried || !carry)) return known
@@ -219,7 +221,7 @@ export function carriedIds(table: RefTable): readonly string[] {
   return table.order
 }
 
-/** Adds records to what is known of a ref. Returns whether anything changed. */
+/** Merges records into a ref's entry. Returns whether anything changed. */
 export function learn(table: RefTable, held: HeldRef, more: readonly KnownRef[]): boolean {
   const changed = mergeEntry(held.entry, more, held.ballot.vote?.hash)
   if (changed) held.digest = held.carriers = undefined

@@ -10,7 +10,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
 
-/** Places on one page. Most hold one or two blocks. */
+/** Placement groups per page. Most hold one or two blocks. */
 export const PLACES_MAX = 256
 
 export const AT_RISK_MESSAGES = {
@@ -34,7 +34,7 @@ export interface AtRiskKey {
   replicas: number
 }
 
-/** A page. The keys are undefined if the member did not answer. */
+/** One page of the listing. The keys are undefined if the node did not answer. */
 export interface AtRiskPage {
   keys: readonly AtRiskKey[] | undefined
   next: Place | undefined

@@ -172,7 +172,7 @@ function emptyTally(): Tally {
   }
 }
 
-/** Places that differ from some member's, or changed since they were compared. Usually there are few. */
+/** Placement groups that differ from a peer's, or have changed since the last comparison. Usually few. */
 function doubtfulPlaces({ peers }: Reconciler): Set<number> {
   const places = new Set<number>()
   for (const { differing, changed } of peers.values()) {

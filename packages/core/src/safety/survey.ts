@@ -56,7 +56,7 @@ export type SurveyEvent =
   /** Local requests for the network's tally, or for the holders of some blocks. */
   | { type: 'survey'; request: number; without?: readonly PeerId[] }
   | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
-  /** Asks one member which blocks would have no holder left. Answered by `doomed`. */
+  /** Asks one node which blocks would have no holder left. Answered by `doomed`. */
   | { type: 'ask-doomed'; request: number; of: PeerId; without: readonly PeerId[]; from: Place }
 
 export type SurveyAction =

@@ -66,7 +66,7 @@ export async function openRefFiles(
   const pathOf = (id: string) => join(directory, `${id}.ref`)
   /** States that are not in the files yet. */
   let behind = new Map<string, Uint8Array>()
-  /** Refs that were handed over, and not carried again since. Their files are about to go. */
+  /** Refs that were handed over and not carried again since. Their files are about to be deleted. */
   const dropped = new Set<string>()
   let timer: NodeJS.Timeout | undefined
   let isClosed = false
@@ -103,7 +103,7 @@ export async function openRefFiles(
       timer = undefined
       if (behind.size > 0) later(nextMs)
     }, afterMs)
-    timer.unref() // the journal has it
+    timer.unref() // the state is already in the write-ahead log
   }
   const note = (id: string, bytes: Uint8Array): void => {
     behind.set(id, bytes)

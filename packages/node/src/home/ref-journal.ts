@@ -24,7 +24,7 @@ export const DROPPED = new Uint8Array(0)
 export interface RefJournal {
   /** Resolves once this is durable. @throws CairnError FULL while too much awaits a checkpoint */
   add(id: string, bytes: Uint8Array): Promise<void>
-  /** Whether it is time for `turn`. */
+  /** Whether the log file is due for rotation by `turn`. */
   isLong(): boolean
   /**
    * Rotates the log. Call the returned function to delete the earlier files once their contents are durable
@@ -41,12 +41,12 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-/** Begins at the first record, in a directory without journals. */
+/** Creates an empty log. The directory must contain no log files. */
 export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): RefJournal {
   const pathOf = (number: number) => join(directory, `${String(number).padStart(8, '0')}.journal`)
   let number = 1
   let file: { number: number; handle: FileHandle } | undefined
-  /** Bytes of each file that was not removed yet. */
+  /** The size of each remaining log file. */
   const sizes = new Map<number, number>()
   let waiting: Waiting[] = []
   let writing: Promise<void> | undefined
@@ -145,7 +145,7 @@ export async function readJournals(directory: string): Promise<Map<string, Uint8
   return found
 }
 
-/** Removes journals up to a number, or all. */
+/** Deletes the log files up to a number, or all of them. */
 export async function removeJournals(directory: string, last = Number.POSITIVE_INFINITY): Promise<void> {
   for (const name of await readdir(directory)) {
     if (FILE.test(name) && Number.parseInt(name, 10) <= last) await rm(join(directory, name), { force: true })

@@ -10,9 +10,9 @@ import * as z from 'zod'
 import { readIfExists, writeUnsynced } from '../base/files.ts'
 import { parseCid } from './trees.ts'
 
-/** Roots per name that are only in memory. The name's own history covers as many. */
+/** Maximum roots per name held only in memory. The name's own history covers that many. */
 const UNWRITTEN_MAX = 8
-/** Names that have such roots, at some 500 bytes each. */
+/** Maximum names with unwritten roots, at about 500 bytes each. */
 const UNWRITTEN_NAMES_MAX = 10_000
 const FILE = /^([0-9a-f]{64})\.claimed$/
 
@@ -35,7 +35,7 @@ export interface ClaimNotes {
 export function openClaimNotes(directory: string): ClaimNotes {
   const pathOf = (id: string) => join(directory, `${id}.claimed`)
   const unwritten = new Map<string, readonly NotedRoot[]>()
-  /** Names that have a file. Most have none, and looking for one would cost each update some work. */
+  /** Names that have a log file. Most have none, so this saves each update a file lookup. */
   let files: Promise<Set<string>> | undefined
   const written = (): Promise<Set<string>> => {
     files ??= readdir(directory).then((names) => new Set(names.flatMap((name) => FILE.exec(name)?.[1] ?? [])))

@@ -46,7 +46,7 @@ function checkNone({ id, core, crypto }: InlineCreateDeps, name: string, owner: 
   }
 }
 
-/** All trees that the name is to keep, each with every block below it. */
+/** The roots that the name will retain. Checks that each tree is complete. */
 async function wholeTrees(root: CID, { metadata = {} }: RefAsked, { blocks }: BroughtBlocks): Promise<CID[]> {
   const known = new Map<BlockKey, Uint8Array>(blocks.map(({ cid, bytes }) => [keyOf(cid), bytes]))
   const get = async (cid: CID): Promise<Uint8Array> => {

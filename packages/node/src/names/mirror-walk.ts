@@ -24,17 +24,15 @@ type MirrorWalkDeps = Pick<
   'id' | 'network' | 'crypto' | 'store' | 'reads' | 'changed' | 'during' | 'log'
 >
 
-/** How many blocks are looked up, or put, together. */
+/** Batching of block lookups and writes. */
 const GATHERING = { most: 256, soon: setImmediate }
-/** How many keys one look at the index returns. Their claims end together. */
+/** Keys per index scan. Their claims end in one batch. */
 const PAGE = 512
 /** Share of the capacity that mirrors may fill. The rest is for replicas that the node must hold. A guess. */
 const FILL_MAX = 0.9
-/** How many nodes are remembered, so that they are not walked again below another root, at 50 bytes each. */
+/** Maximum visited nodes remembered, at 50 bytes each, so that another root does not walk them again. */
 const MET_MAX = 1_000_000
-/**
- * How many keys of one walk are remembered, at 8 bytes each. With more, nothing is freed, and that is said.
- */
+/** Maximum marks per walk, at 8 bytes each. Beyond it nothing is collected, and a warning is logged. */
 const MARKS_MAX = 8_000_000
 const NOTHING = new Uint8Array()
 
@@ -87,10 +85,13 @@ export interface Walked {
 }
 
 export interface Walk {
-  /** The ref's id, and how often a root was fetched for it. */
+  /** The ref's id, and the mirror's fetch generation. */
   id: string
   generation: number
-  /** The first is what the ref points to, and must be whole. Of the others, what is still there is held. */
+  /**
+   * The first is the ref's current root, and must be complete. Of the others, the remaining blocks are
+   * claimed.
+   */
   roots: readonly CID[]
   signal: AbortSignal
   marks: Marks
@@ -102,9 +103,9 @@ function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): stri
 }
 
 export interface Held {
-  /** What was walked of the first root. */
+  /** Totals of the walk of the first root. */
   whole: Walked
-  /** Whether everything was met below the other roots, too. Then nothing needs what was not met. */
+  /** Whether the other roots were walked completely too. Only then is every unmarked block garbage. */
   isAll: boolean
 }
 
@@ -210,7 +211,7 @@ function claimsOf(
 }
 
 /**
- * Ends the mirror's claims on all that `keeps` does not ask for. Returns how many blocks that were.
+ * Ends the mirror's claims on all blocks that `keeps` rejects. Returns their number.
  * @throws the signal's reason
  */
 export async function freeRest(
@@ -236,7 +237,7 @@ export async function freeRest(
   return freed
 }
 
-/** Reads a block from this disk, and from no other. @throws NO_PROVIDER */
+/** Reads a block from the local disk only. @throws NO_PROVIDER */
 export async function getHere({ store }: MirrorWalkDeps, cid: CID): Promise<Uint8Array> {
   const bytes = await store.get(keyOf(cid))
   if (bytes !== undefined) return bytes

@@ -84,7 +84,7 @@ export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles):
       shell().usable()
       const mirror = knownMirror(state, ref)
       const promotion = await promote(shell(), mirror, asked)
-      // Its blocks are claimed for the new ref by now: the mirror's claims may end.
+      // The new ref has claimed the blocks, so the mirror's claims may end.
       if (promotion.type === 'promoted') await endMirror(state, mirror.id)
       return promotion
     },
@@ -128,7 +128,7 @@ function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-loo
   switch (action.type) {
     case 'mirror-fetch':
       state.generations.set(action.id, action.generation)
-      void fetchRoot(state, action) // reads wait for others: a stop does not wait for it
+      void fetchRoot(state, action) // reads wait for peers, so a stop does not await this
       return
     case 'mirror-keep':
       background(state, keepMirror(state, action))
@@ -183,11 +183,11 @@ async function endMirror(state: State, id: string): Promise<void> {
   if (mirror === undefined) return
   generations.set(id, Math.max(mirror.generation, generations.get(id) ?? 0))
   state.shell().dispatch({ type: 'unmirror', id })
-  await state.shell().taken() // a busy node takes it later
+  await state.shell().taken() // a busy node processes the event later
   await state.dropping.get(id)
 }
 
-/** Fetches all that a record keeps, under the mirror's own claims. */
+/** Fetches everything that a record retains, under the mirror's own claims. */
 async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<void> {
   const { id, generation, record } = action
   const { shell } = state
@@ -200,7 +200,7 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
   try {
     const walk = { id, generation, roots: rootsOf(record), signal, marks }
     const { whole, isAll } = await holdAll(shell(), { ...walk, onProgress: (now) => (work.walked = now) })
-    // What could not be walked may come back: nothing is freed until the next update.
+    // Unreadable blocks may become available again, so nothing is collected until the next update.
     work.marks = isAll ? marks : undefined
     shell().dispatch({ ...said, outcome: { type: 'whole', ...whole } })
   } catch (error) {
@@ -228,7 +228,7 @@ async function keepMirror(state: State, { id, kept }: Action<'mirror-keep'>): Pr
   }
 }
 
-/** Ends the mirror's claims on blocks that its last whole root has not; with `all`, on every block. */
+/** Ends the mirror's claims on blocks outside its last complete fetch; with `all`, on every block. */
 async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-free'>): Promise<void> {
   const shell = state.shell()
   const { marks, abort } = workOf(state, id)
@@ -243,12 +243,12 @@ async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-
   }
 }
 
-/** Ends all claims of a mirror that was removed. A restart goes on with it until the file says `ended`. */
+/** Ends all claims of a removed mirror. This resumes after a restart until the file is marked `ended`. */
 async function dropMirror(state: State, { id, kept }: Pick<MirrorFile, 'id' | 'kept'>): Promise<void> {
   const { works, generations, files } = state
   works.get(id)?.abort.abort(new CairnError('TIMEOUT', 'the mirror was removed'))
   works.delete(id)
-  // Above all that it ever claimed, a fetch that was under way included.
+  // Higher than the generation of every claim, including those of a running fetch.
   const generation = (generations.get(id) ?? kept.generation) + 1
   generations.set(id, generation)
   const gone = { id, kept: { ...kept, generation, whole: undefined } }

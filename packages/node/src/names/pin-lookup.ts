@@ -18,7 +18,7 @@ export interface PlacedPin {
   pin: Pin
 }
 
-/** A ref that is a pin, or is to be one. */
+/** The ref of an existing or future pin. */
 export interface PinPlace {
   name: string
   now: RefRecordView | undefined
@@ -30,10 +30,11 @@ export interface PinPlaces {
    * created.
    */
   at(root: CID, label: string | undefined): Promise<PinPlace & { first?: RefRecordView }>
-  /** All pins of a root, as its first pin says. */
+  /** All pins of a root. Looks for more only if the first pin is marked as having siblings. */
   of(root: CID): Promise<PlacedPin[]>
   /**
-   * All pins of a root, looked for among all names. The first may be forgotten, or written by an older node.
+   * All pins of a root, found by scanning all names. The first pin may be missing, or written by an older
+   * node.
    */
   all(root: CID): Promise<PlacedPin[]>
 }

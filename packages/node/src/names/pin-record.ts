@@ -8,7 +8,7 @@ import type { RefRecordView } from '../api/refs.ts'
 const MARK = 'pin'
 /** Metadata key on a root's first pin: there are, or were, other pins. */
 export const MORE = 'more'
-/** The most bytes of a value in a ref's metadata, and how many digest records one names. */
+/** Maximum bytes of a metadata value, and maximum digest records listed in one. */
 const VALUE_BYTES_MAX = 512
 export const DIGESTS_MAX = 7
 const PIN_KEYS: readonly string[] = [
@@ -16,13 +16,13 @@ const PIN_KEYS: readonly string[] = [
   ...[MARK, MORE, 'upload', 'blocks', 'bytes', 'created', 'title']
 ]
 
-/** What stays of a pin's metadata if its content gets a name, which keeps it by claims of its own. */
+/** A pin's metadata without the pin keys, for when its content gets a name with claims of its own. */
 export function withoutPin(metadata: RefMetadata): RefMetadata {
   const isPin = metadata.some(({ key }) => key === MARK)
   return isPin ? metadata.filter(({ key }) => !PIN_KEYS.includes(key)) : metadata
 }
 
-/** The pin that a ref is; undefined for other refs, and for one that was removed. */
+/** Decodes a ref as a pin. Undefined for other refs, and for a removed pin. */
 export function pinOf({ name, root, replicas, lifetimeMs, metadata }: RefRecordView): Pin | undefined {
   if (root === undefined || metadata[MARK] !== '1' || !isCalledBy(name, `${root.toV1()}`)) return undefined
   const [latest = ''] = (metadata.digests ?? '').split(' ')
@@ -40,8 +40,8 @@ export function pinOf({ name, root, replicas, lifetimeMs, metadata }: RefRecordV
 }
 
 /**
- * Whether the name is that of a pin of this CID: the CID alone, or for the pins beside the first the CID and
- * the hash of a label.
+ * Whether this is the name of a pin of the CID: the CID alone or, for further pins, the CID and a label's
+ * hash.
  */
 function isCalledBy(name: string, cid: string): boolean {
   return name === cid || name.startsWith(`${cid}~`)
@@ -60,7 +60,7 @@ export function metadataOf(pin: Pin, digests: string | undefined): Record<string
   }
 }
 
-/** The records of its files' digests, that of the latest put first. */
+/** The pin's digest records, newest first. */
 export function digestsOf({ digests }: Pin, before: RefRecordView | undefined): string | undefined {
   const known = (before?.metadata.digests ?? '')
     .split(' ')

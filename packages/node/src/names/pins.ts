@@ -39,18 +39,18 @@ const LOOK_MS = 20_000
 export interface Pins {
   /** All pins that the online nodes know. */
   list(): Promise<Pin[]>
-  /** How many copies the pins of a root want. Undefined if there is no pin. */
+  /** The replication factor that a root's pins require. Undefined if there is no pin. */
   replicasOf(root: CID): Promise<number | undefined>
-  /** Adds a pin, or what is new of it. Its upload is over then. @throws TOO_FEW_REPLICAS */
+  /** Creates or updates the pin of an upload, and finishes that upload. @throws TOO_FEW_REPLICAS */
   add(pin: Pin): Promise<Pin>
-  /** Pins what is stored already, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
+  /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   keep(root: CID, asked: PinAsked, onProgress?: OnWork): Promise<Pin>
   /**
-   * Removes a pin. Without a label, the one without a label goes, else the only one.
-   * @throws NOT_FOUND, BAD_REQUEST when there are several
+   * Removes a pin. Without a label, removes the unlabelled pin, or else the only one.
+   * @throws NOT_FOUND, BAD_REQUEST if that is ambiguous
    */
   remove(root: CID, which?: PinMeant, onProgress?: OnWork): Promise<void>
-  /** Ends the claims of uploads that are over, from time to time. */
+  /** Starts the periodic task that ends the claims of finished uploads. */
   start(): void
   stop(): void
 }
@@ -63,7 +63,7 @@ interface State {
   serial: ReturnType<typeof inTurnByKey>
 }
 
-/** A pin as it is to be, with the metadata that says by which claims it is kept. */
+/** A pin's next state, with the metadata that identifies its claims. */
 interface Next {
   pin: Pin
   digests: string | undefined
@@ -107,7 +107,7 @@ async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void
   await uploads.sweep()
 }
 
-/** Changes a pin to what `next` makes of its present state. Tries again if another change was faster. */
+/** Applies `next` to a pin's current state by compare-and-swap, and retries after a conflict. */
 async function change(
   { shell, places }: State,
   { root, name: label }: Pick<Pin, 'root' | 'name'>,
@@ -130,7 +130,7 @@ async function change(
   }
 }
 
-/** Has the first pin say that there are others, before there is one. */
+/** Marks the first pin as having siblings, before one is created. */
 async function noteMore(shell: PinsDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
@@ -172,7 +172,7 @@ async function setRef(
   }
 }
 
-/** Whether this node knows of no pin of the root. Mostly there is none. */
+/** Whether this node knows no pin of the root, which is the usual case. */
 function isNewHere({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
@@ -189,7 +189,7 @@ async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolea
   }
 }
 
-/** Pins what an upload brought. */
+/** Pins the content of an upload. */
 async function add(state: State, pin: Pin): Promise<Pin> {
   const { shell } = state
   const { uploads } = shell
@@ -205,10 +205,10 @@ async function add(state: State, pin: Pin): Promise<Pin> {
     const digests = digestsOf(pin, before && now)
     const replicas = Math.max(pin.replicas, before?.replicas ?? 1)
     const createdMs = before?.createdMs ?? pin.createdMs
-    const merged = { ...pin, replicas, createdMs } // a put is without end, whatever was pinned for a time
+    const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     const how = changeByPut(now, { replicas, digests })
     if (adopted === undefined && how === 'same') {
-      // What is claimed already needs none of the upload's claims.
+      // Content that is already claimed does not need the upload's claims.
       if (before?.name === short(pin.name)) return merged
       return { pin: merged, digests, claims: sameClaims(now) }
     }
@@ -222,16 +222,13 @@ async function add(state: State, pin: Pin): Promise<Pin> {
   return done
 }
 
-/**
- * The label of the pin that is meant when none is given. A pin that something made for a while by itself is
- * never meant.
- */
+/** The label of the default pin when none is given. Automatic temporary pins are never the default. */
 async function labelOf({ places }: State, root: CID): Promise<string | undefined> {
   const pins = (await places.of(root)).filter(({ pin }) => !isSpared(pin))
   return meantOf(pins)?.pin.name
 }
 
-/** Pins what is stored already, or changes its pin. */
+/** Pins content that is already stored, or changes its pin. */
 async function keep(
   state: State,
   root: CID,
@@ -260,7 +257,7 @@ async function remove(
   for (const { name } of meant) await setRef(shell, name, { root: undefined }, onProgress)
 }
 
-/** @throws CairnError BAD_REQUEST when there are several, and none is named */
+/** @throws CairnError BAD_REQUEST if there are several pins and no label is given */
 function meantIn(
   root: CID,
   pins: readonly PlacedPin[],
@@ -273,7 +270,7 @@ function meantIn(
   return one === undefined ? [] : [one]
 }
 
-/** A new pin for what was stored before, by anyone. */
+/** Builds a new pin for content that is already stored. */
 async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<Pin> {
   const size = contentSize()
   const get = async (cid: CID): Promise<Uint8Array> => {
@@ -289,13 +286,13 @@ async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<
   return { ...about, createdMs: Date.now() }
 }
 
-/** The same of a bucket, of one leaf, and of what has entries that nobody can read. */
+/** The content size of a tree. Also works for a bucket, a single leaf, and a tree with unreadable entries. */
 async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
   const read = (cid: CID): Promise<Uint8Array> => shell.reads.get(cid)
   const { type, size = 0 } = await stat(root, read)
   if (type !== 'directory') return size
   let bytes = 0
-  const entries = walk(root, read, { onLeftOut: () => undefined }) // what is no file has none
+  const entries = walk(root, read, { onLeftOut: () => undefined }) // non-files have no size
   for await (const entry of entries) if (entry.type === 'file') bytes += entry.size
   return bytes
 }

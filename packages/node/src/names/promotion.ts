@@ -29,7 +29,7 @@ type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'>
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const STEADY_MS = 60_000
 const LOOK_MS = 20
-/** How many roots beyond the promoted one its metadata names. They fit into a value of 512 bytes. */
+/** Maximum later roots listed in the promoted ref's metadata. They fit a value of 512 bytes. */
 const BEYOND_NAMED_MAX = 7
 
 type RefName = { owner: PeerId; name: string }
@@ -76,7 +76,7 @@ export async function promote(
   }
 }
 
-/** A ref that exists is updated, not made again. */
+/** Checks that the target ref does not exist yet: an existing ref must be updated instead. */
 async function isNew(shell: PromotionDeps, old: RefName, next: RefName): Promise<void> {
   const same = refId(next, shell.crypto.sha256) === refId(old, shell.crypto.sha256)
   if (!same && (await shell.refs.get(next)) === undefined) return
@@ -122,7 +122,7 @@ function lineageOf({ core }: PromotionDeps, mirror: Mirror, known: RefView | und
   }
 }
 
-/** The promotion as the ref's metadata keeps it. */
+/** Encodes the promotion as ref metadata. */
 function written({ owner, name, epoch, sequence, record, behind }: Promoted) {
   const { beyond, ...numbers } = behind
   const named = beyond.slice(-BEYOND_NAMED_MAX).map((past) => `${past.sequence} ${past.root ?? 'removed'}`)

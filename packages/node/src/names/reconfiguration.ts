@@ -9,7 +9,7 @@ import { createSemaphore } from '../base/semaphore.ts'
 const AT_ONCE_MAX = 4
 /** Limit including the queued ones. The core requests dropped ones again. */
 const WAITING_MAX = 256
-/** Between two messages, doubled each time up to an hour. */
+/** Minimum interval between log messages, ms. It doubles each time, up to an hour. */
 const QUIET_MS = 60_000
 const QUIET_MAX_MS = 3_600_000
 

@@ -30,19 +30,19 @@ type RefClaimsDeps = Pick<
   'id' | 'network' | 'crypto' | 'claimer' | 'store' | 'uploads' | 'reads' | 'changed' | 'during' | 'log'
 >
 
-/** How many claims are made at a time. */
+/** Claims per batch. */
 const CLAIM_BLOCKS = 2_048
 /** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
 const SHARED_MAX = 1_000_000
-/** How many blocks are read and sent at a time to holders that lack them. Each has 2 MiB at most. */
+/** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
 const SEND_BLOCKS = 8
 
 export interface RefClaims {
   /** Resolves once every block that the record keeps is claimed. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   hold(record: RefRecord, last: RefRecord | undefined, added?: Added): Promise<void>
-  /** Ends claims that were made here for what the ref, as it is acknowledged now, does not keep. */
+  /** Ends the local claims on blocks that the committed record and its forks do not retain. */
   check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
-  /** Ids of the refs that something was claimed for here since `check` last found nothing left to end. */
+  /** Ids of the refs with local claims that `check` may still have to end. */
   due(): Promise<string[]>
 }
 
@@ -78,7 +78,7 @@ export function createRefClaims(
         if (holding === undefined) return
         await notes.keep(id, holding.noted)
         due.add(id)
-        // Nobody else has these yet, and the tree is walked.
+        // No other node has these blocks yet, and the walk of the tree needs them.
         if (added !== undefined) await putter(shell(), holding, added)(added.blocks)
         await claimTrees(shell(), holding)
       }),
@@ -86,7 +86,7 @@ export function createRefClaims(
       const { id } = best
       const noted = await serial(id, () => notes.of(id))
       const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, noted)
-      // Updates go on meanwhile: what they claim has a later sequence than what ends here.
+      // Concurrent updates are safe: their claims have a later sequence than these tombstones.
       if (ends.roots.length > 0) await end(ends)
       await serial(id, async () => {
         const now = await notes.of(id)
@@ -105,12 +105,12 @@ export function createRefClaims(
   }
 }
 
-/** The roots below which everything is claimed, once what an update adds is claimed. */
+/** The roots whose trees are fully claimed once the update's added blocks are. */
 function treesOf({ root, trees = [] }: Added): Uint8Array[] {
   return [root, ...trees].map(({ bytes }) => bytes)
 }
 
-/** Whether what an update adds is all that is not claimed yet. */
+/** Whether the update's added blocks are the only unclaimed ones. */
 function isAll({ roots, except }: Holding, added: Added): boolean {
   const { before } = added
   const known = new Set([...except, ...treesOf(added)].map(toHex))
@@ -127,7 +127,10 @@ function nameOfNote({ root, sequence }: NotedRoot): string {
 type Putter = (batch: readonly Pending[]) => Promise<void>
 type GetBlock = (cid: CID) => Promise<Uint8Array>
 
-/** Claims what `holding` says. What it leaves out is walked first, so that it is met again at once. */
+/**
+ * Makes the claims of `holding`. The excluded trees are walked first, so that shared blocks are skipped at
+ * once.
+ */
 async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<void> {
   const { alone } = holding
   const shared = cidSet({ apart: true })
@@ -225,7 +228,7 @@ async function claimBelow(
   shared.add(root) // a later root that contains this one does not claim it again
 }
 
-/** Adds the blocks below a root that can be read. The others are not taken for claimed. */
+/** Adds the readable blocks below a root to `found`. Unreadable blocks do not count as claimed. */
 async function addBelow(
   shell: RefClaimsDeps,
   root: CID,

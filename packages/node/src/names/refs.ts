@@ -145,7 +145,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
   }
 }
 
-/** Asks core, which answers with an action of type `T`. */
+/** Sends a request to the core, and resolves with the answering action of type `T`. */
 function ask<T extends RefAction['type']>(state: State, question: Question): Promise<Told<T>> {
   state.shell().usable()
   const request = state.nextRequest++

@@ -47,18 +47,15 @@ const KEPT_MAX = 2_000_000
  * ends, so pending tombstones wait and go together.
  */
 const SHARE_OF_TIME = 1 / 20
-/**
- * How many blocks' claims end at a time. Signing so many takes some 50 ms, in which nobody else is served.
- */
+/** Tombstones per batch. Signing them blocks the event loop for about 50 ms. */
 const BATCH_BLOCKS = 1_024
-/** For how many refs the last walk is remembered. */
+/** Maximum refs whose last walk is remembered. */
 const WALKS_MAX = 1_000
 
 export interface TombstoneWriter {
   /**
-   * Ends the claims, one tree after the other. Tells how many blocks were found, and then of how many the
-   * claims have ended.
-   * @throws NO_PROVIDER, TOO_FEW_REPLICAS while members are away
+   * Ends the claims, one tree at a time. Reports the number of blocks found, then the number of claims ended.
+   * @throws NO_PROVIDER, TOO_FEW_REPLICAS while nodes are offline
    */
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
   /** Whether the ref's last walk is long enough ago, or was short. */
@@ -120,17 +117,17 @@ async function addKept(shell: TombstonesDeps, root: CID, keep: Found): Promise<v
   }
 }
 
-/** What is to end: the leaves, and the blocks that lead to them. */
+/** The blocks whose claims are to end: the leaves and their ancestors. */
 interface Ends {
   leaves: Spool
   twigs: Spool
-  /** All others, and the root. */
+  /** All other inner nodes, and the root. */
   nodes: Spool
 }
 
 /**
- * In which order the claims end. The last leaves go together with what leads to them, if that is little. The
- * root goes alone: once its claim has ended nobody looks below it again.
+ * Yields the batches of tombstones in order. The last leaves share a batch with their ancestors if those are
+ * few. The root is alone in the last batch, because nobody looks below an ended root.
  */
 async function* inTurn({ leaves, twigs, nodes }: Ends): AsyncGenerator<BlockKey[], void> {
   let next: BlockKey[] = []
@@ -158,7 +155,7 @@ async function endBelow(
       return await shell.reads.get(cid)
     } catch (error) {
       if (!CairnError.is(error, 'NO_PROVIDER') || !(await hasEnded(shell, claims, cid))) throw error
-      return NOTHING // all below it ended before it did
+      return NOTHING // its descendants ended before it
     }
   }
   let blocks = 0

@@ -15,12 +15,12 @@ const NODES_AHEAD = 64
 /** Blocks after which a walk of local data yields to the event loop. */
 const BLOCKS_AT_ONCE = 256
 
-/** Who signs the claims of names here, as core asks for it. */
+/** This node's signer of names' claims, in the form that the core expects. */
 export function nameClaimer({ id, claimer }: Pick<Shell, 'id' | 'claimer'>): NameClaimer {
   return { self: id, id: claimer.id, shared: claimer.shared, parseCid }
 }
 
-/** Claims of names are put under an upload of their own: its id is the claimant's, cut to the length. */
+/** The upload id for a name's claims: the claimant's id, truncated. */
 export function uploadFor({ id }: Pick<TreeClaims, 'id'>): string {
   return id.slice(0, 32)
 }
@@ -29,12 +29,12 @@ export function parseCid(text: string): Uint8Array | undefined {
   return recordCids(text)[0]?.bytes
 }
 
-/** All that a record keeps, what it points to first. */
+/** All roots that a record retains, the current root first. */
 export function rootsOf(record: Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>): CID[] {
   return keptTrees(record, { parseCid }).map((root) => CID.decode(root))
 }
 
-/** The same of a record as it is shown. */
+/** Like `rootsOf`, for the API view of a record. */
 export function rootsOfView({ root, history, keep, metadata }: RefRecordView): CID[] {
   const past = history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes }))
   const entries = Object.entries(metadata).map(([key, value]) => ({ key, value }))
@@ -62,8 +62,8 @@ export async function* blocksBelow(
 }
 
 /**
- * Blocks that were found below some roots, and which of them were followed. These are two things: a file may
- * be a copy of a block that links to others, and then keeps none of them.
+ * The blocks found below some roots, and those whose links were followed. The two differ because a file may
+ * have the same bytes as an inner node without retaining its children.
  */
 export interface Found {
   readonly blocks: CidSet
@@ -75,8 +75,8 @@ export function createFound(): Found {
 }
 
 /**
- * Adds the blocks below a root to those that were found. Gives the new ones, some hundred at a time: a node
- * with its leaves, and whether it links to nothing else.
+ * Adds the blocks below a root to `found`. Yields the new ones in batches of a few hundred: a node with its
+ * leaves, and whether it links only to leaves.
  */
 export async function* findBelow(
   root: CID,

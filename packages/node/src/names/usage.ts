@@ -27,7 +27,7 @@ export async function usageOf(
   const refs = await shell.refs.list()
   const names = refs.map((ref) => newUsage(ref))
   const blocks = cidSet()
-  /** By a block's number. */
+  /** Indexed by block number. */
   const sizes: number[] = []
   const owners: number[] = []
   const count = (name: number, cid: CID, size: number): void => {
@@ -73,7 +73,7 @@ function newUsage(ref: RefRecordView): NameUsage {
   return { ...about, ...(root === undefined ? {} : { root }), ...none }
 }
 
-/** Each block that a name keeps, once. What can't be read is counted, and the rest goes on beside it. */
+/** Yields each block that a name retains, once. Unreadable blocks are counted and skipped. */
 async function* below(
   shell: UsageDeps,
   ref: RefRecordView,

@@ -45,8 +45,8 @@ export interface NotedRoot {
 }
 
 /**
- * Trees to claim. The first must be complete; of the others, which were released earlier, what remains is
- * claimed.
+ * Trees to claim. The first must be complete. The others were released earlier, so only their remaining
+ * blocks are claimed.
  */
 export interface Holding extends TreeClaims {
   /** Must be on disk before the first claim is made. The latest root is last. */
@@ -57,7 +57,7 @@ export interface Holding extends TreeClaims {
 
 type Kept = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
 
-/** The digest records that a ref's metadata names, the latest first. Each is kept as long as its root. */
+/** The digest records listed in a ref's metadata, newest first. Each is retained as long as its root. */
 export function digestRoots(
   { root, keep, metadata }: Omit<Kept, 'history'>,
   { parseCid }: Pick<NameClaimer, 'parseCid'>,
@@ -69,7 +69,7 @@ export function digestRoots(
   return { kept: all.slice(0, count), rest: all.slice(count) }
 }
 
-/** All roots that a record keeps: the one that it points to, earlier ones, and their digest records. */
+/** All roots that a record retains: the current root, earlier roots, and their digest records. */
 export function keptTrees(record: Kept, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
   return [...keptRoots(record), ...digestRoots(record, by).kept]
 }
@@ -84,8 +84,8 @@ export function toHold(
   last: RefRecord | undefined,
   noted: readonly NotedRoot[]
 ): Holding | undefined {
-  if (adoptedUploads(record, by.id).uploads.length > 0) return undefined // an upload has claimed all of it
-  // Claims that an upload made for the record before may end with this one.
+  if (adoptedUploads(record, by.id).uploads.length > 0) return undefined // an upload has claimed every block
+  // Claims that an upload made for the previous record may end with this update.
   const before = last && adoptedUploads(last, by.id).uploads.length === 0 ? last : undefined
   const isClaimed = before !== undefined && toClaim(record, before).claimed.length > 0
   const claimed = isClaimed ? keptTrees(before, by) : []

@@ -140,7 +140,7 @@ function bodyOf(
   }
 }
 
-/** What the ref pointed to before, the latest first: settled rivals, then what came before them. */
+/** The ref's earlier roots, newest first: settled rivals, then their ancestors. */
 function historyOf(before: RefRecord | undefined, follows: readonly RefRecord[]): RefPast[] {
   const line = before === undefined || follows.includes(before) ? follows : [...follows, before]
   const latest = [...line].sort((a, b) => compareRefs(b, a))

@@ -15,7 +15,7 @@ import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } f
 export const RIVALS_MAX = 6
 /** Forks kept per ref. */
 const FORKS_MAX = 3
-/** Receipts of one record: as many as two electorates of the largest size have. */
+/** Maximum receipts per record: enough for two electorates of the largest size. */
 const RECEIPTS_MAX = 64
 /** Bytes of an entry in a message. The rest of the message is for its other fields. */
 export const ENTRY_BYTES_MAX = 56 * 1024
@@ -24,7 +24,7 @@ const recordsCodec = list(
   struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBytes, RECEIPTS_MAX) }),
   1 + RIVALS_MAX + FORKS_MAX
 )
-/** An entry as it is sent and written: its records, each with its receipts. */
+/** Wire and disk encoding of an entry: its records, each with its receipts. */
 export const refEntryCodec = struct({ records: recordsCodec })
 export type RefEntryBytes = Decoded<typeof refEntryCodec>
 
@@ -38,11 +38,11 @@ export interface KnownRef {
 
 export interface RefEntry {
   readonly id: string
-  /** The latest acknowledged record. */
+  /** The latest committed record. */
   best: KnownRef | undefined
-  /** Later records that are not acknowledged, as far as is known. Sorted by rank and then by hash. */
+  /** Later records that are not known to be committed. Sorted by rank, then by hash. */
   rivals: KnownRef[]
-  /** Acknowledged records that `best` does not build on. */
+  /** Committed records that `best` does not descend from. */
   forks: KnownRef[]
 }
 
@@ -132,7 +132,7 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | und
     for (const voter of receipts.keys()) lastVotes.set(voter, record.hash)
   const support = ({ record: { hash } }: KnownRef): number =>
     [...lastVotes.values()].filter((one) => one === hash).length + (hash === spared ? Number.MAX_VALUE : 0)
-  // `open` has the highest first, and the sort is stable
+  // `open` is sorted by descending rank, and the sort is stable
   entry.rivals = [...open].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
   entry.forks = acknowledged.filter((one) => best !== undefined && isFork(one, best)).slice(0, FORKS_MAX)

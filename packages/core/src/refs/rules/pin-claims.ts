@@ -8,19 +8,19 @@ import type { RefRecord } from './record.ts'
 /** The sequences of an upload's claims. */
 export const UPLOAD_LIVE = 1
 export const UPLOAD_ENDED = 2
-/** Uploads in one value of a pin's metadata. Each id has 64 letters. */
+/** Maximum upload ids per metadata value. Each id has 64 characters. */
 const UPLOADS_MAX = 7
 
 /**
- * Keys in a pin's metadata: uploads whose claims keep it, uploads whose claims did, and a mark that it has
- * claims of its own, too.
+ * Pin metadata keys: the uploads whose claims protect the pin, the uploads whose claims did earlier, and a
+ * flag that the pin also has claims of its own.
  */
 const [ADOPTS, ADOPTED, HOLDS] = ['uploads', 'past', 'holds'] as const
 export const PIN_CLAIM_KEYS: readonly string[] = [ADOPTS, ADOPTED, HOLDS]
 
 /**
- * The uploads whose claims keep a ref, and those whose claims did. Only the key that signs the claims of refs
- * can hand them over.
+ * The current and former uploads whose claims a ref has adopted. Only a ref owned by the key that signs refs'
+ * claims can adopt any.
  */
 export function adoptedUploads(
   { owner, metadata }: Pick<RefRecord, 'owner' | 'metadata'>,
@@ -36,12 +36,15 @@ function idsIn(text = ''): string[] {
   return text.split(' ').filter((id) => /^[0-9a-f]{64}$/.test(id))
 }
 
-/** The pin as it is. Undefined if there never was one. `root` is undefined if it was removed. */
+/** A pin's current state. Undefined if it never existed. `root` is undefined if it was removed. */
 export type PinNow =
   | { root?: unknown; metadata: Readonly<Record<string, string>>; replicas: number; lifetimeMs: number }
   | undefined
 
-/** How a put changes a pin: not at all, or the upload's claims keep it, too, or it gets its own. */
+/**
+ * The effect of a put on a pin: none (`same`), the pin adopts the upload's claims (`adopt`), or it makes its
+ * own (`anew`).
+ */
 export function changeByPut(
   now: PinNow,
   put: { replicas: number; digests: string | undefined }
@@ -52,19 +55,24 @@ export function changeByPut(
   return mayAdopt(now) ? 'adopt' : 'anew'
 }
 
-/** The claims of the pin stay as they are. */
+/** Metadata that leaves the pin's claims unchanged. */
 export function sameClaims(now: PinNow): Record<string, string> {
   const entries = Object.entries(now?.metadata ?? {})
   return Object.fromEntries(entries.filter(([key]) => PIN_CLAIM_KEYS.includes(key)))
 }
 
-/** Whether a pin can take over another upload's claims: it is kept by such, and has room for an id. */
+/**
+ * Whether a pin can adopt another upload's claims: it already relies on adopted claims, and another id fits.
+ */
 function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
   const uploads = idsIn(metadata[ADOPTS]).length
   return uploads > 0 && uploads < UPLOADS_MAX
 }
 
-/** This upload's claims keep the pin from now on, too. Those of a pin that was removed are over. */
+/**
+ * Metadata that adds this upload's claims to the pin. If the pin was removed, its earlier uploads are marked
+ * to end.
+ */
 export function claimsWith(now: PinNow, upload: string): Record<string, string> {
   const { [ADOPTS]: uploads = '', [ADOPTED]: past, [HOLDS]: holds } = now?.metadata ?? {}
   const had = idsIn(uploads)
@@ -77,7 +85,7 @@ export function claimsWith(now: PinNow, upload: string): Record<string, string> 
   }
 }
 
-/** The pin gets claims of its own. Those that it took over end. */
+/** Metadata that gives the pin its own claims, and marks the adopted ones to end. */
 export function claimsAnew(now: PinNow): Record<string, string> {
   const { [ADOPTS]: uploads, [ADOPTED]: past } = now?.metadata ?? {}
   const over = [...idsIn(uploads), ...idsIn(past)].slice(0, UPLOADS_MAX).join(' ')

@@ -25,11 +25,13 @@ export interface Promotion {
   /** The node that has the complete root. */
   self: PeerId
   from: RefRecord
-  /** What is known of the old ref, and of its later updates. The keys begin with the prefix. */
+  /** Metadata about the original ref and its later updates. The keys begin with `LINEAGE_PREFIX`. */
   lineage: RefMetadata
 }
 
-/** The sequence that roots of the old ref have in the history of the new one, so that they come first. */
+/**
+ * The sequence given to the original ref's roots in the new history, so that they rank below all new records.
+ */
 const BEFORE = 0
 
 /** The first record of a promoted ref, to be signed by its owner. */

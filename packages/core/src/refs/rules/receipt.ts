@@ -30,7 +30,9 @@ const statement = struct({
   voter: text(64) as Codec<string> as Codec<PeerId>,
   /** The record's hash. */
   hash: hex(SHA256_BYTES),
-  /** The voter's clock, ms since 1970. For people only: no decision uses it. */
+  /**
+   * The voter's wall clock, ms since 1970. Voting ignores it; the voter itself measures lifetimes from it.
+   */
   timeMs: varint
 })
 const receipt = struct({ statement, signature: fixed(SIGNATURE_BYTES) })

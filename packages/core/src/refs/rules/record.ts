@@ -33,17 +33,17 @@ export const ROOT_BYTES_MAX = 100
 export const PREDECESSORS_MAX = 8
 /** Voters in one configuration. */
 export const ELECTORATE_MAX = REPLICAS_MAX
-/** Groups of voters that one record can need: that of its base, and those that each rival names. */
+/** Maximum voter groups per record: that of its base, and those named by each rival. */
 const GROUPS_MAX = 2 * PREDECESSORS_MAX
 /** Earlier roots in a record. */
 export const HISTORY_MAX = 16
 export const METADATA_MAX = 16
-/** Metadata key of a pin, which is called by its CID and never points to anything else. */
+/** Metadata key that marks a pin, which is named by its CID and never changes its root. */
 export const PIN_MARK = 'pin'
 const METADATA_KEY_BYTES_MAX = 32
 const METADATA_VALUE_BYTES_MAX = 512
 const PEER_ID_BYTES_MAX = 64
-/** The least number of voters, even if N is lower: two of three can decide after a loss. */
+/** Minimum number of voters, even if N is lower: three voters tolerate one failure. */
 export const ELECTORATE_MIN = 3
 
 const VERSION = 1
@@ -63,7 +63,7 @@ const body = struct({
   sequence: varint,
   /** A CID's bytes; undefined once the ref is removed. */
   root: optional(bytes(ROOT_BYTES_MAX)),
-  /** Hashes of the records that it follows: one, or all rivals that it settles. A first record has none. */
+  /** Hashes of the predecessors: one, or all rivals that this record settles. A first record has none. */
   predecessors: list(hex(SHA256_BYTES), PREDECESSORS_MAX),
   replicas: u8,
   /** Lifetime as each holder measures it, ms. 0 is unlimited. */
@@ -72,9 +72,9 @@ const body = struct({
   electorate: list(peerId, ELECTORATE_MAX),
   /** Groups that vote on this record. It is acknowledged by a majority of each. */
   voters: list(list(peerId, ELECTORATE_MAX), GROUPS_MAX),
-  /** How many roots are kept beside the latest. */
+  /** Number of earlier roots that are retained. */
   keep: u8,
-  /** What it pointed to before, the latest first. */
+  /** Earlier roots, newest first. */
   history: list(past, HISTORY_MAX),
   metadata: list(
     struct({ key: text(METADATA_KEY_BYTES_MAX), value: text(METADATA_VALUE_BYTES_MAX) }),
@@ -97,7 +97,7 @@ export interface RefRecord extends RefBody {
   readonly bytes: Uint8Array
 }
 
-/** The fields of a record that are shown as they are. Roots and members' names depend on who asks. */
+/** The record fields that are displayed unchanged. The form of roots and node names depends on the caller. */
 export type RefTerms = Pick<
   RefRecord,
   'owner' | 'name' | 'epoch' | 'sequence' | 'hash' | 'predecessors' | 'replicas' | 'lifetimeMs' | 'keep'
@@ -121,7 +121,7 @@ export function refSlot(id: string): number {
   return Number.parseInt(id.slice(0, 4), 16)
 }
 
-/** The bytes that the owner signs. @throws RangeError for a body that can't be one */
+/** The bytes that the owner signs. @throws RangeError if the body cannot be encoded */
 export function refSigned(value: RefBody): Uint8Array {
   return concat([RECORD_DOMAIN, encode(body, { version: VERSION, ...value })])
 }
@@ -131,7 +131,7 @@ export function signRef(value: RefBody, crypto: Pick<Crypto, 'sha256' | 'sign'>)
   return sealRef(value, crypto.sign(refSigned(value)), crypto)
 }
 
-/** A record of a body and the signature that its owner made elsewhere. @throws CairnError TOO_LARGE */
+/** Assembles a record from a body and a signature made elsewhere. @throws CairnError TOO_LARGE */
 export function sealRef(
   value: RefBody,
   signature: Uint8Array,
@@ -146,7 +146,7 @@ export function sealRef(
   return { ...value, id: refId(value, sha256), hash: toHex(sha256(sealed)), bytes: sealed }
 }
 
-/** The body without a signature. A client sees it before it signs. */
+/** Encodes the unsigned body, which a client checks before signing. */
 export function encodeRefBody(value: RefBody): Uint8Array {
   return encode(body, { version: VERSION, ...value })
 }

@@ -3,31 +3,33 @@
  * that putting the wrong folder under a name, once or every night, does not destroy the earlier content.
  */
 
-/** How long it is kept, besides what the name itself keeps, ms. Nobody may look at backups for a month. */
+/**
+ * Retention of a replaced version, in addition to the name's own, ms. Backups may go unchecked for a month.
+ */
 export const SPARED_MS = 30 * 86_400_000
 /**
- * Earlier contents of one name that are kept at a time. Some names change completely with each update, for
- * example a compressed dump. They then take this many more copies, and not thirty.
+ * Maximum replaced versions retained per name. Some names, such as a compressed dump, change completely with
+ * each update, and would otherwise accumulate thirty versions.
  */
 export const SPARED_MAX = 3
 
-/** The key in the metadata of a name that was made as a bucket, for when that was, ms since 1970. */
+/** Metadata key of a name that was created as a bucket: its creation time, ms since 1970. */
 export const BUCKET_CREATED = 'created'
 
 export interface Replaced {
-  /** Bytes of what the name pointed to. */
+  /** Size of the old content, bytes. */
   readonly bytes: number
-  /** How many of these the new content has, too. */
+  /** Bytes of the old content that the new content shares. */
   readonly stays: number
   /** Bytes of the new content. */
   readonly newBytes: number
-  /** How many earlier contents of the name are kept now. */
+  /** Number of the name's replaced versions that are currently retained. */
   readonly spared: number
 }
 
 /**
- * Whether the earlier content is kept: most of it would go. If the new content is much smaller, as after a
- * failed dump, it is kept however many others are.
+ * Whether to retain the old content because the update discards most of it. If the new content is much
+ * smaller, as after a failed dump, `SPARED_MAX` does not apply.
  */
 export function isToSpare({ bytes, stays, newBytes, spared }: Replaced): boolean {
   if (bytes === 0 || 2 * stays >= bytes) return false
@@ -35,9 +37,8 @@ export function isToSpare({ bytes, stays, newBytes, spared }: Replaced): boolean
 }
 
 /**
- * Whether a name was told to keep nothing earlier, by this update or by one before. A bucket keeps nothing
- * earlier without being told, so that what is removed from it frees its room. That is no wish to lose all of
- * it by one put.
+ * Whether this or an earlier update explicitly set `keep` to 0. Buckets have 0 by default, so that deleting
+ * objects frees space; that default does not permit one put to discard the whole bucket.
  */
 export function wantsNothingSpared(
   { keep, metadata }: { keep: number; metadata: Readonly<Record<string, string>> },
@@ -46,12 +47,12 @@ export function wantsNothingSpared(
   return keep === 0 && (askedKeep === 0 || metadata[BUCKET_CREATED] === undefined)
 }
 
-/** The label of the pin that keeps an earlier content. */
+/** The label of the pin that retains a replaced version. */
 export function sparedLabel(name: string, sequence: number): string {
   return `${name}@${sequence}`
 }
 
-/** The name of which a pin keeps an earlier content. Undefined for other pins. */
+/** The name whose replaced version a pin retains. Undefined for other pins. */
 export function sparedName({
   name: label = '',
   lifetimeMs
@@ -62,7 +63,7 @@ export function sparedName({
   return lifetimeMs > 0 ? /^(.+)@\d+$/s.exec(label)?.[1] : undefined
 }
 
-/** Whether a pin keeps an earlier content, of this name or of any. */
+/** Whether a pin retains a replaced version of the name `of` or, by default, of any name. */
 export function isSpared(pin: Parameters<typeof sparedName>[0], of?: string): boolean {
   const name = sparedName(pin)
   return name !== undefined && (of ?? name) === name

@@ -21,8 +21,8 @@ export function claimSequence({ epoch, sequence }: Pick<RefRecord, 'epoch' | 'se
 }
 
 /**
- * The roots that a record keeps: the one that it points to, and the last different ones before it. A removed
- * ref keeps nothing, and what it had before does not come back.
+ * The roots that a record retains: the current one, and the last `keep` distinct ones before it. A removed
+ * ref retains nothing, and roots from before a removal are never retained again.
  */
 export function keptRoots({ root, history, keep }: Roots): Uint8Array[] {
   if (root === undefined) return []
@@ -34,16 +34,18 @@ export function keptRoots({ root, history, keep }: Roots): Uint8Array[] {
   return [...kept.values()]
 }
 
-/** The roots that an update claims, and those below which everything is claimed already. */
+/** The roots that an update claims, and the roots whose trees are already claimed. */
 export interface ToClaim {
-  /** The first must be complete. Of the others, which were released earlier, what remains is claimed. */
+  /**
+   * The first must be complete. The others were released earlier, so only their remaining blocks are claimed.
+   */
   readonly roots: readonly Uint8Array[]
   readonly claimed: readonly Uint8Array[]
 }
 
 /**
- * @param before the latest acknowledged record, as far as is known. Its claims are relied on only if it is
- * the only one that the new record follows, has the same N, and its claims can't lapse meanwhile.
+ * @param before the latest known committed record. Its claims are reused only if it is the new record's only
+ * predecessor, has the same N, and cannot expire meanwhile.
  */
 export function toClaim(record: RefRecord, before: RefRecord | undefined): ToClaim {
   const roots = keptRoots(record)
@@ -63,9 +65,7 @@ export interface ToEnd {
   readonly kept: readonly Uint8Array[]
 }
 
-/**
- * @param expired its lifetime has ended, as a majority of its carriers counts, so it keeps nothing any more
- */
+/** @param expired a majority of the holders agrees that the record has expired, so it retains nothing */
 export function toEnd(record: RefRecord, expired: boolean): ToEnd {
   const kept = expired ? [] : keptRoots(record)
   const names = new Set(kept.map(toHex))

@@ -78,7 +78,7 @@ export function findingOf(
   const latest = latestOf(proof)
   const isAsLeft = latest < boot && (latest < restored || latest <= proven) && !lost
   const majority = groups.every((group) => heard(group) + 1 >= majorityOf(group))
-  // The dead are not waited for, once a majority has answered.
+  // Once a majority has answered, dead voters are not awaited.
   const rest = groups.some((group) => group.some(isSilent)) ? REST_WAIT_MS : 0
   if (!all && waitedMs < (isAsLeft && majority ? rest : PROOF_WAIT_MS)) return { type: 'wait' }
   if (isAsLeft) return { type: majority ? 'sound' : 'unknown' }

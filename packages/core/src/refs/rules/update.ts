@@ -13,7 +13,7 @@ import { isAcknowledged, majorityOf, type RefRecord } from './record.ts'
  * First retransmission delay, ms. It doubles, to spare an overloaded voter. Above a round trip and two syncs.
  */
 export const PROPOSE_AGAIN_MS = 500
-/** An update that is not acknowledged within this fails, ms. The next update sends its record again. */
+/** Timeout of a proposal, ms. The next update proposes the same record again. */
 export const PROPOSE_TIMEOUT_MS = 8_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const PATIENCE_MS = 30_000
@@ -91,7 +91,7 @@ export function askAgainAt({ startedMs }: { startedMs: number }, leastMs: number
   return nowMs + Math.min(AGAIN_MAX_MS, Math.max(leastMs, nowMs - startedMs))
 }
 
-/** When the update has something to do next. */
+/** The time of the update's next retransmission or timeout. */
 export function nextOf({ kept, early, againAtMs, untilMs }: Update): number {
   return kept || early ? Math.min(againAtMs, untilMs) : untilMs
 }
@@ -126,7 +126,7 @@ export function outcomeOf(
   return { type: 'too-few', ...told, silent }
 }
 
-/** Whether so many voters of a group have refused that those who may still vote make no majority. */
+/** Whether so many voters of a group have refused that the rest cannot form a majority. */
 function isRefused(
   { record, receipts, refusals, startedMs }: Update,
   nowMs: number,

@@ -20,7 +20,7 @@ const ROUNDS_MAX = 8
 const ROUND_MS = 20
 
 export type RefStep =
-  /** Ask for a draft, once `afterMs` have passed. */
+  /** Request a draft after `afterMs`. */
   | { type: 'draft'; want: RefWant; afterMs: number }
   | { type: 'sign'; body: RefBody }
   | { type: 'propose'; record: RefRecord }
@@ -35,10 +35,10 @@ export type RefNews =
    */
   | { type: 'lost' }
 
-/** How an update ended. */
+/** The outcome of an update. */
 export type RefResult =
   | { type: 'acknowledged'; record: RefRecord; receipts: RefReceipt[] }
-  /** Each of them has some votes, and none has a majority. */
+  /** Each rival has some votes, and none has a majority. */
   | { type: 'conflict'; rivals: RefRecord[] }
   /** The compare-and-swap condition failed. */
   | { type: 'moved'; best: RefRecord | undefined }
@@ -50,7 +50,7 @@ export type RefResult =
 export interface RefWriter {
   readonly want: RefWant
   readonly random: Random
-  /** The records that were signed for this update. If the ref has one of them, the update was made. */
+  /** The records signed for this update. If one of them is committed, the update has succeeded. */
   readonly signed: RefRecord[]
   /** Hashes of records that voters refused. Proposing them again would be futile. */
   readonly refused: Set<string>
@@ -131,7 +131,8 @@ function updated(writer: RefWriter, outcome: UpdateOutcome | { type: 'failed'; r
   const own = writer.signed.some(({ hash }) => hash === record.hash)
   switch (outcome.type) {
     case 'acknowledged':
-      // The same change, begun by another device of the owner or by an earlier try, counts as this update.
+      // The same change, proposed by another device of the owner or by an earlier attempt, counts as this
+      // update.
       if (own || isSame(record, writer.want)) return end(outcome)
       return again(writer, false)
     case 'refused':
