@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { targetOf } from '../src/commands/get.ts'
 import { inTempFolder } from './support/run.ts'
 
-const target = suite('where a get writes')
+const target = suite('get target')
 
 target('a file goes into a target folder; a folder becomes the target', () =>
   inTempFolder(async (at) => {

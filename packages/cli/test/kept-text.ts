@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { keptText } from '../src/commands/ls-roots.ts'
 import { width } from '../src/output/format.ts'
 
-const list = suite('the list of what is kept')
+const list = suite('listing of names and pins')
 const cid = (char: string) => `bafkrei${char.repeat(52)}`
 const about = { kind: 'pin', bytes: 3e5, replicas: 3, lifetimeMs: 0, createdMs: 0 }
 const shown = (...kept: [name: string, root: string][]) =>

@@ -146,7 +146,7 @@ program('cid skips hidden files by default, and a missing path exits with 4', as
   })
 })
 
-program('version prints the version, asked for either way', async () => {
+program('the version command and flag both print the version', async () => {
   for (const asked of ['version', '--version', '-V']) {
     const { exit, stdout } = await cairn([asked])
     assert.is(exit, 0, asked)
@@ -173,7 +173,7 @@ program('help fits a terminal of 80 columns, and says what each command does', a
   }
 })
 
-program('a usage error points to the help of the very command', async () => {
+program('a usage error points to the help of that command', async () => {
   const { exit, stderr } = await cairn(['ref', 'set', 'x'])
   assert.is(exit, 2)
   assert.match(stderr, 'try: cairn ref set --help')

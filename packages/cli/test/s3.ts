@@ -1,4 +1,4 @@
-/** A throw-away S3: it says where it is and what opens it, and leaves nothing behind. */
+/** A temporary S3 server prints its endpoint and credentials, and leaves no files behind. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdir } from 'node:fs/promises'
@@ -25,24 +25,24 @@ s3('cairn s3 --temporary prints what clients need, answers S3, and cleans up aft
     assert.is(answer.status, 403)
     assert.match(await answer.text(), /<Code>AccessDenied<\/Code>/)
   } finally {
-    child.kill('SIGTERM') // passed on by the command; SIGINT comes to both from a terminal
+    child.kill('SIGTERM') // forwarded by the CLI; a terminal sends SIGINT to both processes
   }
   await ended
   assert.equal(await readdir(tmpdir()), before, 'nothing is left')
 })
 
-s3('it ends with what started it, also when that was killed', async () => {
+s3('the server ends with its parent process, even if the parent is killed', async () => {
   const before = await readdir(tmpdir())
   const start = `child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })`
   const parent = spawn(process.execPath, ['-e', start, COMMAND, 's3', '--temporary'], { env: cleanEnv() })
-  const ended = once(parent, 'close') // once nobody has its stdout any more
+  const ended = once(parent, 'close') // fires once no process holds its stdout
   await once(createInterface(parent.stdout), 'line')
   parent.kill('SIGKILL')
   await ended
   assert.equal(await readdir(tmpdir()), before, 'nothing is left')
 })
 
-s3('cairn s3 keys alone lists them', async () => {
+s3('cairn s3 keys without a subcommand lists the keys', async () => {
   await inScope(async ({ cairn }) => {
     const [key] = jsonLines((await cairn('s3', 'keys', 'add', '--read-only', '--json')).stdout)
     assert.match(key?.id as string, /^CK/)

@@ -27,12 +27,12 @@ const AFFECTED: Affected = {
 
 const whatif = suite('whatif')
 
-whatif('what is below N is told with its bytes, fewest copies first', () => {
+whatif('under-replicated data is reported with its size, fewest copies first', () => {
   assert.is(belowText(SAFETY), '1 has 0 (1.0 kB), 2 have 2 (2.0 kB)')
   assert.is(belowText({ ...SAFETY, byCopies: [0, 0, 0, 9] }), '')
 })
 
-whatif('each pin and ref that would suffer is named, and what of it would be lost', () => {
+whatif('each affected pin and ref is listed with the blocks that it would lose', () => {
   const told: WhatIf = { network: SAFETY, affected: [AFFECTED], roots: 4 }
   const text = whatIfText(told)
   for (const part of [
@@ -55,7 +55,7 @@ const PEERS = [
   { id: 'id5', name: undefined, zone: undefined, state: 'alive' }
 ] as unknown as readonly PeerInfo[]
 
-whatif('nodes and zones are called as they are shown; what is neither, or both, is refused', () => {
+whatif('nodes and zones are selected by their displayed names; unknown or ambiguous ones are refused', () => {
   assert.equal(losses('node:a,zone:x', []), ['node:a', 'zone:x'])
   assert.equal(losses('fox, attic,id5,', PEERS), ['node:fox', 'zone:attic', 'node:id5'])
   for (const wrong of ['', ',', 'a', 'node:', 'node:a,b', 'rack:x'])
@@ -63,7 +63,7 @@ whatif('nodes and zones are called as they are shown; what is neither, or both, 
   assert.throws(() => losses('elk', PEERS), /both a node and a zone/)
 })
 
-whatif('unless told, each living node is supposed lost alone, and each zone that has several', () => {
+whatif('by default each online node is tested alone, and each zone with several nodes', () => {
   const alone = lossesAlone(PEERS)
   assert.equal(
     alone.map(({ lose }) => lose),
@@ -72,7 +72,7 @@ whatif('unless told, each living node is supposed lost alone, and each zone that
   assert.is(alone[0]?.what, 'node:id1')
 })
 
-whatif('leaving tells what it would do unasked, and when it is over', () => {
+whatif('leave reports the effect of a forced departure, and its ETA', () => {
   const told = forcedText('a', SAFETY)
   assert.match(told, 'with nothing handed over, without iron-owl: 1 block')
   assert.match(told, 'of 10 blocks: 1 has 0')

@@ -30,7 +30,7 @@ function objectOf(n: number): Omit<StoredObject, 'key'> {
   }
 }
 
-/** A tree and the same objects as a map, in which everything can be looked up by hand. */
+/** A bucket tree, and a map of the same objects as its reference model. */
 class Both {
   readonly blocks = new Blocks()
   readonly objects = new Map<string, Omit<StoredObject, 'key'>>()
@@ -51,7 +51,7 @@ class Both {
     return { blocks: blocks.length, gone: gone.length }
   }
 
-  /** All nodes, as those find them who know nothing of buckets. */
+  /** All nodes, found by a generic DAG traversal. */
   async nodes(): Promise<CID[]> {
     const isFile = (cid: CID) => FILES.some((file) => file.equals(cid))
     const found: CID[] = []
@@ -65,7 +65,7 @@ class Both {
   }
 }
 
-/** Two CIDs that are equal may differ in where their bytes lie. */
+/** Converts CIDs to strings, because equal CIDs may differ in their buffer offsets. */
 const plain = (objects: readonly StoredObject[]) => objects.map((one) => ({ ...one, cid: `${one.cid}` }))
 const strings = (cids: readonly CID[]) => cids.map(String).sort()
 const minus = (a: readonly CID[], b: readonly CID[]) =>
@@ -94,7 +94,7 @@ const key = fc
   .array(fc.constantFrom(...PARTS), { minLength: 1, maxLength: 6 })
   .map((parts) => parts.join(''))
   .filter((one) => one !== HIDDEN)
-/** Many that are alike, so that trees grow high enough, beside strange ones. */
+/** Many similar keys, so that trees grow tall, mixed with unusual ones. */
 const anyKey = fc.oneof(
   { weight: 5, arbitrary: fc.nat(2_000).map((n) => `photos/${n % 20}/${n}.jpg`) },
   { weight: 1, arbitrary: key }
@@ -128,7 +128,7 @@ bucket('behaves like a map, and the same objects give the same tree', async () =
   )
 })
 
-/** A page by hand: names of entries, of which the first `limit` after `after` are on it. */
+/** Reference listing: the first `limit` entry names after `after`. */
 function pageByHand(
   all: readonly StoredObject[],
   { prefix, delimiter, after, limit }: { prefix: string; delimiter?: string; after?: string; limit: number }

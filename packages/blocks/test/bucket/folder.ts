@@ -32,10 +32,10 @@ async function bucketOf(keys: readonly string[]): Promise<{ root: CID; blocks: B
 }
 
 const KEYS = ['2024/a.jpg', '2024/b/c.jpg', '2024-list', 'z.txt', 'empty/']
-/** What no path is, or not beside the others. */
+/** Keys that are not valid paths, or that collide with other keys. */
 const ODD = ['2024', '../up', 'a//b', '/root', 'x'.repeat(300), 'x/./y', '..']
 
-folders('directories are listed, paths lead to files, and each file is met once', async () => {
+folders('directories are listed, paths resolve to files, and each file is visited once', async () => {
   const { root, blocks } = await bucketOf(KEYS)
   const names = async (cid: CID) => (await listed(readDirectory(cid, blocks.get))).map(({ name }) => name)
   assert.equal(await names(root), ['2024-list', '2024', 'empty', 'z.txt'])

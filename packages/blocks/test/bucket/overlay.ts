@@ -27,7 +27,7 @@ import {
 } from '../../src/index.ts'
 import { type Blocks, collect, listed, noise } from '../support/dag.ts'
 
-const bases = suite('a bucket over a directory')
+const bases = suite('bucket overlay on a directory')
 
 const large = noise(3_000_000)
 const file = (path: string, content = noise(5), rest = {}): TreeEntry => {
@@ -64,7 +64,7 @@ async function changed(root: CID, changes: readonly ObjectChange[], blocks: Bloc
   return after
 }
 
-bases('has its files, links and empty folders as objects, and the same tree', async () => {
+bases('files, symlinks and empty folders become objects, and the tree is unchanged', async () => {
   const { root, top, blocks } = await over(TREE, { md5s: { 'b.txt': 'f'.repeat(32) } })
   const objects = await listed(walkObjects(top, blocks.get))
   assert.equal(
@@ -92,7 +92,7 @@ bases('has its files, links and empty folders as objects, and the same tree', as
   assert.ok(below.some(({ cid }) => cid.equals(root)))
 })
 
-bases('over a file is one object, and over an empty directory none', async () => {
+bases('a single file gives one object, and an empty directory none', async () => {
   const one = await over([{ type: 'file', path: [], content: [large] }], { name: 'film.mp4' })
   const keysIn = async ({ top, blocks }: typeof one) =>
     (await listed(walkObjects(top, blocks.get))).map(({ key }) => key)
@@ -102,7 +102,7 @@ bases('over a file is one object, and over an empty directory none', async () =>
   assert.equal(await keysIn(await over([])), [])
 })
 
-/** Folders, files beside folders of nearly their name, and one directory that is sharded. */
+/** Folders, files with nearly the same names as folders, and one sharded directory. */
 function manyFiles(random: Random): TreeEntry[] {
   const names = ['a', 'a.b', 'a-b', 'a0', 'b', 'ä', '\u{1F600}', '\uffee', 'b%2F']
   const found = new Map<string, TreeEntry>()
@@ -146,7 +146,7 @@ bases('after any changes it reads like a bucket with the same objects', async ()
       if (pick(random, 2) === 0) return { key }
       return { key, object: { cid: cidOf(noise(9)), size: 9, etag: '1'.repeat(32), modifiedMs: round } }
     })
-    // All of one folder, too: then there is no such folder.
+    // Also delete all keys of one folder, so that the folder disappears.
     if (round === 3) changes.push(...keys().flatMap((key) => (key.startsWith('shards/') ? [{ key }] : [])))
     root = await changed(root, changes, blocks)
     for (const { key, object } of changes) {

@@ -14,7 +14,7 @@ const put = (key: string, etag: string, condition: Condition = {}): Change => {
   return { key, object: object(etag), ...condition }
 }
 
-/** What the callers' changes leave, and who is refused. */
+/** The resulting changes of a batch, and which callers were refused. */
 async function outcome(...callers: Change[][]) {
   const { changes, refused } = await settle(callers, async (key) => there.get(key))
   const left = Object.fromEntries(changes.map(({ key, object }) => [key, object?.etag]))

@@ -1,4 +1,4 @@
-/** What the owner of a node is told, when, and that it arrives. */
+/** Alert rules, their timing, and the delivery of alerts. */
 import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -27,7 +27,7 @@ function seen(
 
 const notices = suite('notices')
 
-notices('each trouble is told once, after it lasted, and once more when it is over', () => {
+notices('each problem is reported once after its delay, and again when it is resolved', () => {
   const troubles: Troubles = {}
   const told = (what: NodeSnapshot, atMs: number) => noticesDue(troubles, what, atMs).map(({ text }) => text)
   const risk = seen({ verdict: 'at-risk', reason: 'one copy is left' })
@@ -57,7 +57,7 @@ notices('each trouble is told once, after it lasted, and once more when it is ov
   assert.equal(told(filled, 3), ['the disk is nearly full: 50 B of 54 B'], 'others filled it')
 })
 
-notices('a trouble noted while the clock was ahead is told in time', () => {
+notices('a problem recorded while the clock was ahead is reported on time', () => {
   const troubles: Troubles = {}
   assert.equal(noticesDue(troubles, seen({}, 'dead'), 9_000 * HOUR), [])
   assert.equal(noticesDue(troubles, seen({}, 'dead'), HOUR), [])
@@ -66,7 +66,7 @@ notices('a trouble noted while the clock was ahead is told in time', () => {
 
 const HOSTILE = 'old "pc"; $(touch x) `touch x`\r\nBcc: all@example.org'
 
-notices('a notice reaches an address, a command and a mailbox, and stays text on the way', async () => {
+notices('an alert is delivered by URL, command and mail, and its text is never interpreted', async () => {
   await inTempFolder(async (folder) => {
     const posted: string[] = []
     let refusals = 1

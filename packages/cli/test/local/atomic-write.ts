@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { writeAtomically } from '../../src/local/atomic-write.ts'
 import { inTempFolder } from '../support/run.ts'
 
-const writing = suite('a file that is written whole')
+const writing = suite('atomic write')
 
 async function* pieces(...texts: (string | Error)[]) {
   for (const text of texts) {

@@ -46,7 +46,7 @@ async function standIn(home: string) {
   return { url, asked, close }
 }
 
-const boot = suite('at boot')
+const boot = suite('autostart')
 
 boot('systemd: user and system units, with special characters escaped', async () => {
   const unit = asked('linux')
@@ -162,7 +162,7 @@ boot('reinstalling restarts the service; a failed reinstall keeps the old one', 
       await writeFile(join(folder, 'launchctl'), '#!/bin/sh\nexit 5\n')
       assert.is((await install('one')).exit, 1)
       assert.is(await readFile(plist, 'utf8'), before)
-      assert.is((await install('two', '--as', 'two')).exit, 1) // tried, and not refused
+      assert.is((await install('two', '--as', 'two')).exit, 1) // attempted, not refused
     } finally {
       env.PATH = PATH
       os.userInfo = userInfo

@@ -10,7 +10,7 @@ import { parseSettings } from '../../src/session/settings.ts'
 import { sampleSettings } from '../../src/session/settings-table.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
-const living = suite('living with a node')
+const living = suite('background node')
 
 living('the sample lists every setting, and each example parses', () => {
   assert.equal(parseSettings(sampleSettings(), 'sample'), {})

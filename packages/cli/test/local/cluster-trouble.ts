@@ -7,7 +7,7 @@ import { readyLimitMs } from '../../src/local/cluster-node.ts'
 import { EXIT } from '../../src/output/failure.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
-const trouble = suite('a cluster with trouble')
+const trouble = suite('cluster failures')
 
 trouble('the startup timeout grows with the nodes per core', () => {
   assert.is(readyLimitMs(2, 2), 70_000)
@@ -53,7 +53,7 @@ trouble('a folder with unrelated files is refused', async () => {
   })
 })
 
-trouble('two clusters that start at once do not fight for a port', async () => {
+trouble('two clusters that start at once do not compete for a port', async () => {
   await inTempFolder(async (folder) => {
     const homes = ['a', 'b'].map((name) => join(folder, name))
     const each = (...args: string[]) =>

@@ -192,7 +192,7 @@ cluster('a stopped cluster restarts with its data; --wipe deletes it', async () 
   })
 })
 
-/** A cluster in the foreground, from its start until `end` has ended it. */
+/** Runs a cluster in the foreground until `end` stops it. */
 async function inForeground(end: (pids: { command: number; main: number }) => void): Promise<void> {
   await inTempFolder(async (home) => {
     const command = spawn(process.execPath, [COMMAND, 'cluster', 'start', '2', '--home', home], {
@@ -222,11 +222,11 @@ async function inForeground(end: (pids: { command: number; main: number }) => vo
   })
 }
 
-cluster('in the foreground, a signal stops all of it', async () => {
+cluster('in the foreground, a signal stops the whole cluster', async () => {
   await inForeground(({ command }) => process.kill(command, 'SIGTERM'))
 })
 
-cluster('in the foreground, nothing outlives a command that was killed', async () => {
+cluster('in the foreground, no process outlives a killed CLI', async () => {
   await inForeground(({ main }) => process.kill(main, 'SIGKILL'))
 })
 

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { writeReceipts } from '../../src/local/receipts.ts'
 import { inTempFolder } from '../support/run.ts'
 
-const receipts = suite('a file of receipts')
+const receipts = suite('receipt file')
 const one = { receipt: new Uint8Array([1]), items: new Uint8Array([2]) }
 
 receipts('each put appends to the receipt file, and other files are refused', () =>

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { knownIn, openStatCache } from '../../src/local/stat-cache.ts'
 
-const caches = suite('what files were')
+const caches = suite('stat cache')
 const HOW = ['sha2-256', 'all']
 const digests = { md5: '0'.repeat(32) }
 const root = (text: string) => ({ cid: cidOf(Buffer.from(text)), size: text.length, dagSize: text.length })

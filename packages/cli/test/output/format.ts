@@ -81,12 +81,12 @@ format('no control or formatting character of a name reaches the terminal', () =
   assert.is(safe('a\u001bb'), 'a\\u{1b}b')
 })
 
-format('different names look different, and ordinary ones as they are', () => {
+format('distinct names are displayed differently, and ordinary names unchanged', () => {
   assert.is.not(safe('\\u{1b}'), safe('\u001b'))
   for (const name of ['photos', 'Ångström.txt', '日本語', 'a b', '🎉.png']) assert.is(safe(name), name)
 })
 
-format('prose keeps its lines and loses its escapes', () => {
+format('multi-line text keeps its line breaks and loses its escape sequences', () => {
   assert.is(safeProse('one\ntwo\u001b[1m'), 'one\ntwo\\u{1b}[1m')
 })
 

@@ -25,13 +25,13 @@ progress('put of unknown length has no bar of bytes and no ETA', () => {
   assert.is(putLine(state), 'hashing 5.0 MB   replicas ██████████ 3.0/3 · 1.0 MB/s')
 })
 
-progress('get says from where it resumed', () => {
+progress('get shows the position at which it resumed', () => {
   const state = { done: 61e6, total: 100e6, resumed: 61e6, perSecond: 0 }
   assert.is(getLine(state), 'resumed at 61 % ██████░░░░ 61.0 MB/100 MB')
   assert.match(getLine({ ...state, resumed: 0, perSecond: 39e6 }), /^getting .* · 39.0 MB\/s · ETA 1.0 s$/)
 })
 
-progress('the rate is of the last seconds, so a stall shows', () => {
+progress('the rate covers the last few seconds, so a stall is visible', () => {
   const speed = meter()
   assert.is(speed.perSecond(), 0)
   for (let second = 0; second <= 10; second++) speed.add(second * 100, second * 1_000)

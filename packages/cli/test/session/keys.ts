@@ -7,7 +7,7 @@ import { keyNames, refMemory, writeSeed } from '../../src/session/keys.ts'
 import { ownSecret } from '../../src/session/secret.ts'
 import { inTempFolder } from '../support/run.ts'
 
-const keys = suite('keys of refs')
+const keys = suite('signing keys')
 
 keys('the sequence number of a name persists per network and owner', () =>
   inTempFolder(async (home) => {

@@ -122,7 +122,7 @@ parse('an address to listen on may be HOST:PORT', () => {
   for (const text of ['4001', 'host:4001', '0.0.0.0', '0.0.0.0:99999']) refused(() => parseListen(text), text)
 })
 
-parse('a CID with a path, in the spellings in use', () => {
+parse('a CID with a path is accepted in all common spellings', () => {
   assert.equal(parseDagPath('bafy'), { cid: 'bafy', path: [] })
   assert.equal(parseDagPath('bafy/a/b c'), { cid: 'bafy', path: ['a', 'b c'] })
   assert.equal(parseDagPath('/ipfs/bafy/a'), { cid: 'bafy', path: ['a'] })

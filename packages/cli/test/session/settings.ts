@@ -57,7 +57,7 @@ settings('an unknown key is refused with a suggestion', () => {
   assert.match(String(refusal('colour = 1').hint), /known keys: node, timeout/)
 })
 
-settings('no name of an inherited property is a key', () => {
+settings('inherited property names are not accepted as keys', () => {
   for (const key of ['constructor', 'toString', '__proto__', 'hasOwnProperty']) refusal(`${key} = 1`)
 })
 

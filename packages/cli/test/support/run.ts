@@ -50,7 +50,7 @@ export async function inTempFolder(use: (path: string) => Promise<void>): Promis
   }
 }
 
-/** The JSON objects of a text, one a line. */
+/** Parses newline-delimited JSON. */
 export function jsonLines(text: string): Record<string, unknown>[] {
   return text
     .split('\n')

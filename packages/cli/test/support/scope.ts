@@ -22,16 +22,16 @@ export const FILES: Record<string, Buffer> = {
 
 export interface Scope {
   node: CairnNode
-  /** The address of its HTTP interface. */
+  /** The URL of the node's HTTP API. */
   url: string
-  /** Holds `tree`, with FILES. */
+  /** A temporary folder that contains `tree`, with the files of FILES. */
   folder: string
   cairn(...args: string[]): Promise<Ended>
-  /** Puts, and gives the CID that the command printed. */
+  /** Runs `cairn put` and returns the printed CID. */
   put(...args: string[]): Promise<string>
 }
 
-/** @param token of the node */
+/** @param token the node's API token */
 export async function inProcess(args: readonly string[], token = ''): Promise<Ended> {
   const [out, err] = [new PassThrough(), new PassThrough()]
   const texts = [out, err].map((stream) => stream.setEncoding('utf8').toArray())

@@ -13,7 +13,7 @@ import { FILES, inProcess, inScope } from '../support/scope.ts'
 const checks = suite('checks')
 const run = promisify(execFile)
 
-checks('sums prints what sha256sum, md5sum and cksum accept, of the files that get wrote', async () => {
+checks('sums prints checksums that sha256sum, md5sum and cksum accept for the restored files', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const cid = await put(join(folder, 'tree'))
     const got = await cairn('get', cid, '-o', join(folder, 'got'), '--check', '--json')
@@ -41,7 +41,7 @@ checks('without stored digests, sums uses those in CIDs and computes others on r
   await inScope(async ({ folder, cairn, put }) => {
     const cid = await put(join(folder, 'tree'), '--digests', 'none')
     const some = await cairn('sums', cid)
-    assert.equal([some.exit, some.stdout.split('\n').length], [4, 5]) // all but the one of three blocks
+    assert.equal([some.exit, some.stdout.split('\n').length], [4, 5]) // all except the three-block file
     assert.match(some.stderr, /1 digest is not stored/)
     const all = await cairn('sums', cid, '-a', 'md5', '--compute')
     assert.is(all.exit, 0)
@@ -59,7 +59,7 @@ checks('put --expect accepts sha256sum output, and lists every mismatch with exi
     const tree = join(folder, 'tree')
     const names = Object.keys(FILES)
     const { stdout: sums } = await run('sha256sum', ['--', ...names], { cwd: tree })
-    await writeFile(join(tree, 'SHA256SUMS'), sums) // in the directory itself, as archives have it
+    await writeFile(join(tree, 'SHA256SUMS'), sums) // inside the directory, as is usual in archives
     const cid = await put(tree, '--expect', `@${join(tree, 'SHA256SUMS')}`)
     const md5 = (await digestsOf([FILES['a.txt'] as Buffer])).md5 as string
     await put(join(tree, 'a.txt'), '--expect', `md5:${md5}`, '--name', 'another')
@@ -90,7 +90,7 @@ checks('put --expect accepts sha256sum output, and lists every mismatch with exi
   })
 })
 
-checks('stat shows the four digests and the copies, find finds by any of them', async () => {
+checks('stat shows the four digests and the copies, and find searches by any digest', async () => {
   await inScope(async ({ folder, cairn, put }) => {
     const cid = await put(join(folder, 'tree'))
     const digests = await digestsOf([FILES['sub/big'] as Buffer])
@@ -157,7 +157,7 @@ checks('receipts are kept in a file, checked without a node, and forged ones are
   await inScope(async ({ folder, cairn: withNode, put }) => {
     const file = join(folder, 'receipts')
     const cid = await put(join(folder, 'tree'), '--receipts', file)
-    await put(join(folder, 'tree'), '--receipts', file) // added to what is there
+    await put(join(folder, 'tree'), '--receipts', file) // appends to the file
     const offline = (...args: string[]) => inProcess([...args, '--home', join(folder, 'none')])
     const { exit, stdout } = await offline('receipts', 'check', file, '--json')
     assert.is(exit, 0)
@@ -165,7 +165,8 @@ checks('receipts are kept in a file, checked without a node, and forged ones are
       holders: { blocks: number; network: string }[]
       bad: []
     }
-    assert.equal([holders.length, holders[0]?.blocks, bad], [1, 11, []]) // ten of the tree, and the record
+    // ten tree blocks and the digest record
+    assert.equal([holders.length, holders[0]?.blocks, bad], [1, 11, []])
     const one = await offline('receipts', 'check', file, cid)
     assert.match(one.stdout, /^HOLDER .*\n\S+ +1 /)
     const unknown = 'bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa'

@@ -71,7 +71,7 @@ taken('Ctrl-C during a put explains how to resume', async () => {
       detached: true
     })
     const [said, closed] = [child.stderr.toArray(), once(child, 'close')]
-    // More than a pipe holds: once that is taken, the put is under way.
+    // More than a pipe buffers, so the put has started once this write completes.
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
     process.kill(-(child.pid as number), 'SIGINT') // as a terminal does
     assert.equal(await closed, [130, null])

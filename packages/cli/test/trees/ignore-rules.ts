@@ -40,7 +40,7 @@ async function taken(folder: string, exclude: string[] = []): Promise<string[]> 
   return paths.sort()
 }
 
-ignored('patterns of nested files mean what they mean to git', async () => {
+ignored('patterns in nested ignore files behave as in git', async () => {
   await inTempFolder(async (folder) => {
     const hasGit = await run('git', ['init', '-q', folder]).then(
       () => true,

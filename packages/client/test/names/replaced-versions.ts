@@ -5,7 +5,7 @@ import { sparedCounts } from '../../src/names/replaced-versions.ts'
 import { listOf } from '../../src/nodes/list.ts'
 import type { Pin } from '../../src/nodes/types.ts'
 
-const spare = suite('spared contents')
+const spare = suite('replaced versions')
 
 const pin = (name: string, lifetimeMs: number) => ({ name, lifetimeMs }) as Pin
 

@@ -1,4 +1,4 @@
-/** Which of several titles is meant by what was typed. */
+/** Resolution of typed input among several pin labels. */
 import { CairnError } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,4 +1,4 @@
-/** Whatever name there is can be asked for as lists show it. */
+/** Every name can be resolved exactly as listings show it. */
 import { CairnError } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import type { RefState, Refs } from '../../src/names/ref-types.ts'
 import { isRefWhere, readingBy } from '../../src/names/refs.ts'
 
-const where = suite('what a text means among names')
+const where = suite('name resolution')
 const root = CID.parse('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku')
 
 function among(...names: string[]) {
@@ -21,7 +21,7 @@ function among(...names: string[]) {
   }
 }
 
-where('a name is found as it is written, whatever slashes and numbers it has', async () => {
+where('a name is found as written, even with slashes and numbers', async () => {
   for (const name of ['./photos', 'photos/', '/srv/photos', '../photos', 'a//b', 'dump@2024', 'a/b'])
     assert.equal(await among(name, 'other')(name), [name])
 })

@@ -15,7 +15,7 @@ import { createRefTable, holdRef, learn, livingCarriers, type RefTable } from '.
 import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 
-const spreading = suite('spreading refs')
+const spreading = suite('ref anti-entropy')
 const holders = holdersOf(3)
 
 function member(n: number, ...records: RefRecord[]) {
@@ -36,7 +36,7 @@ function sceneAt(nowMs: number, at = holders, over: readonly RefRecord[] = []) {
 const named = (name: string) => record([], { name })
 const sends = (actions: readonly SpreadAction[]) => actions.filter((one) => one.type === 'send')
 
-/** Lets two talk until neither has anything to say; what is to be taken is taken. */
+/** Exchanges messages between two nodes until both are idle, and merges the pushed entries. */
 function talk(one: At, other: At, actions: readonly SpreadAction[]): number {
   let said = 0
   const queue = sends(actions).map((action) => ({ from: one, action }))
@@ -137,7 +137,7 @@ spreading('differences are repaired in both directions', () => {
   assert.equal([...other.table.carried.keys()].sort(), [...one.table.carried.keys()].sort())
 })
 
-spreading('a long list goes page by page', () => {
+spreading('a long list is sent in pages', () => {
   const records = made(...Array.from({ length: 1_100 }, (_, i) => `n${i}`))
   const [one, other] = [member(0, ...records), member(1, ...records)]
   const last = [...records].sort((a, b) => (a.id < b.id ? -1 : 1)).at(-1) as RefRecord
@@ -164,7 +164,7 @@ spreading('a misplaced ref is dropped once all its carriers have confirmed it', 
   assert.is(stray.table.carried.size, 0)
 })
 
-spreading('a vote is not forgotten, wherever the ref belongs', () => {
+spreading('a voter never drops its vote, regardless of placement', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
   const carriers = livingCarriers(member(99).table, far, one.id)

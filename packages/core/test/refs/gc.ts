@@ -16,7 +16,7 @@ import { createRefTable, holdRef, learn, type RefTable } from '../../src/refs/ta
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, OWNER, record, voted } from '../support/refs.ts'
 
-const suiteOfUpkeep = suite('the upkeep of refs')
+const suiteOfUpkeep = suite('ref garbage collection')
 const past = [{ sequence: 1, root: Uint8Array.of(7) }]
 const HOUR = 3_600_000
 
@@ -26,7 +26,7 @@ interface Member {
   table: RefTable
 }
 
-/** Five members; those that carry the record, the first holder first. */
+/** A five-node network, and the record's carriers with the first holder first. */
 function carriers(one: RefRecord, shared = true) {
   const holders = holdersOf(5)
   const all = actingHolders(holders, refSlot(one.id), 3).map((id): Member => {
@@ -80,7 +80,7 @@ suiteOfUpkeep('a record that retains its whole history needs no collection', () 
   for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
 })
 
-/** All have come to know it, and the first has seen to what was before. */
+/** All carriers know the record, and the first has collected its earlier roots. */
 function lapsing(): World & { one: RefRecord } {
   const one = record([], { lifetimeMs: HOUR, history: past, keep: 0 })
   const world = carriers(one)

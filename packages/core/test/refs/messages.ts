@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { REF_MESSAGES, REF_PAGE } from '../../src/refs/messages.ts'
 import { OWNER } from '../support/refs.ts'
 
-const messages = suite('messages about refs')
+const messages = suite('ref messages')
 const id = 'a'.repeat(64)
 const bytes = new Uint8Array(200)
 const entry = { records: [{ record: bytes, receipts: [bytes] }] }

@@ -25,7 +25,7 @@ import {
   world
 } from '../support/refs-world.ts'
 
-const updating = suite('updates at a member')
+const updating = suite('ref proposer')
 
 updating('of two proposals at one rank, one commits and the other is refused', () => {
   const at = world(3)
@@ -41,7 +41,7 @@ updating('the proposal to settle many large records fits a message', () => {
   set(at, 0, 1)
   const { entry } = [...(at.refs[0] as Refs).table.carried.values()][0] as HeldRef
   const first = entry.best?.record as RefRecord
-  // Six of these just fit an entry. A seventh beside them would be too much for a message.
+  // Six of these just fit an entry. With a seventh they would exceed a message.
   const metadata = Array.from({ length: 16 }, (_, n) => ({ key: `${n}`, value: 'x'.repeat(512) }))
   const history = Array.from({ length: 9 }, () => ({ sequence: 1, root: new Uint8Array(100) }))
   const after = (follows: readonly RefRecord[], root: number) => {
@@ -108,7 +108,7 @@ updating('a late vote is pushed to the carriers, so anti-entropy finds no differ
   assert.ok(count('ref-take') <= 3, `${count('ref-take')} messages`)
 })
 
-/** Two members whose votes for their own changes of the same record are split, while the third is away. */
+/** A split vote: two nodes each vote for their own successor while the third is offline. */
 function splitVote() {
   const at = world(3)
   set(at, 0, 1)
@@ -217,7 +217,7 @@ updating('one node reconfigures a shared name as soon as a voter is dead', () =>
   )
 })
 
-/** Renews what is asked for, at the member that asks for it. */
+/** Runs each requested reconfiguration on the node that requested it. */
 function renewAll(at: World): string[] {
   const names: string[] = []
   for (let n = 0; n < at.refs.length; n++) {
@@ -263,14 +263,15 @@ updating('a name created by the founder alone gets the joining nodes as voters',
   })
   assert.equal(renewAll(at), [])
   for (const n of [1, 2]) become(at.holders, n, {})
-  for (let i = 0; i < 5; i++) tick(at, 1_000) // all come to know the names
+  for (let i = 0; i < 5; i++) tick(at, 1_000) // all nodes learn the names
   assert.equal(new Set(renewAll(at)), new Set(names))
   assert.equal(renewAll(at), [])
   become(at.holders, 0, { state: 'dead' })
   at.down.add(0)
   for (const name of names) {
     const next = draftOf(at, 1, { owner: SHARED, name, root: undefined }) as RefRecord
-    const told = propose(at, 1, next) // at the first vote of a life the others are asked, and one is silent
+    // the first vote after a start runs rollback detection, and one peer is silent
+    const told = propose(at, 1, next)
     if (told === undefined) tick(at, 1_000)
     assert.is(told ?? outcome(at), 'acknowledged', name)
   }

@@ -18,7 +18,7 @@ import {
   world
 } from '../support/refs-world.ts'
 
-const reading = suite('reads and drafts at a member')
+const reading = suite('quorum reads and drafts')
 
 reading('an isolated node drafts no record, unless it is the only voter', () => {
   for (const [count, drafted] of [[3, 'unknown'] as const, [1, 'draft'] as const]) {
@@ -107,7 +107,7 @@ reading('of two concurrent proposals one may be committed, unless all voters den
   assert.is(begun(1), 0, 'it did not')
 })
 
-/** What a member without any state says of the latest, when so many of the others answer. */
+/** The result of a `latest` read on a node without state, while the nodes in `down` are silent. */
 function absence(at: World, down: readonly number[] = []) {
   const id = refId({ owner: OWNER, name: 'nothing' }, cryptoOf(OWNER).sha256)
   at.told.length = 0

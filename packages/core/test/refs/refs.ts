@@ -9,7 +9,7 @@ import { become, peer } from '../support/data.ts'
 import { PHOTOS_ID } from '../support/refs.ts'
 import { set, start, tick, world } from '../support/refs-world.ts'
 
-const suiteOfRefs = suite('refs at a member')
+const suiteOfRefs = suite('ref protocol')
 
 suiteOfRefs('an update commits, and every node reads it', () => {
   const at = world(3)

@@ -6,7 +6,7 @@ import { peer } from '../support/data.ts'
 import { PHOTOS_ID, record, voted } from '../support/refs.ts'
 import { start, world } from '../support/refs-world.ts'
 
-const state = suite('what the refs of a member work on')
+const state = suite('ref state')
 
 const first = record([], { electorate: [peer(0), peer(1), peer(2)] })
 const told = writeEntry({

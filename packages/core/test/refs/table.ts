@@ -121,7 +121,7 @@ tables('an offline voter is added only if that leaves the majority unchanged', (
   assert.ok(electorateOf(vacated, first.id, 3, [0, 1, 2].map(peer)).includes(peer(2)), 'it may be back')
 })
 
-tables('holders of the slot, voters and the owner carry it', () => {
+tables('a ref is carried by the holders of its slot, its voters and its owner', () => {
   const one = table()
   const holders = holdersOf(6)
   const slot = slotCarriers(one, holders, first.id)

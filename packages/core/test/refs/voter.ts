@@ -19,7 +19,7 @@ import {
   world
 } from '../support/refs-world.ts'
 
-const voting = suite('a member that votes')
+const voting = suite('ref voter')
 
 voting('no vote is sent, and no caller answered, before the write is durable', () => {
   const at = world(3)
@@ -109,7 +109,7 @@ voting('a rolled-back voter does not vote twice after another restart either', (
   assert.is(outcome(at), 'acknowledged', 'what it voted for since then is on its disk')
 })
 
-/** Writes of each member while something is done, until nothing more is to be written. */
+/** Counts each node's writes during `work`, including the delayed ones. */
 function writesOf(at: World, work: () => void): number[] {
   const before = at.writes.slice()
   work()

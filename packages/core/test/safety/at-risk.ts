@@ -24,7 +24,7 @@ const WITHOUT = [peer(5)]
 const listed = (key: BlockKey, replicas = 3) => ({ key, size: 10, claims: '00', replicas })
 const askOf = (of: PeerId, from = 0) =>
   ({ type: 'ask-doomed', request: 7, of, without: WITHOUT, from }) as const
-/** A member that would tell of these places. */
+/** A node that reports these placement groups as at risk. */
 const telling = (places: readonly number[]): SurveyScene => ({
   others: [],
   nowMs: 0,
@@ -36,7 +36,7 @@ const telling = (places: readonly number[]): SurveyScene => ({
 })
 const NOTHING = telling([])
 
-/** Lists each place's slot: as many keys as given, and one of another N. */
+/** Answers each slot listing with the given number of keys, plus one key of another N. */
 function listFor(state: Surveys, actions: readonly SurveyAction[], count: (slot: number) => number) {
   const [list] = actions
   assert.ok(list?.type === 'list-slots')

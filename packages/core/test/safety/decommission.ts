@@ -7,7 +7,7 @@ import { become, keyIn, peer } from '../support/data.ts'
 
 const PLACE = 3 * 65_536 + 5
 
-/** Four members, of which the first holds a block and may have begun to leave. */
+/** Four nodes. The first holds a block and may be leaving. */
 function holding({ members = 4, isLeaving = true }: { members?: number; isLeaving?: boolean } = {}) {
   const all = group(members)
   const [one] = all as [Node]

@@ -22,7 +22,10 @@ eta('the rate covers recent repairs and falls to zero when they stop', () => {
   assert.is(rateOf(meter, 70_000), 0, 'begun anew')
 })
 
-/** A block comes every half second: all were wanted at first, or each as the one before had come. */
+/**
+ * The rate when a block arrives every half second. Blocks are queued all at once, or each after the previous
+ * one.
+ */
 function rateWhere(wanted: 'at first' | 'one by one'): number {
   const one = script()
   const keys = keysHeldBy0(one.holders, 10)

@@ -99,7 +99,7 @@ safety(
   }
 )
 
-safety('after a partition nothing is called safe before the holders of the other side have it', () => {
+safety('after a partition, blocks are not healthy until the holders on the other side have them', () => {
   const five = group(5)
   const sides = [five.slice(0, 3), five.slice(3)] as [Node[], Node[]]
   const seeOthers = (state: 'left' | 'alive'): void => {
@@ -232,34 +232,29 @@ safety('tallies add up field by field and survive the wire', () => {
   assert.equal(decode(tallyCodec, encode(tallyCodec, two)), two)
 })
 
-safety(
-  'as if members were lost, each block counts the copies that the others have, and nothing twice',
-  () => {
-    const six = group(6)
-    const keys = Array.from({ length: 120 }, (_, i) => keyIn(i * 500, i % 3))
-    const holdersOfKey = (one: Node, key: string) => actingHolders(one.holders, slot(key), 3)
-    for (const one of six) {
-      const own = keys.filter((key) => holdersOfKey(one, key).includes(one.id))
-      keep(
-        one,
-        own.map((key) => ({ key }))
-      )
-    }
-    compareFor(six, 40_000)
-    for (const lost of [[0], [1, 4], [0, 2, 5], [0, 1, 2, 3, 4, 5]]) {
-      const without = new Set(lost.map(peer))
-      const left = keys.map(
-        (key) => holdersOfKey(six[0] as Node, key).filter((id) => !without.has(id)).length
-      )
-      const expected = [0, 1, 2].flatMap((copies) => {
-        const blocks = left.filter((count) => count === copies).length
-        return blocks === 0 ? [] : [{ copies, blocks, bytes: 1_000 * blocks }]
-      })
-      const sum = sumOf(six, without)
-      assert.equal([sum.blocks, sum.short], [120, expected], `without ${lost}`)
-    }
+safety('a what-if tally counts the copies on the remaining nodes, and each block once', () => {
+  const six = group(6)
+  const keys = Array.from({ length: 120 }, (_, i) => keyIn(i * 500, i % 3))
+  const holdersOfKey = (one: Node, key: string) => actingHolders(one.holders, slot(key), 3)
+  for (const one of six) {
+    const own = keys.filter((key) => holdersOfKey(one, key).includes(one.id))
+    keep(
+      one,
+      own.map((key) => ({ key }))
+    )
   }
-)
+  compareFor(six, 40_000)
+  for (const lost of [[0], [1, 4], [0, 2, 5], [0, 1, 2, 3, 4, 5]]) {
+    const without = new Set(lost.map(peer))
+    const left = keys.map((key) => holdersOfKey(six[0] as Node, key).filter((id) => !without.has(id)).length)
+    const expected = [0, 1, 2].flatMap((copies) => {
+      const blocks = left.filter((count) => count === copies).length
+      return blocks === 0 ? [] : [{ copies, blocks, bytes: 1_000 * blocks }]
+    })
+    const sum = sumOf(six, without)
+    assert.equal([sum.blocks, sum.short], [120, expected], `without ${lost}`)
+  }
+})
 
 safety('the ETA adds the repair delay, anti-entropy and the transfer time', () => {
   const four = holdersOf(4)

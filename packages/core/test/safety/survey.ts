@@ -25,7 +25,7 @@ const tallyOf = (blocks: number): Tally => {
 const OTHERS = [peer(1), peer(2), peer(3)]
 const KEYS = Array.from({ length: 20 }, (_, i) => keyIn(i))
 
-/** A member that itself tells of so many blocks. */
+/** A node whose own tally has this many blocks. */
 const sceneOf = (blocks: number, others = OTHERS): SurveyScene => {
   return { others, nowMs: 0, tallyOf: () => tallyOf(blocks), doomedOf: () => [] }
 }
@@ -108,7 +108,7 @@ survey('an inquiry names the holders of each key', () => {
   }
 })
 
-survey('an answer shorter or longer than what was asked is read as far as it goes', () => {
+survey('an answer of the wrong length is read only as far as it is valid', () => {
   for (const held of [new Uint8Array(0), new Uint8Array(64).fill(255)]) {
     const { surveys, token } = started(KEYS)
     onSurveyMessage(surveys, sceneOf(0), peer(1), { type: 'inquired', token, held })
@@ -143,7 +143,7 @@ survey('beyond the limit a survey reports all peers as silent', () => {
   assert.is(surveys.lookups.open.size, SURVEYS_MAX)
 })
 
-survey('more keys than one message takes are a bug of the caller', () => {
+survey('an inquiry with more keys than fit a message throws', () => {
   const keys = Array.from({ length: DATA_LIMITS.inquiryKeys + 1 }, (_, i) => keyIn(i))
   assert.throws(
     () => startSurvey(createSurveys(peer(0)), sceneOf(1), askFor(1, keys)),

@@ -1,6 +1,6 @@
 /**
- * A whole CairnNode in one Map: what the gateway and the client are tested against where a network of
- * real ones would only be slower. It verifies what it is given and keeps it; it has no other members.
+ * An in-memory CairnNode without peers, for gateway and client tests that need no real network. It verifies
+ * and stores the blocks that it receives.
  */
 import { createHash } from 'node:crypto'
 import { type Block, fileBlocks, joinFiles, keyOf, readFile, verifyBlock } from '@cairn/blocks'
@@ -20,9 +20,9 @@ import type { CID } from 'multiformats/cid'
 
 export interface Lone extends CairnNode {
   readonly blocks: Map<BlockKey, Uint8Array>
-  /** What was called, in order, with how many blocks: `put 3`, `keep 12`, `finish`. */
+  /** The calls in order, with their block counts: `put 3`, `keep 12`, `finish`. */
   readonly calls: string[]
-  /** Thrown by the next calls of `upload.put`, first one first. */
+  /** Errors for the next calls of `upload.put` to throw, in order. */
   readonly putErrors: Error[]
   stopped: boolean
   tell(event: NodeEvent): void
@@ -267,12 +267,12 @@ export function loneNode({
 }
 
 function keep(blocks: Map<BlockKey, Uint8Array>, { cid, bytes }: Block): void {
-  verifyBlock(cid, bytes) // the gateway should have: a test that sends a bad block must not pass here
-  // a copy: what `slice` gives of a Buffer is the same memory, which others use again
+  verifyBlock(cid, bytes) // the gateway must verify first; a bad block must not pass here
+  // Copy the bytes: `Buffer.slice` shares memory that the caller reuses.
   blocks.set(keyOf(cid), new Uint8Array(bytes))
 }
 
-/** Listens from the call on, not from the first `next`. */
+/** Subscribes at the call, not at the first `next`. */
 function listen(
   listeners: Set<(event: NodeEvent | undefined) => void>,
   signal?: AbortSignal

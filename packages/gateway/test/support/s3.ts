@@ -18,7 +18,7 @@ export interface TestS3 {
   buckets: Buckets
   serving: ServingS3
   client: S3Client
-  /** For another of the keys, or another node's address. */
+  /** A client with another access key, or for another node's URL. */
   clientOf(key: string, url?: string): S3Client
   /** Another node on the same files and buckets. */
   another(): Promise<ServingS3>
@@ -75,7 +75,7 @@ export async function codeOf(answer: Promise<unknown>): Promise<string> {
   }
 }
 
-/** The same with a bucket `photos`. */
+/** An S3 fixture that already has the bucket `photos`. */
 export function withBucket(work: (s3: TestS3) => Promise<void>): () => Promise<void> {
   return () =>
     withS3(async (s3) => {

@@ -1,4 +1,4 @@
-/** A served node, and requests to it as programs and pages make them. */
+/** A node behind an HTTP server, and requests to it as programs and browsers send them. */
 import { request } from 'node:http'
 import { type Block, cidOf } from '@cairn/blocks'
 import { concat } from '@cairn/core'
@@ -32,7 +32,7 @@ export async function served(options: Partial<ServeOptions> = {}, node = loneNod
   }
 }
 
-/** A test's body with a server for as long as it runs. */
+/** Wraps a test body so that a server runs for its duration. */
 export function during(
   body: (at: Served) => Promise<void>,
   options: Partial<ServeOptions> = {},
@@ -54,7 +54,7 @@ export interface Answer {
   body: string
 }
 
-/** Asks as `fetch` would, but with any Host and Origin. */
+/** Sends a request like `fetch`, but allows any Host and Origin. */
 export async function ask(
   url: string,
   {
@@ -87,7 +87,7 @@ export function urlOf(base: string, route: Route): string {
   return base + route.path.replace(':cid', CID_TEXT).replace(':id', ID)
 }
 
-/** What makes a request to the route good, as far as the guard goes. */
+/** The headers with which a request to the route passes the guard. */
 export function rightHeaders(route: Route, token: string): Record<string, string> {
   return {
     ...(route.access === 'token' ? { authorization: `Bearer ${token}` } : {}),

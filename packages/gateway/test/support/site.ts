@@ -1,4 +1,4 @@
-/** Files by URL on a node in memory, whose names are buckets of real blocks. */
+/** A file server on an in-memory node, whose names are buckets of real blocks. */
 import { applyChanges, emptyBucket, getObject, keyOf } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Buckets, RefView } from '@cairn/node'
@@ -9,10 +9,10 @@ import { type Lone, loneNode } from './lone.ts'
 
 export interface TestSite {
   node: Lone
-  /** What each name, as records have it, points to; others may be set. */
+  /** The root of each name, keyed by its escaped form. Tests may add more. */
   roots: Map<string, CID>
   url: string
-  /** With the node's token. */
+  /** Sends a request with the node's token. */
   change(method: string, path: string, body?: string, headers?: Record<string, string>): Promise<Response>
 }
 

@@ -11,7 +11,7 @@ import { openNodes } from '../support/nodes.ts'
 
 const STATES = 4
 
-/** What a node has had on disk of a name, one state after the other, and what it takes to read them. */
+/** Successive stored states of one name, and the options needed to read them. */
 async function madeStates() {
   const net = await openNodes(1, { create: { open: false, replicas: 1 } })
   try {
@@ -46,14 +46,14 @@ const sequencesOf = ({ options }: RefFiles): number[] =>
     return Math.max(...recordsInState(bytes, network, crypto).map(({ sequence }) => sequence))
   })
 
-/** What a kill leaves in a home once `work` is done: a copy, since this process goes on. */
+/** Simulates a kill after `work` by copying the data directory, because this process keeps running. */
 async function killed(work: (files: RefFiles, directory: string) => Promise<void>) {
   const [home, left] = [await temporary(), await temporary()]
   const directory = join(left.path, 'refs')
   try {
     const running = await open(home.path)
     await work(running, join(home.path, 'refs'))
-    // A file that is being written has another name, and is gone a moment later.
+    // Skip temporary files, which may vanish during the copy.
     const filter = (path: string) => !basename(path).startsWith('.')
     await cp(join(home.path, 'refs'), directory, { recursive: true, filter })
     await running.close()
@@ -125,7 +125,7 @@ files('replay does not undo what a version without the journal wrote after a kil
 files('state that is only in a file survives replay', async () => {
   const home = await killed((running) => running.keep(id, second))
   const floored = Uint8Array.from(second)
-  floored[floored.length - 2] = 7 // it does not vote below this; the last byte counts other members
+  floored[floored.length - 2] = 7 // sets the rollback floor; the last byte is the number of boot counters
   try {
     await writeFile(join(home.directory, `${id}.ref`), floored)
     const { options } = await open(home.path)
@@ -138,7 +138,7 @@ files('state that is only in a file survives replay', async () => {
 files('a name that is carried again before its file is gone keeps it', async () => {
   const home = await killed(async (running) => {
     await running.keep(id, first)
-    // The files are written before the one of the name that was handed over is removed.
+    // The checkpoint is written before the file of the handed-over name is deleted.
     await Promise.all([running.keepBoot(2, undefined), running.drop(id), running.keep(id, second)])
     await running.close()
   })

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { createRefJournal, readJournals } from '../../src/home/ref-journal.ts'
 import { temporary } from '../support/home.ts'
 
-const journals = suite('the journal of names')
+const journals = suite('ref write-ahead log')
 
 const idOf = (n: number): string => n.toString(16).padStart(64, '0')
 
@@ -21,7 +21,7 @@ journals('the journal is bounded while checkpoints fail, and recovers afterwards
     assert.ok(CairnError.is(refused, 'FULL'))
     assert.is(taken, 7)
     assert.ok(journal.isLong())
-    journal.turn() // the files could not be written: nothing is removed
+    journal.turn() // the checkpoint failed, so no log file is deleted
     assert.ok(CairnError.is(await fill().catch((error: unknown) => error), 'FULL'))
     assert.equal([taken, (await readJournals(home.path)).size], [7, 7])
 

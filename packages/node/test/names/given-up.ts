@@ -1,5 +1,5 @@
 // limit: 180 s
-/** A put that rests for so long that its node gives it up, as on a machine that sleeps, and then goes on. */
+/** A put that pauses until its node abandons it, as on a sleeping machine, and then resumes. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -12,10 +12,10 @@ import { scoped } from '../support/scope.ts'
 const UPLOAD = '1'.padStart(32, '0')
 const config = { collectGraceMs: 600_000, collectIntervalMs: 200, uploadIdleMs: 4_000 }
 
-const givenUp = suite('a put that was given up')
+const givenUp = suite('abandoned put')
 
 givenUp(
-  'keeps all of its blocks when it goes on, or fails',
+  'a resumed put either retains all its blocks or fails',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: false, replicas: 1 }, config }))
     const { root, blocks } = await fileOf([], 4)

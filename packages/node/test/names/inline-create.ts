@@ -11,10 +11,10 @@ import { scoped } from '../support/scope.ts'
 const config = { collectGraceMs: 0, collectIntervalMs: 200 }
 const alone = async (): Promise<Nodes> => openNodes(1, { create: { open: false, replicas: 1 }, config })
 
-const brought = suite('what comes with a new name')
+const brought = suite('names with inlined content')
 
 brought(
-  'a small put under a new name is claimed by the name alone, and goes with it',
+  'a small put under a new name is claimed by the name alone, and collected with it',
   scoped(async (use) => {
     const net = use(await alone())
     const { client } = net.at(0)
@@ -51,7 +51,7 @@ brought(
   })
 )
 
-/** A file of several blocks, and what the node says when some of them come with its name. */
+/** Sends some blocks of a multi-block file with its new name, and returns the outcome. */
 async function bring(node: CairnNode, name: string, count?: number): Promise<string> {
   const writing = fileBlocks([new Uint8Array(3 * 1024 * 1024).fill(7), Uint8Array.of(1)])
   const blocks = []
@@ -85,7 +85,7 @@ brought(
 )
 
 brought(
-  'a name of the node itself, as older versions made them, takes precedence',
+  'a name under the node key, as older versions created them, takes precedence',
   scoped(async (use) => {
     const net = use(await alone())
     const node = net.at(0)

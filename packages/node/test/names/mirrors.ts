@@ -11,7 +11,7 @@ import { scoped } from '../support/scope.ts'
 
 const mirrors = suite('mirrors of nodes')
 
-/** Longer than a slow machine takes between two reads. */
+/** Longer than the gap between two reads on a slow machine. */
 const LEASE_MS = 4_000
 
 const SAME = Array.from({ length: 3 }, () => new Uint8Array(randomBytes(CHUNK_BYTES)))
@@ -27,7 +27,7 @@ async function mirrorOf(node: CairnNode): Promise<Mirror> {
   return one
 }
 
-/** By its root: the name may have been renewed since, as a voter was away. */
+/** Compares roots, because the name may have been reconfigured while a voter was offline. */
 const has =
   (node: CairnNode, { root }: Pick<File, 'root'>) =>
   async () => {
@@ -35,13 +35,13 @@ const has =
     return `${whole?.root}` === `${root}` && phase === 'following' && lag.updates === 0
   }
 
-/** How many of these blocks are on a stopped node's disk, whatever keeps them. */
+/** The number of these blocks on a stopped node's disk, under any claim. */
 async function heldAt(net: Nodes, i: number, blocks: readonly Block[]): Promise<number> {
   return (await onDisk(net.home(i), blocks)).filter((stat) => stat !== undefined).length
 }
 
 mirrors(
-  'a mirror has all of a ref beyond N, follows it, survives a restart, and frees what nothing needs',
+  'a mirror holds an extra copy of a ref, follows updates, survives a restart and collects garbage',
   scoped(async (use) => {
     const net = use(await openNodes(3, { create: { open: false, replicas: 1 } }))
     const [one, , three] = net.nodes as [CairnNode, CairnNode, CairnNode]
@@ -60,7 +60,7 @@ mirrors(
       whole?.bytes,
       first.blocks.reduce((sum, { bytes }) => sum + bytes.length, 0)
     )
-    // a slow holder's stand-in may hold some too, until it was compared with
+    // a hinted-handoff replica may remain until the next anti-entropy round
     await eventually(async () => `${await counted()}` === '0,7', 'no copy is counted for it')
     const second = await fileOf(SAME, 2)
     await point(one, 'photos', second)
@@ -124,7 +124,7 @@ mirrors(
         await Promise.all(blocks.map(({ cid }) => two.get(cid, { ref })))
       }
     })()
-    reader.catch(() => {}) // told by awaiting it, unless something else fails first
+    reader.catch(() => {}) // awaited below, unless something else fails first
     await eventually(has(three, { root }), 'it is read much')
     const leased = async () => ((await mirrorOf(three)).lease?.leftMs ?? 0) > 0
     await eventually(leased, 'as long as it is read it has a lease')
@@ -141,7 +141,7 @@ mirrors(
 )
 
 mirrors(
-  'of a ref that is removed what was whole stays',
+  'a mirror keeps its last complete root after the ref is removed',
   scoped(async (use) => {
     const net = use(await openNodes(3, { create: { open: false, replicas: 1 } }))
     const [one, two] = net.nodes as [CairnNode, CairnNode]

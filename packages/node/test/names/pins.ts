@@ -9,7 +9,7 @@ import { codeOf } from '../support/peers.ts'
 const pins = suite('pins that outlive their voters')
 const block = { cid: cidOf(Uint8Array.of(1)), bytes: Uint8Array.of(1) }
 
-/** The members that vote on the only pin, as a node knows them, and one that does not vote. */
+/** The voters of the only pin according to one node, and a node that is not a voter. */
 async function votersOf({ nodes }: Nodes, by: CairnNode): Promise<{ voters: CairnNode[]; other: CairnNode }> {
   const [ref] = await by.refs.list()
   const electorate = new Set(ref?.electorate.map(({ peer }) => peer))
@@ -52,7 +52,7 @@ pins(
   })
 )
 
-/** What a node's users see, its labels in order. */
+/** The sorted pin labels that a node lists. */
 const labelsAt = async (node: CairnNode) => (await node.pins()).map(({ name }) => name ?? '-').sort()
 
 pins('each label retains the content until it is removed, through any node', async () => {

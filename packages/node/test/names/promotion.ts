@@ -1,5 +1,5 @@
 // limit: 120 s
-/** What a promoted name has of the old one, with all others gone. */
+/** The data that a promoted name inherits while all other nodes are offline. */
 import { CHUNK_BYTES } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -22,7 +22,7 @@ async function mirrored(node: CairnNode, ref: { owner: CairnNode['id']; name: st
 }
 
 promotion(
-  'the earlier root and the digests of both are kept too, at once, though nobody else is there',
+  'the earlier root and both digest records are retained at once, without any other node',
   scoped(async (use) => {
     const net = use(await openNodes(4, { create: { open: false, replicas: 1 } }))
     const [one, ...others] = net.nodes as [CairnNode, ...CairnNode[]]
@@ -48,7 +48,7 @@ promotion(
 )
 
 promotion(
-  'in an open network what was a pin is kept under its new name',
+  'in an open network a promoted pin is retained under its new name',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: true, replicas: 1 } }))
     const [one, mirror] = net.nodes as [CairnNode, CairnNode]

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createRenewals } from '../../src/names/reconfiguration.ts'
 
-const renewals = suite('names that are to name their voters anew')
+const renewals = suite('reconfiguration queue')
 
 const MINUTE_MS = 60_000
 const away: RefResult = { type: 'too-few', record: undefined, silent: ['12D3gone'] }

@@ -1,5 +1,5 @@
 // limit: 180 s
-/** What names keep on whole nodes, and what they let go of; pins, which are names too, and uploads. */
+/** Retention and garbage collection of names, pins and uploads on real nodes. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, fileBlocks } from '@cairn/blocks'
@@ -13,7 +13,7 @@ import { scoped } from '../support/scope.ts'
 const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
 const config = { collectGraceMs: 500, collectIntervalMs: 200, ...release }
 
-const keeps = suite('what names keep')
+const keeps = suite('retention of names')
 
 async function network(count: number): Promise<Nodes> {
   const net = await openNodes(1, { config })
@@ -25,7 +25,7 @@ async function network(count: number): Promise<Nodes> {
 let uploads = 0
 const nextUpload = (): string => (++uploads).toString(16).padStart(32, '0')
 
-/** A file of five blocks, three of which any two files of this have in common; through node i. */
+/** Puts a five-block file through node i. All such files share three blocks. */
 async function putFile(
   net: Nodes,
   i: number,
@@ -51,7 +51,7 @@ async function name(net: Nodes, i: number, mark: number, more: object = {}): Pro
 }
 
 keeps(
-  'a name keeps its last K roots: what only older ones needed leaves every disk, whoever made the updates',
+  'a name retains its last K roots, and older blocks are collected whichever node made the updates',
   scoped(async (use) => {
     const net = use(await network(4))
     await name(net, 0, 10)
@@ -88,7 +88,7 @@ keeps(
     }
     const isGone = await others()
     const listed = await net.at(0).pins()
-    // nobody counts from before it was made: on a machine too slow to look in time nothing is seen of it
+    // The lifetime cannot start before the put. Skip the check if a slow machine has already passed it.
     if (performance.now() - fromMs < lifetimeMs) assert.equal([isGone, listed.length], [false, 1], 'kept')
     await eventually(others, 'its time is over')
     await eventually(async () => (await net.at(0).pins()).length === 0, 'nor is it listed')
@@ -96,7 +96,7 @@ keeps(
 )
 
 keeps(
-  'a lifetime begins anew when its pin is set again, and is without end once the same is put again',
+  'setting a pin again restarts its lifetime, and putting the same content makes it permanent',
   scoped(async (use) => {
     const net = use(await network(3))
     const { root, id } = await putFile(net, 0, 10)
@@ -139,7 +139,7 @@ keeps(
 )
 
 keeps(
-  'a pin is known to all, removed by any, and ends with what the upload claimed',
+  'every node sees a pin, any node can remove it, and the claims of its upload end with it',
   scoped(async (use) => {
     const net = use(await network(3))
     const blocks = blocksOf(1)

@@ -17,7 +17,7 @@ import { codeOf } from '../support/peers.ts'
 const refs = suite('refs of nodes')
 const root = (n: number) => cidOf(Uint8Array.of(n))
 
-/** What the names of a test point to: a name is not pointed to what nobody keeps. */
+/** Stores the roots that the tests use, because a name cannot point to missing content. */
 async function putRoots(node: CairnNode): Promise<void> {
   const blocks = [1, 2, 3].map((n) => ({ cid: root(n), bytes: Uint8Array.of(n) }))
   await node.upload('cd'.repeat(16)).put(blocks)

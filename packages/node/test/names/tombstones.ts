@@ -16,12 +16,12 @@ import type { Shell } from '../../src/shell/shell.ts'
 import { fileOf } from '../support/file.ts'
 import { temporary } from '../support/home.ts'
 
-const ending = suite('the end of claims')
+const ending = suite('tombstones')
 
 const ME = 'me' as PeerId
 const REF = 'ab'.repeat(32)
 
-/** A member whose disk has the blocks, and which is told of the end of claims as `claim` says. */
+/** A node that stores these blocks and passes each batch of tombstones to `claim`. */
 function shellOf(blocks: readonly Block[], claim: (keys: readonly BlockKey[]) => void, ended: Set<BlockKey>) {
   const holders = createHolders(0)
   const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
@@ -45,7 +45,7 @@ ending('collection resumes after offline holders interrupted its first batch', a
     const ended = new Set<BlockKey>()
     let isAway = true
     const claim = (keys: readonly BlockKey[]): void => {
-      // each block has other holders; those of the last one are there
+      // each block has different holders, and only those of the last block are online
       for (const key of isAway ? keys.slice(-1) : keys) ended.add(key)
       if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
     }
@@ -61,7 +61,7 @@ ending('collection resumes after offline holders interrupted its first batch', a
   }
 })
 
-ending('no block ends before what it links to, and directories of files end slot after slot', async () => {
+ending('children end before their parents, and directories of files end in slot order', async () => {
   const home = await temporary()
   try {
     const paths = Array.from({ length: 1_500 }, (_, i) => `${i % 3}/${i}/file`).sort()

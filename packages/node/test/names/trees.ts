@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createFound, findBelow } from '../../src/names/trees.ts'
 
-const trees = suite('what trees hold')
+const trees = suite('tree traversal')
 
 const file = (path: string, content: Uint8Array): TreeEntry => {
   return { type: 'file', path: path.split('/'), content: [content] }
@@ -21,7 +21,7 @@ async function build(entries: readonly TreeEntry[], blocks: Map<BlockKey, Uint8A
   return next.value.cid
 }
 
-trees('a file that is a copy of a directory does not hide what the directory holds', async () => {
+trees('a file with the same bytes as a directory does not hide the children of that directory', async () => {
   const blocks = new Map<BlockKey, Uint8Array>()
   const get = async (cid: CID): Promise<Uint8Array> => blocks.get(keyOf(cid)) as Uint8Array
   const letter = Buffer.from('a letter')

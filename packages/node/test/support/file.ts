@@ -8,7 +8,7 @@ export interface File {
   blocks: Block[]
 }
 
-/** A file of some chunks, the first of which are the same each time. */
+/** A file of the given shared chunks, followed by `fresh` random ones. */
 export async function fileOf(same: readonly Uint8Array[], fresh: number): Promise<File> {
   const chunks = [...same, ...Array.from({ length: fresh }, () => new Uint8Array(randomBytes(CHUNK_BYTES)))]
   const writing = fileBlocks(

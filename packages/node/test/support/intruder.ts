@@ -29,7 +29,7 @@ export async function intrude(
   }
 }
 
-/** Sends frames as fast as the node reads. Where it ends a stream or a connection, another is opened. */
+/** Sends frames as fast as the node reads them, and reopens any stream or connection that the node closes. */
 export async function flood(
   { enter }: Intruder,
   frames: readonly Uint8Array[],

@@ -12,7 +12,7 @@ export interface Deeds {
   lies: number
 }
 
-/** Sends other bytes than those of the block. */
+/** Sends wrong bytes for a block. */
 export function swaps(deeds: Deeds): Ways {
   return {
     serve: (honest) => ({
@@ -27,7 +27,7 @@ export function swaps(deeds: Deeds): Ways {
   }
 }
 
-/** Acknowledges all, throws away the chosen blocks, and answers anything when it is to prove them. */
+/** Acknowledges every block, discards the chosen ones, and answers storage proofs with junk. */
 export function drops(deeds: Deeds, isDropped: (key: BlockKey) => boolean): Ways {
   return {
     serve: (honest) => ({
@@ -66,12 +66,12 @@ export function mute(deeds: Deeds, isMute: () => boolean): Ways {
   }
 }
 
-/** Sends so many bytes and then nothing more, with the stream open. */
+/** Sends this many bytes, then stalls with the stream open. */
 export function stalls(deeds: Deeds, atBytes: number): Ways {
   return { servedOn: (channel) => sending(channel, deeds, stallAt(atBytes)) }
 }
 
-/** Answers, and goes on for ever with blocks that nobody asked for. */
+/** Answers, then sends unrequested blocks without end. */
 export function neverEnds(deeds: Deeds): Ways {
   return { servedOn: (channel) => sending(channel, deeds, goOn) }
 }

@@ -24,11 +24,11 @@ export interface Nodes extends AsyncDisposable {
   /** Node i. */
   at(i: number): CairnNode
   home(i: number): string
-  /** Joins through the first node, or makes the network; waits for nothing. */
+  /** Adds a node that joins through the first one, or creates the network. Does not wait for membership. */
   add(options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Adds a Byzantine node. */
   addLiar(ways: Ways, options?: Partial<NodeOptions>): Promise<CairnNode>
-  /** Starts node i again, in the same home. */
+  /** Restarts node i with the same data directory. */
   restart(i: number, options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Waits until all running nodes see each other. */
   gathered(): Promise<void>

@@ -36,7 +36,7 @@ export interface TestPeerOptions {
   answererOf?: TransportOptions['answererOf']
 }
 
-/** A server that keeps what it is sent in memory. */
+/** A bulk server that stores the received blocks in memory. */
 function memoryServer(blocks: Map<BlockKey, OutEntry>): BulkServer {
   return {
     async receive(_from, entries) {
@@ -86,7 +86,7 @@ export async function openPeer(admission: Credentials, options: TestPeerOptions 
   return { ...peer, transport, id: transport.id, [Symbol.asyncDispose]: () => transport.close() }
 }
 
-/** Two members of one private network, connected. */
+/** Two connected nodes of one private network. */
 export async function openPair(
   options: { server?: TestPeerOptions; client?: TestPeerOptions } = {}
 ): Promise<{ server: TestPeer; client: TestPeer; network: Network } & AsyncDisposable> {
@@ -127,7 +127,7 @@ export function many(count: number, size: number): OutEntry[] {
   }))
 }
 
-/** The code of the CairnError that `work` ends with, or what it ended with instead. */
+/** The code of the CairnError that `work` rejects with, or a description of any other outcome. */
 export async function codeOf(work: Promise<unknown>): Promise<string> {
   try {
     await work

@@ -21,7 +21,7 @@ export async function openRaw() {
   const self = node.peerId.toString() as PeerId
   return {
     id: self,
-    /** Accepts streams of a protocol, and reads nothing of them. */
+    /** Accepts streams of a protocol and never reads them. */
     ignore: (protocol: string) => node.handle(protocol, (stream) => stream.pause()),
     /** A fresh connection, admitted for a role. */
     async enter(peer: TestPeer, network: Network, role: Role) {
@@ -36,7 +36,7 @@ export async function openRaw() {
   }
 }
 
-/** The code of a CairnError thrown by `read`, or what else came of it. */
+/** The code of the CairnError that `read` throws, or a description of any other outcome. */
 export async function outcomeOf(read: () => Promise<unknown>): Promise<string> {
   try {
     await read()

@@ -21,7 +21,7 @@ import { FAST } from './nodes.ts'
 
 export interface Stub extends AsyncDisposable {
   readonly id: PeerId
-  /** Keys that it was asked for, in order. */
+  /** The requested keys, in order. */
   readonly asked: BlockKey[]
   /** The blocks that were reported to it as corrupt. */
   readonly accused: BlockKey[]

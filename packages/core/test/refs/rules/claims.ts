@@ -45,7 +45,7 @@ claims('an update claims what it retains, except what its predecessor claimed', 
   assert.is(hex(toHold(alone, second, first, noted)?.except ?? []), '01')
 })
 
-claims('a record of digests is kept as long as the root that it was put with', () => {
+claims('a digest record is retained as long as its root', () => {
   const second = after(first, 2, metadata({ digests: 'C B A' }))
   assert.is(hex(toHold(by, second, first, [])?.roots ?? []), '02 01 43 42')
   assert.equal(about(toLetGo(by, second, false)), ['ref 41 but 02 01 43 42'])

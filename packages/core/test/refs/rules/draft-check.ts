@@ -8,11 +8,11 @@ import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/e
 import { sha256 } from '../../support/data.ts'
 import { cryptoOf, ids, NETWORK, OWNER, record, voted } from '../../support/refs.ts'
 
-const checks = suite('drafts that others made')
+const checks = suite('draft validation')
 const want: RefWant = { owner: OWNER, name: 'photos', root: Uint8Array.of(9) }
 const liars = ids('x', 'y', 'z')
 
-/** An honest draft after these. */
+/** An honest draft that follows these records. */
 function drafted(chain: readonly KnownRef[], more: Partial<RefWant> = {}): RefBody {
   const entry = emptyEntry(refId(want, sha256))
   mergeEntry(entry, chain)
@@ -26,7 +26,7 @@ const doubt = (body: RefBody, chain: readonly KnownRef[], more: Partial<RefWant>
   doubtOf(body, { want: { ...want, ...more }, chain, network: NETWORK, sha256 })
 const known = (one: RefRecord) => voted(one, ...one.electorate)
 
-checks('an honest draft is signed: a first one, a next, a settlement, a recovery', () => {
+checks('honest drafts are signed: first record, successor, settlement and recovery', () => {
   assert.is(doubt(drafted([]), []), undefined)
   const first = known(record([]))
   assert.is(doubt(drafted([first]), [first]), undefined)

@@ -33,7 +33,7 @@ drafts('the first record is voted on by its own electorate', () => {
   assert.equal(body.electorate, ids('d', 'e', 'f'))
 })
 
-drafts('the next is voted on by the electorate of the one before, and names a new one', () => {
+drafts('a successor is voted on by the previous electorate, and names a new one', () => {
   const body = bodyOf(drafted([voted(first, 'a', 'b')], { lifetimeMs: 5 }))
   assert.is(body.sequence, 2)
   assert.equal(body.voters, [ids('a', 'b', 'c')])
@@ -71,7 +71,7 @@ drafts('a single first record is finished, not settled', () => {
   assert.equal([...settling.predecessors].sort(), [first.hash, other.hash].sort())
 })
 
-drafts('a pending settlement stands for the rivals that it names', () => {
+drafts('a pending settlement replaces the rivals that it names', () => {
   const settling = record([second, rival])
   const entry = entryOf(voted(first, 'a', 'b'), voted(second, 'a'), voted(rival, 'b'), voted(settling, 'c'))
   assert.equal(
@@ -81,7 +81,7 @@ drafts('a pending settlement stands for the rivals that it names', () => {
   assert.is(chainOf(entry, settling).length, 4)
 })
 
-drafts('conditions hold or nothing is drafted', () => {
+drafts('nothing is drafted if the compare-and-swap condition fails', () => {
   const known = [voted(first, 'a', 'b')]
   assert.is(drafted(known, { ifSequence: 1 }).type, 'draft')
   assert.is(drafted(known, { ifSequence: 0 }).type, 'moved')

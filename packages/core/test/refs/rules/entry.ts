@@ -14,7 +14,7 @@ import {
 import { sha256 } from '../../support/data.ts'
 import { cryptoOf, ids, NETWORK, record, voted } from '../../support/refs.ts'
 
-const entries = suite('what is known of a ref')
+const entries = suite('ref entry')
 const first = record([])
 const second = record([first])
 const rival = record([first], { root: Uint8Array.of(9) })
@@ -82,7 +82,7 @@ entries('merging is commutative', () => {
   assert.is(new Set(digests).size, 1)
 })
 
-/** Each settles the one before, and none has a majority. */
+/** A chain of uncommitted records, each settling the previous one. */
 function line(count: number) {
   const all = [record([first]), record([first], { root: Uint8Array.of(9) })]
   while (all.length < count) all.push(record([first, all.at(-1) ?? first]))
@@ -153,7 +153,7 @@ entries('a record superseded by nested settlements is no fork once its votes are
   assert.equal(entryOf(voted(best, 'a', 'b'), voted(mine, 'a', 'b')).forks, [])
 })
 
-entries('an entry reads back from its bytes, within one message', () => {
+entries('an entry round-trips through its encoding, and fits one message', () => {
   const entry = entryOf(voted(first, 'a', 'b'), voted(second, 'a'), voted(rival, 'b'))
   const bytes = writeEntry(entry)
   assert.is(bytes.records.length, 3)

@@ -1,4 +1,4 @@
-/** Names as people type them, and as records have them. */
+/** Conversion between typed names and their form in records. */
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -30,7 +30,7 @@ function next(more: object = {}) {
   return draft.body
 }
 
-promotion('a promoted ref is a first record of another owner, which its own node alone acknowledges', () => {
+promotion('a promoted ref is a first record of another owner, committed by one node alone', () => {
   assert.equal([body.root, body.sequence, body.replicas], [from.root, 1, from.replicas])
   assert.is.not(promoted.id, from.id)
   const read = readRef(promoted.bytes, NETWORK, cryptoOf('any'))
@@ -40,7 +40,7 @@ promotion('a promoted ref is a first record of another owner, which its own node
   assert.equal(judge(ballot, emptyEntry(read.id), proposal, 'a' as PeerId).type, 'refuse')
 })
 
-promotion('it keeps the roots that the old one kept', () => {
+promotion('a promoted ref retains the roots of the original', () => {
   const history = [1, 2, 3].map((n) => ({ sequence: 4 - n, root: Uint8Array.of(n) }))
   const old = record([record([])], { history, keep: 2 })
   const { history: past, keep } = promotedBody({

@@ -45,7 +45,7 @@ refs('a changed byte, another network and another key are refused', () => {
   refused(() => readRef(forged.bytes, NETWORK, cryptoOf('anybody')), 'BAD_MESSAGE')
 })
 
-refs('a record larger than the limit is not made', () => {
+refs('a record larger than the limit is refused', () => {
   const value = 'x'.repeat(512)
   const metadata = Array.from({ length: 16 }, (_, i) => ({ key: `key number ${i}`, value }))
   const history = Array.from({ length: 16 }, (_, i) => ({ sequence: i, root: new Uint8Array(100) }))
@@ -60,7 +60,7 @@ refs('the id is a hash of owner and name, and determines the slot', () => {
   assert.ok(refSlot(id) >= 0 && refSlot(id) < SLOTS)
 })
 
-refs('a name is one segment of a path that reads the same to everyone', () => {
+refs('a name is one unambiguous path segment', () => {
   const good = ['photos', 'a.b-c_d', 'été', '写真', 'x'.repeat(255)]
   for (const name of good) assert.ok(isRefName(name), name)
   const bad = ['', '.', '..', 'a/b', 'a@2', 'a b', 'a\nb', 'a\u202eb', 'x'.repeat(256), '\ud800']

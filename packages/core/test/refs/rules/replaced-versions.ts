@@ -1,4 +1,4 @@
-/** Which earlier content of a name is kept for a while. */
+/** Retention policy for the replaced versions of a name. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isSpared, isToSpare, SPARED_MAX, sparedLabel } from '../../../src/refs/rules/replaced-versions.ts'
@@ -26,7 +26,7 @@ sparing(
   }
 )
 
-sparing("a pin is known by its label, and one without end is somebody's own", () => {
+sparing('a replaced version is recognized by its pin label, unless the pin never expires', () => {
   const pin = { name: sparedLabel('my photos@home', 3), lifetimeMs: 1 }
   assert.ok(isSpared(pin))
   assert.ok(isSpared(pin, 'my photos@home'))

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { record } from '../../support/refs.ts'
 
-const keeping = suite('what a ref keeps')
+const keeping = suite('retained roots')
 const root = (n: number) => Uint8Array.of(n)
 const hex = (roots: readonly Uint8Array[]) => roots.map(toHex).join(' ')
 const past = (...roots: (number | undefined)[]) =>

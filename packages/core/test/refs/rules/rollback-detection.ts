@@ -13,7 +13,7 @@ import {
 } from '../../../src/refs/rules/rollback-detection.ts'
 import { ids } from '../../support/refs.ts'
 
-const catchUp = suite('catching up')
+const catchUp = suite('rollback detection')
 const self = 'a' as PeerId
 
 function finding(

@@ -36,12 +36,12 @@ primary('voters are asked once the record is durable, and silent ones again', ()
   assert.equal(toAsk(one, PROPOSE_AGAIN_MS), ids('a', 'c'))
 })
 
-primary('a majority acknowledges', () => {
+primary('a majority commits the record', () => {
   assert.is(outcomeOf(update('a'), 0, allLive), undefined)
   assert.is(outcomeOf(update('a', 'c'), 0, allLive)?.type, 'acknowledged')
 })
 
-primary('it is refused once a majority is out of reach', () => {
+primary('a proposal is refused once a majority is impossible', () => {
   const one = update('a')
   one.refusals.set('b' as PeerId, 'rival')
   assert.is(outcomeOf(one, 0, allLive), undefined)
