@@ -86,7 +86,7 @@ format('distinct names are displayed differently, and ordinary names unchanged',
   for (const name of ['photos', 'Ångström.txt', '日本語', 'a b', '🎉.png']) assert.is(safe(name), name)
 })
 
-format('multi-line text keeps its line breaks and loses its escape sequences', () => {
+format('multi-line text keeps its line breaks, and its control characters are escaped', () => {
   assert.is(safeProse('one\ntwo\u001b[1m'), 'one\ntwo\\u{1b}[1m')
 })
 

@@ -11,7 +11,7 @@ export interface PutFacts {
   putMs: number
 }
 
-/** Returns nothing if the metadata has no room for it. */
+/** Returns nothing if the metadata has no space for it. */
 export function factsOf(
   { cid, size }: { cid: CID; size: number },
   keys: readonly string[],

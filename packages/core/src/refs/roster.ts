@@ -49,7 +49,7 @@ export function restoreRoster(roster: NodeRoster, stored: readonly KeptMember[],
   }
 }
 
-/** The members to store for the next run, with their weights, and with those that membership has expired. */
+/** The nodes to store for the next run, with their weights, including those that membership has expired. */
 export function withRoster(roster: NodeRoster, self: PeerId, members: readonly KeptMember[]): KeptMember[] {
   const known = new Map(members.map((one) => [one.id, one]))
   const ids = new Set([...known.keys(), ...roster.nodes.keys()])

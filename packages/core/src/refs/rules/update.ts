@@ -44,13 +44,13 @@ export interface Update {
   readonly chain: readonly KnownRef[]
   readonly receipts: Map<PeerId, RefReceipt>
   readonly refusals: Map<PeerId, Refusal>
-  /** Whether the record is durable here. The caller is not told of a commit before that. */
+  /** Whether the record is durable here. No commit is reported to the caller before that. */
   kept: boolean
   /** Whether voters are asked while it is still being written here. */
   readonly early: boolean
   /**
    * Whether this node has voted for a settlement that supersedes this record. Later votes do not count, or
-   * the caller would be told of a commit that was replaced.
+   * the caller would see a commit that was replaced.
    */
   overtaken: boolean
   againAtMs: number
