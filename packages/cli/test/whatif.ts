@@ -74,10 +74,10 @@ whatif('by default each online node is tested alone, and each zone with several 
 
 whatif('leave reports the effect of a forced departure, and its ETA', () => {
   const told = forcedText('a', SAFETY)
-  assert.match(told, 'with nothing handed over, without iron-owl: 1 block')
+  assert.match(told, 'if no blocks are handed over, then without iron-owl: 1 block')
   assert.match(told, 'of 10 blocks: 1 has 0')
   const whole = { ...SAFETY, byCopies: [0, 0, 0, 10] }
-  assert.match(forcedText('a', { ...whole, verdict: 'healthy' }), '3 copies still')
+  assert.match(forcedText('a', { ...whole, verdict: 'healthy' }), 'would still have 3 copies')
   const unsure = { ...whole, verdict: 'under-replicated', reason: 'no answer from salt-elk' } as const
   assert.match(forcedText('a', unsure), 'no answer from salt-elk')
   const { progress, eta } = drain()

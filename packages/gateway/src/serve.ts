@@ -239,7 +239,7 @@ function preflight(res: ServerResponse): void {
 function noRoute(req: IncomingMessage, res: ServerResponse, methods: readonly string[]): void {
   const allow = methods.join(', ')
   const hint = allow === '' ? 'GET / lists the routes' : `this path accepts ${allow}`
-  const error = new CairnError('NOT_FOUND', `no route ${req.method} of this path`, { hint })
+  const error = new CairnError('NOT_FOUND', `no route ${req.method} for this path`, { hint })
   if (allow === '') throw error
   res.setHeader('allow', allow)
   sendJson(res, { error }, 405)

@@ -5,5 +5,5 @@ import { CairnError } from '@cairn/core'
 import type { PageFile } from './file.ts'
 
 export async function builtPage(): Promise<readonly PageFile[]> {
-  throw new CairnError('NOT_FOUND', 'this build of Cairn has no page', { hint: 'npm run build makes it' })
+  throw new CairnError('NOT_FOUND', 'this build of Cairn has no web UI', { hint: 'run npm run build' })
 }

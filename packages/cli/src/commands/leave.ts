@@ -67,10 +67,10 @@ function goneText(name: string, without: Safety): string {
 /** The effect of leaving without a handover. */
 export function forcedText(name: string, without: Safety): string {
   const { verdict, wanted, blocks, reason } = without
-  if (verdict === 'healthy') return `without ${name} every block would have ${wanted} copies still`
+  if (verdict === 'healthy') return `without ${name} every block would still have ${wanted} copies`
   const below = belowText(without)
   const counts = below === '' ? '' : `\n  of ${plural(blocks, 'block')}: ${below}`
-  return `with nothing handed over, ${safe(reason)}${counts}`
+  return `if no blocks are handed over, then ${safe(reason)}${counts}`
 }
 
 /** Handover ETA, from the average rate so far. */

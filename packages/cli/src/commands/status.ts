@@ -97,7 +97,7 @@ function leaseText(ms: number): string {
 }
 
 function stateText({ full, readOnly }: Usage): string {
-  if (readOnly) return ' (read-only: the disk takes no writes)'
+  if (readOnly) return ' (read-only: the disk rejects writes)'
   return full ? ' (full)' : ''
 }
 

@@ -103,8 +103,8 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
   })
   for (const lose of breakQuorum)
     out.note(`Without ${safe(lose)}, some names or buckets would have no quorum.`)
-  if (worst === EXIT.underReplicated) out.note('Some loss would leave fewer copies than are wanted.')
-  out.note('Several at once, and which files: cairn whatif --lose NAME,NAME')
+  if (worst === EXIT.underReplicated) out.note('At least one of these losses would leave too few copies.')
+  out.note('To test several losses and list the affected files: cairn whatif --lose NAME,NAME')
   return worst
 }
 
@@ -158,10 +158,10 @@ export function whatIfText({ network, affected, roots }: WhatIf): string {
       )
   }
   if (affected.length === 0)
-    lines.push(`  none of ${plural(roots, 'pin or name', 'pins and names')} would miss a copy`)
+    lines.push(`  none of ${plural(roots, 'pin or name', 'pins and names')} would have too few copies`)
   for (const one of affected.slice(0, SHOWN_MAX)) lines.push(...affectedText(one))
   if (affected.length > SHOWN_MAX)
-    lines.push(`  and ${count(affected.length - SHOWN_MAX)} more: --json has them`)
+    lines.push(`  and ${count(affected.length - SHOWN_MAX)} more: --json lists them all`)
   return lines.join('\n')
 }
 

@@ -83,7 +83,7 @@ function troublesIn(
   }
   const { diskBytes, capacity, full, readOnly } = usage
   const share = known.disk === undefined ? FULL_SHARE : ROOM_SHARE
-  if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk takes no writes any more' })
+  if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk no longer accepts writes' })
   const room = Math.min(capacity, diskBytes + freeBytes)
   if (full || diskBytes >= share * room) {
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(room)}`
@@ -106,7 +106,7 @@ function overText(about: string, who: string | undefined, { status, peers }: Nod
   if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (about === 'names fork') return 'all forks are resolved'
   if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
-  if (about === 'disk fails') return 'the disk takes writes again'
+  if (about === 'disk fails') return 'the disk accepts writes again'
   if (about === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')
   const alive = plural(peers.filter(({ state }) => state === 'alive').length, 'member')

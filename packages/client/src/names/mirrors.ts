@@ -98,7 +98,7 @@ export function createMirrors(
     }
     if (found.length > 0) return only(ref, found)
     throw new CairnError('NOT_FOUND', `this node does not mirror ${ref}`, {
-      hint: 'cairn mirror ls shows what it does; who promotes a mirror ends it'
+      hint: 'cairn mirror ls lists the mirrors; a promoted mirror is no longer one'
     })
   }
   return {
@@ -177,7 +177,7 @@ async function promote(
 function noRoot({ owner, name, primary }: Mirror): CairnError {
   const why = primary === undefined ? `there is no ${owner}/${name}` : `${name} was removed`
   return new CairnError('NOT_FOUND', why, {
-    hint: `should there be one again it is mirrored; else: cairn mirror rm ${owner}/${name}`
+    hint: `mirroring resumes if the name returns; to stop it: cairn mirror rm ${owner}/${name}`
   })
 }
 
@@ -211,12 +211,12 @@ function only<T extends { owner: string; name: string }>(ref: string, found: rea
   const [one, another] = found
   if (one === undefined) {
     throw new CairnError('NOT_FOUND', `there is no ${ref}`, {
-      hint: 'cairn ref ls --all shows what there is'
+      hint: 'cairn ref ls --all lists all names'
     })
   }
   if (another === undefined) return one
   const owners = found.map(({ owner, name }) => `${owner}/${name}`)
-  throw new CairnError('BAD_REQUEST', `${ref} is the name of several: ${owners.join(', ')}`, {
+  throw new CairnError('BAD_REQUEST', `${ref} matches several names: ${owners.join(', ')}`, {
     hint: 'name the owner too: OWNER/NAME'
   })
 }
@@ -226,7 +226,7 @@ function checked(json: Json, { owner, name, from }: { owner: PeerId; name: strin
   const body = decodeRefBody(fromHex(String(json.body)))
   const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()
   if (same && body.sequence === 1 && standsAlone(body) !== undefined) return body
-  throw new CairnError('BAD_MESSAGE', 'the node drafted another ref than was asked for')
+  throw new CairnError('BAD_MESSAGE', 'the node drafted a ref that differs from the request')
 }
 
 function toPromoted(json: Json): Promoted {

@@ -171,7 +171,7 @@ export async function signed<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>
 export async function recordOf(hex: unknown, { network, owner, name }: NetworkName): Promise<RefRecord> {
   const record = await signed((crypto) => readRef(fromHex(String(hex)), network, crypto))
   if (record.owner === owner && record.name === name) return record
-  throw new CairnError('BAD_MESSAGE', `a record of another ref than ${name}`)
+  throw new CairnError('BAD_MESSAGE', `the record does not belong to ${name}`)
 }
 
 /** Verifies that the receipts commit the record. @throws BAD_MESSAGE */
@@ -186,7 +186,7 @@ export async function receiptsOf(
       .filter((vote) => vote.hash === record.hash)
   )
   if (isAcknowledged(record, new Set(votes.map(({ voter }) => voter)))) return votes
-  throw new CairnError('BAD_MESSAGE', 'receipts of fewer than a majority')
+  throw new CairnError('BAD_MESSAGE', 'too few receipts for a quorum')
 }
 
 async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
@@ -249,11 +249,12 @@ async function noRef(
 ): Promise<CairnError> {
   const isOwn = scene.key?.id === owner
   const node = isOwn ? await firstId(scene, signal).catch(() => undefined) : undefined
-  const told = node === undefined || node === owner ? '' : `; the one of the node is ${node}/${name}`
+  const told =
+    node === undefined || node === owner ? '' : `; under the key of the node it would be ${node}/${name}`
   const typed = fromRefName(name)
   const why = isOwn ? `there is no ref ${typed} of this key` : `nothing is called ${typed}`
   return new CairnError('NOT_FOUND', why, {
-    hint: `cairn ls shows what is kept, and what it is called${told}`
+    hint: `cairn ls lists the stored content and its names${told}`
   })
 }
 

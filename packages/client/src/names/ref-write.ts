@@ -244,7 +244,8 @@ async function checkDraft(
   }
   if (body.predecessors.length > 0 || want.replicas !== undefined) return
   const replicas = await ask('/v1/node', (json) => (json as NodeInfo).network.replicas)
-  if (replicas !== undefined && body.replicas !== replicas) throw refused('another N than the network has')
+  if (replicas !== undefined && body.replicas !== replicas)
+    throw refused('a replication factor other than that of the network')
 }
 
 /**

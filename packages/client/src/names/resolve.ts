@@ -83,6 +83,6 @@ function several(title: string, pins: readonly Pin[]): CairnError {
   })
   const more = latest.length > TOLD_MAX ? [`and ${latest.length - TOLD_MAX} more: cairn ls`] : []
   return new CairnError('BAD_REQUEST', `${pins.length} different things are called ${title}`, {
-    hint: ['say which by its CID, the latest first:', ...told, ...more].join('\n')
+    hint: ['choose one by its CID (newest first):', ...told, ...more].join('\n')
   })
 }

@@ -30,7 +30,7 @@ export function pieceBytes(piece: unknown): Uint8Array {
   const bytes = bytesIn(piece)
   if (bytes !== undefined) return bytes
   const hint = typeof piece === 'number' ? ': for an array of numbers, Uint8Array.from(numbers)' : ''
-  throw new TypeError(`content comes in pieces of bytes, and one is ${kindOf(piece)}${hint}`)
+  throw new TypeError(`each piece of content must be bytes, but one is ${kindOf(piece)}${hint}`)
 }
 
 /** Describes a value's type for an error message: `a number`, `null`, `a Response`. */

@@ -165,7 +165,7 @@ export function configure(overrides: Partial<Config> = {}): Config {
   must(config.probeTimeoutMs > 0, 'probeTimeoutMs must be positive')
   must(
     config.probeTimeoutMs * 2 < config.probeIntervalMs,
-    'probeTimeoutMs must be below half of probeIntervalMs: asking others takes as long again'
+    'probeTimeoutMs must be below half of probeIntervalMs: an indirect probe takes as long again'
   )
   must(
     config.suspicionMinMs >= 2 * config.probeIntervalMs,

@@ -200,7 +200,7 @@ export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
     return held
   }
   if (table.carried.size >= REFS_MAX)
-    throw new CairnError('FULL', `this member carries ${REFS_MAX} refs already`)
+    throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} refs`)
   table.read.delete(id)
   held.carried = true
   table.carried.set(id, held)

@@ -144,7 +144,7 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
 }
 
 function atMost<T>(items: readonly T[], most: number, what: string): T[] {
-  if (items.length > most) throw new RangeError(`${items.length} ${what} where ${most} are the limit`)
+  if (items.length > most) throw new RangeError(`${items.length} ${what} exceed the limit of ${most}`)
   return [...items]
 }
 

@@ -44,7 +44,7 @@ const age: Codec<number> = {
   read(from) {
     const value = varint.read(from)
     if (value <= AGE_MAX_MS) return value
-    throw new CairnError('BAD_MESSAGE', 'malformed message: no age is so high')
+    throw new CairnError('BAD_MESSAGE', 'malformed message: age out of range')
   }
 }
 

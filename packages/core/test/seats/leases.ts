@@ -81,7 +81,7 @@ leases('caps ages on encoding, and rejects larger ones on decoding', () => {
   const [tag, count] = told
   assert.throws(
     () => decodeMessage(Uint8Array.of(tag as number, count as number, ...name, 0, ...longer)),
-    /no age/
+    /age out of range/
   )
 })
 

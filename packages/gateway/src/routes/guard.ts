@@ -58,7 +58,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
       const name = hostName(host)
       if (name === undefined || !hosts.has(name)) {
         throw new CairnError('FORBIDDEN', `this node does not answer to the host ${quoted(host)}`, {
-          hint: 'use its address in numbers, or on its own machine http://localhost'
+          hint: 'use its IP address, or http://localhost on its own machine'
         })
       }
       // `null` (a sandboxed frame, a file) is foreign too

@@ -38,7 +38,7 @@ export function createNdjsonRoutes(
   return {
     async events(res, query) {
       if (streams >= EVENT_STREAMS_MAX) {
-        throw new CairnError('BUSY', `${EVENT_STREAMS_MAX} streams of events are open`, {
+        throw new CairnError('BUSY', `${EVENT_STREAMS_MAX} event streams are already open`, {
           hint: 'close one of them'
         })
       }

@@ -64,7 +64,7 @@ function tokenText(security: Operation['security']): string {
   const isFree = security.some((one) => one.token === undefined)
   const may = security.flatMap(({ token }) => (token === undefined ? [] : [token[0] ?? 'any']))
   const which = may[0] === 'all' ? "the node's own" : may.join(' or ')
-  return isFree ? `${which}; none on the machine of the node` : which
+  return isFree ? `${which}; not needed on the node's machine` : which
 }
 
 function contentText(content: Record<string, { schema?: Json }> = {}): string[] {

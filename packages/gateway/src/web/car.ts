@@ -30,7 +30,7 @@ export interface CarRequest {
 export function parseCarRequest(query: URLSearchParams, { parameters }: RequestedFormat): CarRequest {
   const scope = query.get('dag-scope')
   if (scope !== null && scope !== 'block' && scope !== 'entity' && scope !== 'all')
-    throw new HttpError(400, 'dag-scope is block, entity or all')
+    throw new HttpError(400, 'dag-scope must be block, entity or all')
   const version = query.get('car-version') ?? parameters.get('version') ?? '1'
   if (version !== '1') throw new HttpError(406, 'only CAR version 1 is supported')
   const bytes = entityBytes(query.get('entity-bytes'))
@@ -42,7 +42,7 @@ function entityBytes(text: string | null): CarRequest['bytes'] {
   if (text === null) return undefined
   const [, from, to] = /^(-?\d{1,15}):(\*|-?\d{1,15})$/.exec(text) ?? []
   if (from === undefined || to === undefined)
-    throw new HttpError(400, 'entity-bytes is FROM:TO, as 0:1023 or -1024:*')
+    throw new HttpError(400, 'entity-bytes must be FROM:TO, such as 0:1023 or -1024:*')
   return { from: Number(from), to: to === '*' ? undefined : Number(to) }
 }
 

@@ -138,10 +138,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
 function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): void {
   const name = hostName(headers.host)
   if (name !== undefined && (hosts.has(name) || isAddress(name))) return
-  throw new HttpError(
-    403,
-    'this server does not answer to that host: use its address in numbers, or localhost'
-  )
+  throw new HttpError(403, 'this server does not answer to that host: use its IP address, or localhost')
 }
 
 /** CORS. Knowing a CID grants access to it. Names can be guessed, so only allowed origins may use them. */

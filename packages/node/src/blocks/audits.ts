@@ -76,14 +76,17 @@ async function anybodys(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | 
 
 const WHAT = {
   'wrong-answer': 'signed a wrong proof of',
-  'asked-for-it': 'signed that it holds, and then asked for,'
+  'asked-for-it': 'signed a receipt for, but then requested,'
 } as const
 
 export function reportFault(shell: AuditsDeps, { peer, fault }: Of<'fault'>): void {
   const cid = cidOfKey(fault.key, 'raw')
   const { kind, accuser } = fault
   const name = shell.nameOf(peer)
-  shell.log('error', `${name} ${WHAT[kind]} ${cid}, says ${shell.nameOf(accuser)}: its copies do not count`)
+  shell.log(
+    'error',
+    `${name} ${WHAT[kind]} ${cid} (seen by ${shell.nameOf(accuser)}): its copies do not count`
+  )
   shell.events.emit({ type: 'fault', peer, name, kind, cid, by: accuser, atMs: Date.now() })
 }
 

@@ -124,7 +124,7 @@ function dependentNames(shell: DecommissionDeps): RefProblem[] {
 function stalled(blocks: number): CairnError {
   return new CairnError(
     'TOO_FEW_REPLICAS',
-    `the others took nothing more, and ${counted(blocks, 'block')} would be left behind`,
+    `the handover stalled, and ${counted(blocks, 'block')} would be left behind`,
     {
       hint: 'the other nodes are full or offline: add space and leave again, or stop and keep the disk'
     }

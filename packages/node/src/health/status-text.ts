@@ -164,12 +164,12 @@ const TWIN =
   'stop one of the two. A new node needs an empty directory: cairn join INVITE --home DIR'
 
 const MOVED =
-  'If their addresses changed, start this node again with the address of one: cairn start --join ADDRESS ' +
+  'If their addresses changed, restart this node with one of the new ones: cairn start --join ADDRESS ' +
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
 export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
-  const nearby = shell.transport.looks() ? ' This node now asks for them on the local network.' : ''
+  const nearby = shell.transport.looks() ? ' This node is searching for them on the local network.' : ''
   const why = whyAlone(shell, missed)
   return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${nearby} ${why}`
 }

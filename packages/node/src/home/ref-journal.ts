@@ -90,7 +90,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): R
     async add(id, bytes) {
       if (isFull()) {
         const what = `the files in ${directory} can't be written, and their journal is full`
-        throw new CairnError('FULL', what, { hint: 'make them writable: the node then goes on by itself' })
+        throw new CairnError('FULL', what, { hint: 'make them writable: the node then resumes by itself' })
       }
       const { promise, resolve, reject } = Promise.withResolvers<void>()
       waiting.push({ record: recordOf(id, bytes), resolve, reject })

@@ -183,7 +183,7 @@ async function keepAll(
   if (diskBytes + bytes > FILL_MAX * capacity) {
     throw new CairnError(
       'FULL',
-      `a mirror takes no more than ${100 * FILL_MAX}% of the ${sized(capacity)} of this node`,
+      `a mirror may fill at most ${100 * FILL_MAX}% of the ${sized(capacity)} of this node`,
       {
         hint: 'give this node more capacity, or remove a mirror: cairn mirror rm'
       }

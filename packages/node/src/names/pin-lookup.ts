@@ -79,7 +79,7 @@ export function meantOf(pins: readonly PlacedPin[]): PlacedPin | undefined {
 
 export function severalPins(root: CID, pins: readonly PlacedPin[]): CairnError {
   const labels = pins.map(({ pin }) => JSON.stringify(pin.name)).join(', ')
-  return new CairnError('BAD_REQUEST', `${pins.length} pins keep ${root}, each for somebody: ${labels}`, {
-    hint: `say which is to go: cairn pin rm ${root} --title TITLE; or --all of them`
+  return new CairnError('BAD_REQUEST', `${pins.length} pins keep ${root}, with these titles: ${labels}`, {
+    hint: `choose one to remove: cairn pin rm ${root} --title TITLE; or --all of them`
   })
 }

@@ -52,7 +52,7 @@ export async function promote(
     const { whole } = mirror
     if (whole === undefined) {
       throw new CairnError('NOT_FOUND', `the mirror of ${mirror.ref.name} has no complete version yet`, {
-        hint: 'cairn mirror ls shows how far it has come'
+        hint: 'cairn mirror ls shows its progress'
       })
     }
     const from = lineageOf(shell, mirror, known)

@@ -240,7 +240,7 @@ async function proposeRef(
   if (name !== undefined && record.name !== name) {
     throw new CairnError(
       'BAD_REQUEST',
-      `the record is of the name ${fromRefName(record.name)}, not of ${fromRefName(name)}`
+      `the record is for the name ${fromRefName(record.name)}, not for ${fromRefName(name)}`
     )
   }
   return outcomeView(shell, await vote(state, record, means))

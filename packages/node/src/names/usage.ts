@@ -55,7 +55,7 @@ export async function usageOf(
     for await (const { cid, size } of below(shell, ref, names[name] as NameUsage, signal)) {
       if (blocks.size >= BLOCKS_MAX) {
         throw new CairnError('TOO_LARGE', `all names together keep over ${BLOCKS_MAX} blocks`, {
-          hint: 'cairn status tells what all of it takes'
+          hint: 'cairn status shows the total disk usage'
         })
       }
       count(name, cid, size)

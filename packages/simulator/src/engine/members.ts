@@ -138,7 +138,8 @@ export function gather(sim: Members, limitMs = 60_000): number {
     feed(sim, node, { type: 'join', addresses: [peerOf(0)] })
   }
   const tookMs = runUntil(sim, limitMs, () => sim.states.every((_, node) => sees(sim, node, 'alive')))
-  if (tookMs === undefined) throw new Error(`seed ${sim.options.seed}: not gathered in ${limitMs} ms`)
+  if (tookMs === undefined)
+    throw new Error(`seed ${sim.options.seed}: membership did not converge in ${limitMs} ms`)
   return tookMs
 }
 

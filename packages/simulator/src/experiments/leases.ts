@@ -55,9 +55,9 @@ export function leases(seed: number): string | undefined {
 
 function wronglyLapsed({ lapsed }: Cluster, goneMs: number): string | undefined {
   for (const { node, owners, atMs } of lapsed) {
-    const when = `${Math.round((atMs - goneMs) / SECOND_MS)} s after one owner went`
-    if (owners.some((owner) => owner !== GONE)) return `${node} let go of a block of ${owners}, ${when}`
-    if (atMs < goneMs + LEASE_MS) return `${node} let go of a block too early, ${when}`
+    const when = `${Math.round((atMs - goneMs) / SECOND_MS)} s after one owner left`
+    if (owners.some((owner) => owner !== GONE)) return `${node} dropped a block of ${owners}, ${when}`
+    if (atMs < goneMs + LEASE_MS) return `${node} dropped a block too early, ${when}`
   }
   return undefined
 }

@@ -169,10 +169,13 @@ export function finallyHolds(world: World): void {
   const startMs = cluster.nowMs
   const together = () => core.every((node) => knowsAll(world, core, node))
   const met = runUntil(cluster, limitMs, together, 250)
-  must(met !== undefined, () => `those that are up do not know each other: ${viewsOf(world, core)}`)
+  must(met !== undefined, () => `the live nodes do not know each other: ${viewsOf(world, core)}`)
   const deaths = deathsOf(world, core)
   const healed = heals(world, core, limitMs - (cluster.nowMs - startMs))
-  must(healed, () => `${shortAmong(world, core).length} of ${heldKeys(world).size} blocks stay short`)
+  must(
+    healed,
+    () => `${shortAmong(world, core).length} of ${heldKeys(world).size} blocks stay under-replicated`
+  )
   alwaysHolds(world)
   nothingAcknowledgedIsLost(world)
   if (world.scenario.cutOff !== undefined) return
@@ -235,7 +238,7 @@ function heals(world: World, core: readonly number[], limitMs: number): boolean 
     const lies = before.filter((key) => short.has(key))
     must(
       !isSafe || lies.length === 0,
-      () => `status says that all is safe, and ${lies.length} blocks are short`
+      () => `status reports healthy, but ${lies.length} blocks are under-replicated`
     )
     runTo(cluster, cluster.nowMs + 1_000)
   }
@@ -296,7 +299,10 @@ function statusIsAccurate(world: World, core: readonly number[]): void {
   }
   for (let i = 0; i < TRUTH_TRIES && !isTrue(); i++) last = surveyOf(world, asker)
   const { tally, silent } = last ?? {}
-  must(isTrue(), () => `${truth} blocks, all at N, and they say ${JSON.stringify(tally)}, silent ${silent}`)
+  must(
+    isTrue(),
+    () => `${truth} blocks have N copies, but the survey reports ${JSON.stringify(tally)}, silent ${silent}`
+  )
 }
 
 /** Whether surplus replicas are kept longer than a run lasts, as they are by default. */
@@ -320,7 +326,10 @@ function garbageIsCollected(world: World): void {
   const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
   const before = [...heldKeys(world)].filter((key) => wanted.has(key))
   runUntil(world.cluster, SPARE_MS, () => unwantedOf(world).length === 0, 1_000)
-  must(unwantedOf(world).length === 0, () => `${unwantedOf(world).length} blocks that nobody wants stay`)
+  must(
+    unwantedOf(world).length === 0,
+    () => `${unwantedOf(world).length} unclaimed blocks were not collected`
+  )
   const after = heldKeys(world)
   must(
     before.every((key) => after.has(key)),
@@ -372,9 +381,9 @@ function quiesces(world: World, core: readonly number[]): void {
     bytes = cluster.bytes
     runTo(cluster, cluster.nowMs + 20_000)
   }
-  must(cluster.repaired === moved, () => `${cluster.repaired - moved} blocks move though all is at rest`)
+  must(cluster.repaired === moved, () => `${cluster.repaired - moved} blocks moved in an idle cluster`)
   const rate = (cluster.bytes - bytes) / 20 / core.length
-  must(rate < 8_192, () => `${Math.round(rate)} bytes a second of each node, at rest`)
+  must(rate < 8_192, () => `${Math.round(rate)} bytes per second per node in an idle cluster`)
   const isWanting = (node: number) => (cluster.cores[node] as Core).fetches.wants.byKey.size > 0
   runUntil(cluster, GIVE_UP_MS, () => !core.some(isWanting), 1_000)
   // A request that is being answered right now is not a leak: the next check no longer sees it.

@@ -51,5 +51,5 @@ export function surviveSwarm(seed: number): string | undefined {
   const withinMs = 2 * healWithinMs({ scenario: { nodes: NODES, config: {} } }, BLOCKS * COPIES * 2 ** 20)
   if (runUntil(cluster, withinMs, () => short().length === 0, SECOND_MS) !== undefined) return undefined
   const lost = keys.filter((key) => copiesOf(cluster, key).length === 0).length
-  return `${short().length} of ${BLOCKS} blocks stay short, and ${lost} of these are lost`
+  return `${short().length} of ${BLOCKS} blocks stay under-replicated, and ${lost} of these are lost`
 }

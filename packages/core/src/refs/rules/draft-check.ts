@@ -29,19 +29,20 @@ import {
 export function doubtOf(body: RefBody, { want, chain, network, sha256 }: Grounds): string | undefined {
   if (body.owner !== want.owner || body.name !== want.name || body.network !== network) return 'another ref'
   if (chain.some(({ record }) => record.owner !== want.owner || record.name !== want.name))
-    return 'a past of another ref'
+    return 'the history of another ref'
   const recovers = body.epoch > 0 && body.since === body.sequence
   if (recovers && want.recover !== true) return 'a recovery that was not asked for'
-  if (body.predecessors.length === 0 && (body.sequence !== 1 || body.epoch !== 0)) return 'it follows nothing'
+  if (body.predecessors.length === 0 && (body.sequence !== 1 || body.epoch !== 0))
+    return 'it has no predecessor'
   const record = { ...body, id: '', hash: '', bytes: new Uint8Array() }
-  if (!isFounded(newBallot(), emptyEntry(''), { record, chain })) return 'voters that nothing names'
+  if (!isFounded(newBallot(), emptyEntry(''), { record, chain })) return 'unauthorized voters'
   const entry = emptyEntry(refId(want, sha256))
   mergeEntry(entry, chain)
   const { replicas, electorate } = body
   const draft = draftRef(entry, want, { network, replicas, electorate: () => electorate })
   return draft.type === 'draft'
     ? differing(body, draft.body)
-    : `a next record where it should tell: ${draft.type}`
+    : `a new record, but the expected result is: ${draft.type}`
 }
 
 interface Grounds {

@@ -52,7 +52,7 @@ export function refFailure(
     case 'moved': {
       const { best } = result
       const now = best === undefined ? 'there is none' : `it is ${best.sequence}: ${target(best)}`
-      const hint = `cairn ref get ${argument}, and decide again`
+      const hint = `cairn ref get ${argument} shows the current value; check it before you retry`
       return new CairnError('REF_STALE', `${name} is not what was expected: ${now}`, { hint })
     }
     case 'too-few': {

@@ -53,7 +53,7 @@ export function toRefName(typed: string): string {
 }
 
 function badName(name: string): CairnError {
-  return new CairnError('BAD_NAME', `nothing can be called ${JSON.stringify(name)}`, {
+  return new CairnError('BAD_NAME', `${JSON.stringify(name)} is not a valid name`, {
     hint: `a name is 1 to ${REF_NAME_BYTES_MAX} bytes of text, without control characters`
   })
 }

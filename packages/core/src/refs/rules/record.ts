@@ -139,7 +139,7 @@ export function sealRef(
 ): RefRecord {
   const sealed = encode(signedRecord, { body: { version: VERSION, ...value }, signature })
   if (sealed.length > REF_BYTES_MAX) {
-    throw new CairnError('TOO_LARGE', `a ref of ${sealed.length} bytes; ${REF_BYTES_MAX} are the limit`, {
+    throw new CairnError('TOO_LARGE', `the ref has ${sealed.length} bytes; the limit is ${REF_BYTES_MAX}`, {
       hint: 'keep less metadata or history'
     })
   }
@@ -184,14 +184,14 @@ export function readRef(
 
 function checkBody(value: RefBody): void {
   const { sequence, since, predecessors, electorate, voters, replicas } = value
-  if (!isRefName(value.name)) refuse('a name that none may have')
+  if (!isRefName(value.name)) refuse('its name is invalid')
   if (replicas < 1 || replicas > REPLICAS_MAX) refuse(`N = ${replicas}`)
   if (sequence < 1 || since > sequence) refuse(`sequence ${sequence}`)
-  if (predecessors.length === 0 && sequence > 1 && value.epoch === 0) refuse('it follows nothing')
+  if (predecessors.length === 0 && sequence > 1 && value.epoch === 0) refuse('it has no predecessor')
   for (const group of [electorate, ...voters]) {
-    if (group.length === 0 || new Set(group).size !== group.length) refuse('an electorate of nobody')
+    if (group.length === 0 || new Set(group).size !== group.length) refuse('empty or duplicate voters')
   }
-  if (voters.length === 0) refuse('nobody votes on it')
+  if (voters.length === 0) refuse('it has no voters')
 }
 
 function refuse(what: string): never {

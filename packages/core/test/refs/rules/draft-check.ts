@@ -41,24 +41,24 @@ checks('a draft with invented voters, an uncommitted past or unrequested changes
   const first = known(record([]))
   const honest = drafted([first])
   const lie = (more: Partial<RefBody>, chain = [first]) => doubt({ ...honest, ...more }, chain)
-  assert.is(lie({ voters: [liars] }), 'voters that nothing names')
-  assert.is(lie({ sequence: 9 }), 'voters that nothing names')
-  assert.is(lie({}, []), 'voters that nothing names')
-  assert.is(lie({}, [voted(first.record, 'a')]), 'voters that nothing names')
+  assert.is(lie({ voters: [liars] }), 'unauthorized voters')
+  assert.is(lie({ sequence: 9 }), 'unauthorized voters')
+  assert.is(lie({}, []), 'unauthorized voters')
+  assert.is(lie({}, [voted(first.record, 'a')]), 'unauthorized voters')
   const fake = signRef({ ...first.record, electorate: liars, voters: [liars] }, cryptoOf('liar'))
   const after = drafted([voted(fake, ...liars)])
-  assert.is(doubt(after, [first]), 'voters that nothing names')
+  assert.is(doubt(after, [first]), 'unauthorized voters')
   assert.is(
     lie({ epoch: 1, since: 2, voters: [liars], electorate: liars }),
     'a recovery that was not asked for'
   )
-  assert.is(lie({ predecessors: [] }), 'it follows nothing')
+  assert.is(lie({ predecessors: [] }), 'it has no predecessor')
   assert.is(lie({ root: Uint8Array.of(1) }), 'another root')
   assert.is(lie({ replicas: 1 }), 'another replicas')
   assert.is(lie({ name: 'other' }), 'another ref')
   assert.is(lie({ lifetimeMs: 1 }), 'another lifetimeMs')
   assert.is(lie({ keep: 0 }), 'another keep')
-  assert.is(lie({ since: 2 }), 'voters that nothing names')
+  assert.is(lie({ since: 2 }), 'unauthorized voters')
   assert.is(lie({ history: [{ sequence: 1, root: Uint8Array.of(7) }] }), 'another history')
   assert.is(lie({ history: [] }), 'another history')
   assert.is(lie({ metadata: [{ key: 'alone', value: 'x' }] }), 'another metadata')
@@ -66,7 +66,7 @@ checks('a draft with invented voters, an uncommitted past or unrequested changes
   assert.is(doubt({ ...drafted([]), lifetimeMs: 1 }, []), 'another lifetimeMs')
   assert.is(
     doubt(honest, [first], { ifSequence: 7 }),
-    'a next record where it should tell: moved',
+    'a new record, but the expected result is: moved',
     'the condition does not hold'
   )
   const recovered = drafted([first], { recover: true })

@@ -16,7 +16,7 @@ name('names are normalized, so that those that look the same are one', () => {
 
 name('control characters, empty names and long names are refused', () => {
   for (const typed of ['', '  ', '.', '..', 'a\nb', 'a\u202eb', 'x'.repeat(256), 'a\0']) {
-    assert.throws(() => toRefName(typed), /BAD_NAME|nothing can be called/, JSON.stringify(typed))
+    assert.throws(() => toRefName(typed), /BAD_NAME|is not a valid name/, JSON.stringify(typed))
   }
 })
 
