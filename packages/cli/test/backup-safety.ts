@@ -133,6 +133,8 @@ test("another node's state is retained when replaced; a backup without a quorum 
       await until(async () => ((await alive()) === 2 ? true : undefined), { limitMs: 30_000 })
       assert.is((await cairn('backup', tree, '--name', 'd')).exit, 0)
       assert.is((await cairn('backup', tree, '--name', 'e')).exit, 0)
+      // With an encryption key, every lookup also asks for the encrypted form of the name.
+      assert.is((await cairn('put', tree, '--name', 'unrelated', '--encrypt')).exit, 0)
       await cairn('put', tree, '--name', 'etc')
       await writeFile(join(tree, 'a.txt'), 'host 1')
       assert.not.match((await cairn('put', tree, '--name', 'etc')).stderr, /another node/)
@@ -158,12 +160,15 @@ test("another node's state is retained when replaced; a backup without a quorum 
     assert.is(failed.exit, 1, 'no local node could update the name later')
     assert.match(failed.stderr, /backup NOT saved/)
     assert.not.match(failed.stderr, /nothing has changed/)
+    assert.is((await cairn('cat', 'etc/a.txt')).stdout, 'host 2', 'a plain name is readable without a quorum')
+    const refused = await cairn('put', tree, '--name', 'etc')
+    assert.match(refused.stderr, /no quorum for etc /)
     const pending = await cairn('backup', tree, '--name', 'd')
     assert.is(pending.exit, 6, pending.stderr)
     assert.match(pending.stderr, /backup saved, but the name d has no quorum/)
     const byDate = await cairn('cat', 'd@2999-01-01/a.txt')
     assert.is(byDate.stdout, 'host 2', `by date: ${byDate.stderr}`)
-    const back = await createNode({ home, local: true })
+    const back = await createNode({ home, local: true, listen })
     try {
       const publish = async () => (await cairn('backup', 'publish', 'd')).exit === 0 || undefined
       assert.ok(await until(publish, { limitMs: 60_000, everyMs: 1_000 }))

@@ -55,11 +55,26 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
     const owner = options.owner ?? (await refs.owners(options.signal)).at(-1)
     const ref = await undefinedIfNotFound(
       refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
-    )
+    ).catch((error: unknown) => {
+      if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+      throw new CairnError(
+        error.code,
+        error.message.replace(name, () => typed),
+        { cause: error, hint: error.hint }
+      )
+    })
     return { name, ref: ref?.root === undefined ? undefined : ref }
   }
-  const get: Refs['get'] = async (name, options) =>
-    shown((await find(name, options))?.ref ?? (await refs.get(name, options)))
+  const get: Refs['get'] = async (name, options) => {
+    const hidden = await find(name, options).catch(async (error: unknown) => {
+      // Ruling out the encrypted form needs a quorum. A read that may be stale settles for the plain name.
+      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || options?.latest === true) throw error
+      const ref = await undefinedIfNotFound(refs.get(name, options))
+      if (ref?.root === undefined) throw error
+      return { ref }
+    })
+    return await shown(hidden?.ref ?? (await refs.get(name, options)))
+  }
   const set: Refs['set'] = async (name, root, { hide = false, ...options } = {}) => {
     const hidden = await find(name, { signal: options.signal })
     const isHidden = hidden?.ref !== undefined || (hide && !(await isReadable(refs, name, options)))
