@@ -35,6 +35,8 @@ const SUBJECT = 'ref-problems'
 const PROBLEMS_MAX = 400
 /** Time for a node to answer, ms: as long as the three tries of the block survey together. */
 const TIMEOUT_MS = 3_000
+/** Requests in flight. Each may need a new connection, and the membership table can be huge. */
+const REQUESTS_MAX = 32
 /** Names in the one-line summary. */
 const SUMMARY_NAMES_MAX = 3
 
@@ -78,22 +80,29 @@ export async function nameProblems(
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
   const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
   const content = encode(request, { without: [...without] })
-  const timeout = Promise.withResolvers<'silent'>()
-  const timer = setTimeout(timeout.resolve, TIMEOUT_MS, 'silent')
+  const timeout = Promise.withResolvers<'late'>()
+  const timer = setTimeout(timeout.resolve, TIMEOUT_MS, 'late')
   const ask = async (peer: PeerId): Promise<RefProblem[]> => {
     const answer = await shell.transport.ask(peer, SUBJECT, content)
     return answer === undefined ? [] : decode(response, answer).problems
   }
-  const answers = await Promise.all(
-    peers.map((peer) => Promise.race([ask(peer).catch(() => 'silent' as const), timeout.promise]))
-  )
+  const answers = new Map<PeerId, RefProblem[]>()
+  const waiting = peers.values()
+  const askInTurn = async (): Promise<void> => {
+    for (const peer of waiting) {
+      const answer = await Promise.race([ask(peer).catch(() => 'silent' as const), timeout.promise])
+      if (answer === 'late') return
+      if (answer !== 'silent') answers.set(peer, answer)
+    }
+  }
+  await Promise.all(Array.from({ length: REQUESTS_MAX }, askInTurn))
   clearTimeout(timer)
-  const found = [...answers.flatMap((one) => (one === 'silent' ? [] : one)), ...localProblems(shell, without)]
+  const found = [...[...answers.values()].flat(), ...localProblems(shell, without)]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return {
     problems: sorted.map(([, one]) => describe(shell, one)),
-    silent: peers.filter((_, i) => answers[i] === 'silent')
+    silent: peers.filter((peer) => !answers.has(peer))
   }
 }
 
