@@ -1,9 +1,9 @@
 /**
  * Resource limits against hostile peers. A test peer attacks a real node over loopback; the test measures the
- * cost to the node and checks that it keeps serving others. `docs/limits.md` quotes the figures.
+ * cost to the node and checks that it keeps serving others. It runs alone, because the node's rate limits
+ * assume that it has a CPU core.
  */
-// limit: 600 s
-// beside others
+// limit: 300 s
 import { readFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -2,7 +2,15 @@
  * The event loop around the pure core. It feeds events one at a time, performs actions in order, and keeps
  * one timer for the next deadline. It makes no decisions.
  */
-import { type Core, type CoreAction, type CoreEvent, coreDeadline, coreStep, isGossip } from '@cairn/core'
+import {
+  type Core,
+  type CoreAction,
+  type CoreEvent,
+  coreDeadline,
+  coreStep,
+  isGossip,
+  type PeerId
+} from '@cairn/core'
 
 /** Longer waits are split, because setTimeout takes 31 bits of milliseconds. */
 const TIMER_MS_MAX = 60_000
@@ -12,6 +20,10 @@ const TIMER_MS_MAX = 60_000
  */
 const SLICE_MS = 8
 const SLICE_MOST_MS = 64
+/** Queued gossip messages per peer, as many as a sender queues. Gossip is best-effort: more are dropped. */
+export const GOSSIP_PER_PEER_MAX = 256
+
+type Gossip = Extract<CoreEvent, { type: 'message' }>
 
 export interface Loop {
   dispatch(event: CoreEvent): void
@@ -60,7 +72,8 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
    * Gossip gets the first half of each slice: a probe queued behind data events would get this node declared
    * dead.
    */
-  const gossip: CoreEvent[] = []
+  const gossip: Gossip[] = []
+  const gossipFrom = new Map<PeerId, number>()
   /** Events dispatched to each queue. Those no longer queued have been processed. */
   const given = { waiting: 0, gossip: 0 }
   let busy = false
@@ -75,15 +88,22 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   const step = (event: CoreEvent): void => {
     for (const action of coreStep(core, event, timing.nowMs())) perform(action)
   }
+  const takeGossip = (): Gossip => {
+    const event = gossip.shift() as Gossip
+    const queued = (gossipFrom.get(event.from) ?? 0) - 1
+    if (queued > 0) gossipFrom.set(event.from, queued)
+    else gossipFrom.delete(event.from)
+    return event
+  }
   const slice = (): void => {
     const startMs = timing.nowMs()
     // Behind a long queue the tick would come late, and the core would take that for a stall.
     if (left() > 0 && coreDeadline(core) + SLICE_MS < startMs) step({ type: 'tick' })
     const sliceMs = Math.min(SLICE_MOST_MS, Math.max(SLICE_MS, (startMs - restedSinceMs) / 2))
-    while (gossip.length > 0 && !stopped && timing.nowMs() - startMs < sliceMs / 2)
-      step(gossip.shift() as CoreEvent)
-    while (next < waiting.length && !stopped && timing.nowMs() - startMs < sliceMs)
-      step(waiting[next++] as CoreEvent)
+    while (gossip.length > 0 && !stopped && timing.nowMs() - startMs < sliceMs / 2) step(takeGossip())
+    // Other events keep their half even if one gossip message overran the slice, or they would starve.
+    const endMs = Math.max(startMs + sliceMs, timing.nowMs() + sliceMs / 2)
+    while (next < waiting.length && !stopped && timing.nowMs() < endMs) step(waiting[next++] as CoreEvent)
     restedSinceMs = timing.nowMs()
   }
   const run = (): void => {
@@ -124,6 +144,9 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   const dispatch = (event: CoreEvent): void => {
     if (stopped) return
     if (event.type === 'message' && isGossip(event.message)) {
+      const queued = gossipFrom.get(event.from) ?? 0
+      if (queued >= GOSSIP_PER_PEER_MAX) return
+      gossipFrom.set(event.from, queued + 1)
       gossip.push(event)
       given.gossip++
     } else {

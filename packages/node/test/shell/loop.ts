@@ -1,7 +1,7 @@
 import { createCore, type PeerId, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLoop, type Timing } from '../../src/shell/loop.ts'
+import { GOSSIP_PER_PEER_MAX, startLoop, type Timing } from '../../src/shell/loop.ts'
 
 const runtime = suite('startLoop')
 
@@ -100,6 +100,32 @@ runtime('a probe does not wait behind data events', () => {
   soon.shift()?.()
   assert.is(done.indexOf('ack'), first, 'it is the first in the next slice')
   assert.is(done.at(-1), 'data', 'and the data have their part of it')
+  loop.stop()
+})
+
+runtime('a flood of slow gossip is bounded per peer, and starves neither other peers nor data events', () => {
+  const done: string[] = []
+  const { timing, clock, soon } = testTiming(1)
+  const message = { type: 'ping' as const, seq: 1, digest: { a: 0, b: 0 }, rumours: [] }
+  const ping = (from: string): void => loop.dispatch({ type: 'message', from: from as PeerId, message })
+  const loop = startLoop(loneCore(), {
+    timing,
+    failed: fails,
+    perform(action) {
+      if (action.type === 'surveyed') done.push('data')
+      if (action.type !== 'send' || action.message.type !== 'ack') return
+      clock.nowMs += 100 // longer than any slice
+      if (done.push(action.to) > 1) return
+      for (let i = 0; i < 3 * GOSSIP_PER_PEER_MAX; i++) ping('flooder')
+      ping('honest')
+      loop.dispatch({ type: 'survey', request: 1 })
+    }
+  })
+  ping('first')
+  for (let run = soon.shift(); run !== undefined; run = soon.shift()) run()
+  assert.is(done.filter((who) => who === 'flooder').length, GOSSIP_PER_PEER_MAX)
+  assert.ok(done.includes('honest'))
+  assert.is(done.indexOf('data'), 1)
   loop.stop()
 })
 
