@@ -25,8 +25,10 @@ const FOREVER = 'public, max-age=29030400, immutable'
 /** For generated pages, whose layout may change. */
 const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
 
-/** An archive cannot release its memory while it is stalled, so archives queue apart from files. */
-const inArchiveTurn = createTurns(() => performance.now())
+/** Concurrent archives. A stalled one cannot release its read-ahead, which is about 25 MiB. */
+export const ARCHIVES_MAX = 8
+/** Archives queue apart from files, so that stalled ones delay only other archives. */
+const inArchiveTurn = createTurns(() => performance.now(), ARCHIVES_MAX)
 
 export async function respond(asked: FileRequest, found: Found): Promise<void> {
   const { format } = asked.wanted

@@ -4,9 +4,10 @@ import { PassThrough } from 'node:stream'
 import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { ARCHIVES_MAX } from '../../src/web/respond.ts'
 import { serveFiles } from '../../src/web/serve.ts'
 
-/** The transfers of one kind that run at once. */
+/** Concurrent uploads. As many archives are requested, and most of them queue. */
 const SLOTS = 64
 
 test('a file is served while every archive slot and every upload slot is stalled', async () => {
@@ -18,7 +19,7 @@ test('a file is served while every archive slot and every upload slot is stalled
   let stalled = 0
   // A transfer that stalls inside the node is never evicted, so the outcome does not depend on time.
   const stall = (): Promise<void> => {
-    if (++stalled === 2 * SLOTS) allStalled.resolve()
+    if (++stalled === SLOTS + ARCHIVES_MAX) allStalled.resolve()
     return resume.promise
   }
   const files: typeof node.files = {
@@ -43,7 +44,7 @@ test('a file is served while every archive slot and every upload slot is stalled
       statusOf(`/name/docs/${i}`, put)
     ]).flat()
     await Promise.race([allStalled.promise, ...transfers])
-    assert.is(stalled, 2 * SLOTS)
+    assert.is(stalled, SLOTS + ARCHIVES_MAX)
     assert.is(await (await fetch(`${url}/ipfs/${file.cid}`)).text(), 'served')
     resume.resolve()
     assert.ok((await Promise.all(transfers)).every((status) => status === 200 || status === 202))
