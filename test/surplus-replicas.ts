@@ -25,15 +25,17 @@ import {
 const BYTES = 100_000
 const CAPACITY_BYTES = 1024 * 1024 * 1024
 
-const strays = suite('strays')
+const surplus = suite('surplus replicas')
 
-/** Finds a block that is placed only on this node when the replication factor is one. */
-async function bytesFor(nodes: readonly Node[], holder: Node): Promise<Uint8Array> {
-  const peers = await clientOf(nodes).peers()
+/** Finds a block that, with one replica, is placed on `holder`, and without it on `next`. */
+async function bytesFor(holder: Node, next: Node): Promise<Uint8Array> {
+  const peers = await clientOf([holder]).peers()
+  const others = peers.filter(({ id }) => id !== holder.id)
   for (;;) {
     const bytes = new Uint8Array(randomBytes(BYTES))
     const keys = [keyOf(cidOf(bytes))]
-    if (keysToHold(peers, holder.id, { keys, n: 1 }).length === 1) return bytes
+    const isFirst = (among: typeof peers, { id }: Node) => keysToHold(among, id, { keys, n: 1 }).length === 1
+    if (isFirst(peers, holder) && isFirst(others, next)) return bytes
   }
 }
 
@@ -57,20 +59,22 @@ async function claimsOn({ home }: Node, bytes: Uint8Array): Promise<number | und
   }
 }
 
-strays(
+surplus(
   'the holder adopts the claim of a surplus replica without refetching the block, and confirms it',
   withNodes(async (world: World) => {
-    const [other, holder] = (await world.network(2, { flags: ['--replicas', '1'] })) as [Node, Node]
-    const bytes = await bytesFor([other, holder], holder)
+    // The third node keeps a quorum for the name while the holder is down.
+    const nodes = await world.network(3, { flags: ['--replicas', '1'] })
+    const [other, holder, third] = nodes as [Node, Node, Node]
+    const bytes = await bytesFor(holder, other)
     assert.is((await clientOf([holder]).put(bytes)).replicas, 1)
     await kill([holder])
-    await aliveAt(other, 1)
-    // Putting the same data under a name through the only online node adds a claim on a non-holder.
+    await aliveAt(other, 2)
+    // Putting the same data under a name now adds a claim on a non-holder.
     const { cid } = await clientOf([other]).put(bytes)
     await clientOf([other]).refs.set('strays', cid)
     const again = await world.restart(holder)
-    await met([other, again])
-    await healed([other, again], MEET_MS)
+    await met([other, again, third])
+    await healed([other, again, third], MEET_MS)
     // It can leave once the holder has all of its data, including the second claim.
     const left = await cairn(['leave', '--home', other.home])
     assert.is(left.exit, 0, left.stderr)
@@ -80,4 +84,4 @@ strays(
   })
 )
 
-strays.run()
+surplus.run()
