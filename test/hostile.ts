@@ -36,13 +36,20 @@ const rssMib = ({ pid }: Node): number =>
   Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
 
 /** Measures the cost of an attack to a node, which must keep responding throughout. */
-async function costOf(node: Node, attack: (isOver: () => boolean) => Promise<void>): Promise<Cost> {
+async function costOf(
+  node: Node,
+  attack: (isOver: () => boolean) => Promise<void>,
+  isInventing = false
+): Promise<Cost> {
   const before = { cpu: cpuS(node), rss: rssMib(node), ms: performance.now() }
   let isOver = false
   let highest = before.rss
   const attacking = attack(() => isOver)
   while (performance.now() - before.ms < FLOOD_MS) {
-    assert.ok((await clientOf([node]).status()).alive > 0)
+    const client = clientOf([node])
+    // `status` gives every member 10 ms to answer, which is minutes for a table full of invented ones.
+    if (isInventing) assert.is((await client.node()).id, node.id)
+    else assert.ok((await client.status()).alive > 0)
     highest = Math.max(highest, rssMib(node))
     await wait(200)
   }
@@ -98,7 +105,12 @@ hostile(
     ]
     try {
       for (const [what, frames, mostMib] of floods) {
-        expectCheap(what, await costOf(node, async (isOver) => flood(intruder, frames, isOver)), mostMib)
+        const isInventing = what === 'invented members'
+        expectCheap(
+          what,
+          await costOf(node, (isOver) => flood(intruder, frames, isOver), isInventing),
+          mostMib
+        )
       }
     } finally {
       await intruder[Symbol.asyncDispose]()
