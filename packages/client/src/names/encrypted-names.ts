@@ -57,11 +57,8 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
       refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
     ).catch((error: unknown) => {
       if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-      throw new CairnError(
-        error.code,
-        error.message.replace(name, () => typed),
-        { cause: error, hint: error.hint }
-      )
+      const message = error.message.replace(name, () => typed)
+      throw new CairnError(error.code, message, { cause: error, ...(error.hint && { hint: error.hint }) })
     })
     return { name, ref: ref?.root === undefined ? undefined : ref }
   }
