@@ -23,6 +23,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/web/zip.ts',
     'node/buckets/buckets.ts',
     'node/buckets/client-commit.ts',
+    'node/buckets/committer.ts',
     'node/cairn-node.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',

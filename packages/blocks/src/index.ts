@@ -24,6 +24,8 @@ export {
 export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
 export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
 export { getObject, type Page, type PageOptions, pageOf, walkObjects } from './bucket/read.ts'
+export { isConditional, isRemoval, type RequestedChange } from './bucket/rules.ts'
+export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'
 export type { Attributes } from './dag/attributes.ts'
 export * from './dag/cid.ts'
 export type { Link } from './dag/dag-pb.ts'

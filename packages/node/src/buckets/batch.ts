@@ -2,6 +2,7 @@
  * Batch: the writes of several callers on one node, committed atomically. Its outcome is stored as bits in
  * the bucket's deduplication table, so a batch that is sent again gets its original answer.
  */
+import { isConditional, isRemoval } from '@cairn/blocks'
 import { type BatchStamp, CairnError, fromRefName, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 
@@ -23,14 +24,6 @@ export type Reply =
 
 /** Conditional callers per batch. Each takes one bit in the deduplication table. */
 export const CONDITIONAL_CALLERS_MAX = 50
-
-export function isConditional(changes: readonly Change[]): boolean {
-  return changes.some(({ ifMatch, ifNoneMatch }) => ifMatch !== undefined || ifNoneMatch !== undefined)
-}
-
-export function isRemoval(changes: readonly Change[]): boolean {
-  return changes.every(({ object }) => object === undefined)
-}
 
 /** Bit 0: the cluster was full, so only removals were applied. Then one bit per conditional caller. */
 export function outcomeBits({ callers }: Batch, outcome: Outcome): bigint {

@@ -2,7 +2,7 @@
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
  * quorum for the ref, so they are linearizable; writes go through the leader (`leader.ts`).
  */
-import { type Block, emptyBucket, emptySealedBucket, getObject, pageOf } from '@cairn/blocks'
+import { type Block, emptyBucket, emptySealedBucket } from '@cairn/blocks'
 import {
   BUCKET_CREATED,
   CairnError,
@@ -82,8 +82,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     async remove(typed) {
       const name = toRefName(typed)
       const ref = await votes.latest(name)
-      const { root, getBlock } = await contents.open(ref)
-      const { entries } = await pageOf(root, getBlock, { limit: 1 })
+      const { entries } = await (await contents.open(ref)).page({ limit: 1 })
       if (entries.length > 0) {
         throw new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
           hint: 'delete its objects first'
@@ -93,12 +92,11 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async get(name, key, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
-      const { root, getBlock } = await contents.open(ref)
-      return await getObject(root, key, getBlock)
+      return await (await contents.open(ref)).get(key)
     },
     async page(name, { signal, ...options }) {
-      const { root, getBlock } = await contents.open(await votes.latest(toRefName(name)), signal)
-      return await pageOf(root, getBlock, options)
+      const tree = await contents.open(await votes.latest(toRefName(name)), signal)
+      return await tree.page(options)
     },
     async change(name, changes) {
       await orders.change(toRefName(name), changes)

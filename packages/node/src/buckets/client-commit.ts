@@ -19,7 +19,8 @@ import type { ChangedBucket } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import { outcomeUnknown } from './batch.ts'
-import { blocksOf, type Committer, isConflict } from './committer.ts'
+import { type BucketRefs, blocksOf } from './bucket-refs.ts'
+import { isConflict } from './committer.ts'
 
 type ClientCommitDeps = Pick<Shell, 'id' | 'claimer' | 'reads' | 'refs' | 'usable'>
 
@@ -34,7 +35,7 @@ type Commit = ChangedBucket & { name: string }
 
 export async function replaceBucket(
   shell: ClientCommitDeps,
-  committer: Committer,
+  committer: BucketRefs,
   commit: Commit
 ): Promise<void> {
   shell.usable()

@@ -4,36 +4,19 @@
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
-import { type Block, getObject, keptAs, settle } from '@cairn/blocks'
-import {
-  batchStatus,
-  CairnError,
-  DEDUP_KEY,
-  fromRefName,
-  readDedup,
-  recordBatch,
-  writeDedup
-} from '@cairn/core'
-import type { CID } from 'multiformats/cid'
-import type { RefAsked, RefRecordView } from '../api/refs.ts'
-import { cidSet } from '../base/cid-set.ts'
-import { coalesce } from '../base/coalesce.ts'
+import { isRemoval, keptAs, transact } from '@cairn/blocks'
+import { batchStatus, CairnError, DEDUP_KEY, readDedup, recordBatch, writeDedup } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import { blocksBelow } from '../names/trees.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { Pending } from '../shell/subsystems.ts'
-import { type Batch, inDoubt, isRemoval, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
+import { type Batch, inDoubt, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
+import {
+  type BucketRefs,
+  type BucketRefsDeps,
+  blocksOf,
+  createBucketRefs,
+  type NewRoot
+} from './bucket-refs.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
-type CommitterDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
-
-/** Attempts of a quorum read. Each takes up to a second, and busy or just-failed voters need longer. */
-const LOOKS_MAX = 5
-/**
- * Minimum interval between quorum reads that several callers share, ms. Each costs this node and a voter a
- * message, and the callers of a commit tend to read at the same moment.
- */
-const LOOK_APART_MS = 5
 /** Buckets whose last committed version is cached, at about 2 KiB each. */
 const LAST_MAX = 1_000
 /** Time after which a commit stops retrying conflicts, or waiting for reserved space, ms. */
@@ -55,63 +38,22 @@ interface Round {
   full: CairnError | undefined
 }
 
-export interface NewRoot {
-  readonly root: CID
-  readonly before: CID
-  readonly nodes: readonly Block[]
-  /** Blocks of files. Inlined ones include their bytes. */
-  readonly files?: readonly Pending[]
-  /** The update frees space, so full nodes accept its blocks. */
-  readonly reserve?: boolean
-}
-
-export interface Committer {
-  /** Quorum read of the ref. A deleted bucket has no root. @throws TOO_FEW_REPLICAS */
-  look(name: string): Promise<RefRecordView | undefined>
-  /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
-  latest(name: string): Promise<BucketRef>
-  /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
-  known(name: string): Promise<BucketRef>
-  /** Stores and claims the new blocks, then updates the ref to the new root. */
-  point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
+export interface Committer extends BucketRefs {
   /** Commits the batches, and returns a reply for each. */
   commit(name: string, batches: readonly Batch[]): Promise<Reply[]>
 }
 
 /** @param overBase called after each commit to a bucket that overlays a directory */
 export function createCommitter(
-  shell: CommitterDeps,
+  shell: BucketRefsDeps,
   contents: BucketTrees,
   overBase: (name: string) => void = () => {}
 ): Committer {
-  const { refs, claimer } = shell
   /** The result of this node's last commit per bucket, which saves the next commit a quorum read. */
   const last = new Map<string, BucketRef>()
 
-  const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
-
   const votes: Committer = {
-    async look(name) {
-      for (let looks = 1; ; looks++) {
-        try {
-          return await latest(name)
-        } catch (error) {
-          if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || looks >= LOOKS_MAX) throw error
-        }
-      }
-    },
-    latest: async (name) => thatIsThere(name, await votes.look(name)),
-    known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
-    point: (name, { nodes, files = [], ...roots }, asked) => {
-      const made = nodes.map((block) => ({ ...block, verified: true as const }))
-      const added = {
-        ...roots,
-        blocks: [...made, ...files],
-        ack: 'quorum' as const,
-        graceful: files.some(({ bytes }) => bytes !== undefined)
-      }
-      return refs.set(name, { ...asked, root: roots.root, settle: true }, claimer, { added })
-    },
+    ...createBucketRefs(shell),
     async commit(name, batches) {
       const round: Round = { batches, proposed: new Set(), full: undefined }
       const replies = await compareAndSwap(name, round).catch((cause: unknown) =>
@@ -166,11 +108,11 @@ export function createCommitter(
       return true
     })
     const opened = await contents.open(ref)
-    const { root, getBlock } = opened
+    const { root } = opened
     const callers = open.flatMap((batch) => batch.callers)
     const refusedFull = callers.map((changes) => (isRemoval(changes) ? undefined : full))
     const admitted = callers.map((changes, i) => (refusedFull[i] === undefined ? changes : []))
-    const { changes, refused } = await settle(admitted, (key) => getObject(root, key, getBlock))
+    const { changes, refused } = await transact(opened, admitted, Date.now())
     const errors = refused.map((error, i) => refusedFull[i] ?? error)
     const outcomes = new Map(open.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
     for (const [batch, outcome] of outcomes) table = recordBatch(table, batch, outcomeBits(batch, outcome))
@@ -212,35 +154,6 @@ export function createCommitter(
     return { replies: repliesAt(after), after }
   }
   return votes
-}
-
-function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {
-  if (found?.root !== undefined) return { ...found, root: found.root }
-  throw new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
-    hint: 'list the names: cairn ref ls'
-  })
-}
-
-/** All blocks of these files. Inlined bytes must already be verified. */
-export async function blocksOf(
-  shell: CommitterDeps,
-  stored: readonly { cid: CID; bytes?: Uint8Array | undefined }[]
-): Promise<Pending[]> {
-  const found = cidSet({ apart: true })
-  const files: Pending[] = []
-  for (const { cid: root, bytes } of stored) {
-    if (bytes !== undefined) {
-      // An inlined file is a single block.
-      if (!found.has(root)) files.push({ cid: root, bytes, verified: true })
-      found.add(root)
-      continue
-    }
-    for await (const cid of blocksBelow(shell, root, found)) {
-      files.push({ cid })
-      found.add(cid)
-    }
-  }
-  return files
 }
 
 /** True for a compare-and-swap conflict or a split vote. */

@@ -7,7 +7,7 @@ import { treeOfBase, withoutBase } from '@cairn/blocks'
 import { CairnError, fromRefName } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Committer } from './committer.ts'
+import type { BucketRefs } from './bucket-refs.ts'
 import type { BucketTrees } from './trees.ts'
 
 type FlattenDeps = Pick<Shell, 'during' | 'usable' | 'log'>
@@ -24,7 +24,7 @@ export interface Flattener {
   due(name: string): void
 }
 
-export function createFlattener(shell: FlattenDeps, contents: BucketTrees, votes: Committer): Flattener {
+export function createFlattener(shell: FlattenDeps, contents: BucketTrees, votes: BucketRefs): Flattener {
   const waiting = new Map<string, NodeJS.Timeout>()
   /** Buckets whose flattening failed permanently in this run. */
   const impossible = new Set<string>()
@@ -64,7 +64,7 @@ function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
 /** Returns false if concurrent writes won every attempt. */
 export async function flattenBucket(
   shell: Pick<Shell, 'usable'>,
-  { contents, votes }: { contents: BucketTrees; votes: Committer },
+  { contents, votes }: { contents: BucketTrees; votes: BucketRefs },
   name: string
 ): Promise<boolean> {
   const found = await contents.open(await votes.latest(name))

@@ -2,10 +2,10 @@
  * Group commit queues of a bucket. Writes accumulate while a commit is in flight: those of this node's
  * callers form a batch, and the batches of several nodes form a commit. A lone writer waits for nobody.
  */
-import { createGroupCommit, type GroupCommit } from '@cairn/blocks'
+import { createGroupCommit, type GroupCommit, isConditional } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
-import { type Batch, CONDITIONAL_CALLERS_MAX, isConditional, type Outcome, type Reply } from './batch.ts'
+import { type Batch, CONDITIONAL_CALLERS_MAX, type Outcome, type Reply } from './batch.ts'
 
 /** Queued changes per bucket. One S3 request deletes up to 1,000 objects. */
 const CHANGES_WAITING_MAX = 20_000

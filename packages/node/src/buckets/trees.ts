@@ -6,14 +6,17 @@ import {
   applyChanges,
   type Base,
   type Block,
+  type BucketSnapshot,
   bucketOver,
   encryptedRoot,
   type GetBlock,
+  getObject,
   isEncrypted,
   isOverBase,
   linked,
   type ObjectChange,
   openPart,
+  pageOf,
   readNode,
   recordCids,
   sealBucket,
@@ -48,7 +51,7 @@ function dateMs(text: string | undefined): number {
   return Number.isInteger(ms) && ms > 0 && ms <= DATE_MS_MAX ? ms : 0
 }
 
-export interface BucketTree {
+export interface BucketTree extends BucketSnapshot {
   /** The root of the bucket. */
   readonly root: CID
   readonly getBlock: GetBlock
@@ -136,11 +139,11 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
       const get = getBlock(signal)
       if (isBucket(ref, first)) {
         const isOver = isOverBase({ cid: ref.root, bytes: first })
-        return { root: ref.root, isOverBase: isOver, secret: openedWith.get(first), getBlock: get }
+        return { ...snapshotOf(ref.root, get), isOverBase: isOver, secret: openedWith.get(first) }
       }
       const { cid: root, bytes } = overOf(ref, first)
       const getOver: GetBlock = async (cid) => (cid.equals(root) ? bytes : await get(cid))
-      return { root, isOverBase: true, secret: undefined, getBlock: getOver }
+      return { ...snapshotOf(root, getOver), isOverBase: true, secret: undefined }
     },
     async secretOf(ref) {
       return openedWith.get(await getBlock()(ref.root))
@@ -159,6 +162,15 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
       }
       return changed
     }
+  }
+}
+
+function snapshotOf(root: CID, getBlock: GetBlock): Omit<BucketTree, 'isOverBase' | 'secret'> {
+  return {
+    root,
+    getBlock,
+    get: (key) => getObject(root, key, getBlock),
+    page: (options) => pageOf(root, getBlock, options)
   }
 }
 

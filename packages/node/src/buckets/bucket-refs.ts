@@ -1,0 +1,103 @@
+/**
+ * Reads and durable updates of a bucket's ref. An update stores and claims its new blocks, then swaps the
+ * ref. It is acknowledged only once both are durable on a quorum.
+ */
+import type { Block } from '@cairn/blocks'
+import { CairnError, fromRefName } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { RefAsked, RefRecordView } from '../api/refs.ts'
+import { cidSet } from '../base/cid-set.ts'
+import { coalesce } from '../base/coalesce.ts'
+import { blocksBelow } from '../names/trees.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Pending } from '../shell/subsystems.ts'
+import type { BucketRef } from './trees.ts'
+
+export type BucketRefsDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
+
+/** Attempts of a quorum read. Each takes up to a second, and busy or just-failed voters need longer. */
+const LOOKS_MAX = 5
+/**
+ * Minimum interval between quorum reads that several callers share, ms. Each costs this node and a voter a
+ * message, and the callers of a commit tend to read at the same moment.
+ */
+const LOOK_APART_MS = 5
+
+export interface NewRoot {
+  readonly root: CID
+  readonly before: CID
+  readonly nodes: readonly Block[]
+  /** Blocks of files. Inlined ones include their bytes. */
+  readonly files?: readonly Pending[]
+  /** The update frees space, so full nodes accept its blocks. */
+  readonly reserve?: boolean
+}
+
+export interface BucketRefs {
+  /** Quorum read of the ref. A deleted bucket has no root. @throws TOO_FEW_REPLICAS */
+  look(name: string): Promise<RefRecordView | undefined>
+  /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
+  latest(name: string): Promise<BucketRef>
+  /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
+  known(name: string): Promise<BucketRef>
+  /** Stores and claims the new blocks, then updates the ref to the new root. */
+  point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
+}
+
+export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs {
+  const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
+
+  const bucketRefs: BucketRefs = {
+    async look(name) {
+      for (let looks = 1; ; looks++) {
+        try {
+          return await latest(name)
+        } catch (error) {
+          if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || looks >= LOOKS_MAX) throw error
+        }
+      }
+    },
+    latest: async (name) => thatIsThere(name, await bucketRefs.look(name)),
+    known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
+    point: (name, { nodes, files = [], ...roots }, asked) => {
+      const made = nodes.map((block) => ({ ...block, verified: true as const }))
+      const added = {
+        ...roots,
+        blocks: [...made, ...files],
+        ack: 'quorum' as const,
+        graceful: files.some(({ bytes }) => bytes !== undefined)
+      }
+      return refs.set(name, { ...asked, root: roots.root, settle: true }, claimer, { added })
+    }
+  }
+  return bucketRefs
+}
+
+function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {
+  if (found?.root !== undefined) return { ...found, root: found.root }
+  throw new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
+    hint: 'list the names: cairn ref ls'
+  })
+}
+
+/** All blocks of these files. Inlined bytes must already be verified. */
+export async function blocksOf(
+  shell: BucketRefsDeps,
+  stored: readonly { cid: CID; bytes?: Uint8Array | undefined }[]
+): Promise<Pending[]> {
+  const found = cidSet({ apart: true })
+  const files: Pending[] = []
+  for (const { cid: root, bytes } of stored) {
+    if (bytes !== undefined) {
+      // An inlined file is a single block.
+      if (!found.has(root)) files.push({ cid: root, bytes, verified: true })
+      found.add(root)
+      continue
+    }
+    for await (const cid of blocksBelow(shell, root, found)) {
+      files.push({ cid })
+      found.add(cid)
+    }
+  }
+  return files
+}
