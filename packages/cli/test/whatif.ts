@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drain, forcedText } from '../src/commands/leave.ts'
 import { belowText } from '../src/commands/status.ts'
-import { losses, lossesAlone, whatIfText } from '../src/commands/whatif.ts'
+import { losses, singleLosses, whatIfText } from '../src/commands/whatif.ts'
 
 const CID = 'bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa'
 const SAFETY: Safety = {
@@ -64,7 +64,7 @@ whatif('nodes and zones are selected by their displayed names; unknown or ambigu
 })
 
 whatif('by default each online node is tested alone, and each zone with several nodes', () => {
-  const alone = lossesAlone(PEERS)
+  const alone = singleLosses(PEERS)
   assert.equal(
     alone.map(({ lose }) => lose),
     ['fox', 'owl', 'elk', 'id5', 'zone:attic']

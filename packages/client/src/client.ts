@@ -11,17 +11,17 @@ import { blocksByUrl } from './download/by-url.ts'
 import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
-import { asWritten } from './download/unicode-paths.ts'
+import { storedSpelling } from './download/unicode-paths.ts'
 import { createReading, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { shownWith, withHiddenNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { createPins, keptBy } from './names/pins.ts'
-import { nameNow } from './names/read-before-update.ts'
+import { currentRef } from './names/read-before-update.ts'
 import { createRefs, isRefWhere } from './names/refs.ts'
-import { spareBefore, sparedCounts, sparingRefs } from './names/replaced-versions.ts'
-import { keyAsTyped, type Meant, meantBy } from './names/resolve.ts'
+import { retainCurrent, retainingRefs, sparedCounts } from './names/replaced-versions.ts'
+import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
 import { keptBelow } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
@@ -84,7 +84,7 @@ async function isPublic(nodes: Nodes): Promise<boolean> {
 }
 
 /** Memoizes a successful result. */
-function onceKnown<T>(ask: () => Promise<T>): () => Promise<T> {
+function memoizeSuccess<T>(ask: () => Promise<T>): () => Promise<T> {
   let known: Promise<T> | undefined
   return () => {
     known ??= ask().catch((error) => {
@@ -104,7 +104,7 @@ export function clientOver(
   let named: string | undefined
   const fetchBlock: FetchBlock = (cid, asked) => fetchAny(cid, { ref: named, ...asked })
   const first = nodes.all[0] as NodeAt
-  const encryption: Encryption = { ...told, isAmongStrangers: onceKnown(() => isPublic(nodes)) }
+  const encryption: Encryption = { ...told, isAmongStrangers: memoizeSuccess(() => isPublic(nodes)) }
   const reading = createReading(fetchBlock, encryption.secrets)
 
   const readable = createRefs(nodes, key)
@@ -122,11 +122,11 @@ export function clientOver(
     return [root, ...(key === undefined ? path : [key])].join('/')
   }
   const writtenAt = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
-    asWritten(root, path, (cid) => reading.fetchBlock(cid, { signal }))
+    storedSpelling(root, path, (cid) => reading.fetchBlock(cid, { signal }))
   const meant = async (where: string, signal: AbortSignal | undefined): Promise<Meant> => {
     const found = isCidPath(where)
       ? { root: rootOf(where), path: pathOf(where) }
-      : await meantBy({ refs, pins }, where, signal)
+      : await resolveArgument({ refs, pins }, where, signal)
     const path = (await writtenAt(found.root, found.path, signal)) ?? found.path
     const key = keyAsTyped(where, path)
     return { ...found, path, ...(key === undefined ? {} : { key }) }
@@ -174,7 +174,7 @@ export function clientOver(
         await wait(LOOK_MS, signal)
       }
     },
-    refs: sparingRefs({ ...means, refs }),
+    refs: retainingRefs({ ...means, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...means, refs: readable }, name)),
     mirrors: lazyMirrors(nodes, refs, { key, shown }),
     kept: (name, { signal } = {}) => keptBelow(refs, fetchBlock, name, { signal, files: reading.files }),
@@ -183,12 +183,12 @@ export function clientOver(
     origins: createOrigins(nodes),
     pins,
     async nameState(name, { signal } = {}) {
-      const ref = await nameNow(refs, name, signal)
+      const ref = await currentRef(refs, name, signal)
       if (ref?.root === undefined) return undefined
       return { ref, encrypted: await isEncryptedRoot(reading, ref.root, signal) }
     },
     isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reading, parseCid(root), signal),
-    spare: (name, now, { signal } = {}) => spareBefore(means, name, { now, signal }),
+    spare: (name, now, { signal } = {}) => retainCurrent(means, name, { now, signal }),
     share: async (where, options = {}) =>
       (await import('./lazy-calls.ts')).share(means, await placeOf(where, options.signal), options),
     car: {

@@ -3,7 +3,7 @@ import type { Client } from './api.ts'
 
 /** Unstorage uses `:` as its path separator. */
 const keyOf = (key: string): string => key.replaceAll(':', '/')
-const told = (key: string): string => key.replaceAll('/', ':')
+const toStorageKey = (key: string): string => key.replaceAll('/', ':')
 
 type Meta = { size: number; etag?: string; mtime?: Date }
 
@@ -44,7 +44,7 @@ export function cairnDriver(client: Pick<Client, 'bucket'>, bucket: string): Cai
         ...(modifiedMs === undefined ? {} : { mtime: new Date(modifiedMs) })
       }
     },
-    getKeys: async (base) => (await keysOf(base)).map(told),
+    getKeys: async (base) => (await keysOf(base)).map(toStorageKey),
     async clear(base) {
       for (const key of await keysOf(base)) await values.rm(key)
     }

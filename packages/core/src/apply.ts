@@ -35,15 +35,15 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     if (event.type === 'gone' || event.type === 'collected')
       noteGone(core.auditing.holding, event.keys, dataMs)
     if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.lapses, event.keys)
-    return onGcEvent(core.freeing, core, event, dataMs)
+    return onGcEvent(core.gc, core, event, dataMs)
   }
   switch (event.type) {
     case 'message':
       return receive(core, event, nowMs, dataMs)
     case 'put':
-      noteServed(fetches.ration, dataMs)
+      noteServed(fetches.throttle, dataMs)
       cancelDeletion(
-        core.freeing,
+        core.gc,
         event.entries.map(({ key }) => key)
       )
       return startPut(writes, holders, event, dataMs)
@@ -57,7 +57,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       wanted(core, event, dataMs)
       return []
     case 'served':
-      noteServed(fetches.ration, dataMs)
+      noteServed(fetches.throttle, dataMs)
       return []
     case 'unwant':
       return unread(fetches, event.key, dataMs)
@@ -67,7 +67,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       onFetchEnded(fetches, event, dataMs)
       return []
     case 'stored':
-      cancelDeletion(core.freeing, event.keys)
+      cancelDeletion(core.gc, event.keys)
       noteStored(core.auditing.holding, event.keys)
       return event.keys.flatMap((key) => unwant(fetches, key))
     case 'summaries':
@@ -90,8 +90,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
         ...onLookedUp(reconciler.listings, (id) => reconciler.peers.get(id), event, dataMs)
       ]
     case 'lost':
-      cancelDeletion(core.freeing, [event.key])
-      onLost(core.freeing, event.key)
+      cancelDeletion(core.gc, [event.key])
+      onLost(core.gc, event.key)
       invalidateCoverage(reconciler, placeOf({ slot: slotOf(event.key), replicas: event.replicas }))
       repairLost(fetches, holders, event, dataMs)
       noteGone(core.auditing.holding, [event.key], dataMs)
@@ -143,9 +143,9 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
 
 /** Requests blocks for a reader. Mirrors of the ref are candidates like the holders, by latency. */
 function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
-  noteServed(core.fetches.ration, nowMs)
-  if (ref !== undefined) recordRead(core.refsTold, ref, keys.length, nowMs)
-  const told = ref === undefined ? [] : mirrorsOf(core.refsTold, ref, nowMs)
+  noteServed(core.fetches.throttle, nowMs)
+  if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
+  const told = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
   const living = told.filter((peer) => peer !== core.self && core.holders.standing.get(peer)?.living === true)
   for (const key of keys) {
     const request = { key, replicas, purpose: 'read', notBeforeMs: nowMs } as const

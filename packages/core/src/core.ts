@@ -48,12 +48,12 @@ function restDeadline(core: Core): number {
     vacancyDeadline(core.holders),
     writesDeadline(core.writes),
     fetchDeadline(core.fetches),
-    gcDeadline(core.freeing, core),
+    gcDeadline(core.gc, core),
     surveysDeadline(core.surveys),
     refsDeadline(core.refs),
     mirrorsDeadline(core.mirrors),
-    core.refsTold.tellMirrorsAtMs,
-    core.refsTold.tellReadsAtMs,
+    core.mirrorDirectory.tellMirrorsAtMs,
+    core.mirrorDirectory.tellReadsAtMs,
     auditDeadline(core.auditing),
     core.rounds === undefined ? Number.POSITIVE_INFINITY : roundsDeadline(core.rounds)
   )
@@ -69,7 +69,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
       if (action.type === 'fetch-blocks') emit(noteAsked(core.auditing.holding, action, dataMs))
       if (action.type === 'missing')
         repairMissing(core.fetches, core.holders, withoutExpired(core, action), dataMs)
-      else if (action.type === 'differing') onDiffering(core.freeing, action.from, action.blocks)
+      else if (action.type === 'differing') onDiffering(core.gc, action.from, action.blocks)
       else if (action.type === 'mirror-look')
         emit(onRefEvent(core.refs, refScene(core, dataMs), pollRequest(core.mirrors, action.id)))
       else if (action.type === 'ref-read-over' && isPoll(action.request))
@@ -99,13 +99,15 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   vacatePlaces(core.holders, dataMs)
   emit(writesTick(core.writes, core.holders, dataMs))
   emit(compareTick(core, dataMs))
-  emit(gcTick(core.freeing, core, dataMs, membersKnown(core, dataMs)))
+  emit(gcTick(core.gc, core, dataMs, membersKnown(core, dataMs)))
   emit(fetchTick(core.fetches, core.holders, dataMs))
   emit(surveysTick(core.surveys, dataMs))
   emit(refsTick(core.refs, refScene(core, dataMs)))
   emit(mirrorsTick(core.mirrors, mirrorScene(core, dataMs), dataMs))
   const carriersOf = (id: string) => livingCarriers(core.refs.table, core.holders, id)
-  emit(directoryTick(core.refsTold, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs }))
+  emit(
+    directoryTick(core.mirrorDirectory, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs })
+  )
   core.passVersion = core.holders.version
   emit(auditTick(core.auditing, core.reconciler, viewOf(core, dataMs)))
   core.restDueMs = restDeadline(core)
@@ -169,7 +171,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   core.lives.delete(member.id)
   core.reconciler.lostMs = dataMs
   reconcileForget(core.reconciler, member.id)
-  gcForget(core.freeing, member.id)
+  gcForget(core.gc, member.id)
   return [
     ...audit,
     ...writesForget(core.writes, core.holders, member.id, dataMs),
@@ -182,7 +184,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
  * repair is not paused.
  */
 export function repairPausedFor(core: Core): { members: number; ms: number } | undefined {
-  const { gone, untilMs } = core.holders.brake
+  const { gone, untilMs } = core.holders.circuitBreaker
   const ms = untilMs - (core.steppedMs - core.stalledMs)
   return ms > 0 ? { members: gone.size, ms } : undefined
 }
@@ -202,11 +204,11 @@ export function mayLeave(
 }
 
 /** The blocks that a leaving member has not yet handed over. */
-export function leftToHandOver(core: Core): Count {
+export function pendingHandoff(core: Core): Count {
   return mayLeave(core).left
 }
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
-export function isDeleting({ freeing, rounds }: Core, key: BlockKey): boolean {
-  return isBeingReleased(freeing, key) || rounds?.lapses.going.has(key) === true
+export function isDeleting({ gc, rounds }: Core, key: BlockKey): boolean {
+  return isBeingReleased(gc, key) || rounds?.lapses.going.has(key) === true
 }

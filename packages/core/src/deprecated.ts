@@ -3,6 +3,8 @@
 export {
   /** @deprecated Use `isDeleting`. */
   isDeleting as isLettingGo,
+  /** @deprecated Use `pendingHandoff`. */
+  pendingHandoff as leftToHandOver,
   /** @deprecated Use `repairPausedFor`. */
   repairPausedFor as brakedFor
 } from './core.ts'
@@ -10,7 +12,14 @@ export type {
   /** @deprecated Use `AtRiskKey`. */
   AtRiskKey as DoomedKey
 } from './safety/at-risk.ts'
-
+export {
+  /** @deprecated Use `recordFirstReply`. */
+  recordFirstReply as answeredAfter,
+  /** @deprecated Use `recordHedge`. */
+  recordHedge as askedTwice,
+  /** @deprecated Use `recordPrimary`. */
+  recordPrimary as askedOnce
+} from './transfer/hedge.ts'
 export {
   /** @deprecated Use `isGc`. */
   isGc as isFreeing

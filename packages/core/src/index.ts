@@ -47,8 +47,8 @@ export {
   coreDeadline,
   coreStep,
   isDeleting,
-  leftToHandOver,
   mayLeave,
+  pendingHandoff,
   repairPausedFor
 } from './core.ts'
 export { createCore } from './create.ts'
@@ -170,12 +170,12 @@ export {
 } from './seats/seats.ts'
 export { seatingOf } from './seats/weights.ts'
 export {
-  answeredAfter,
-  askedOnce,
-  askedTwice,
   createHedge,
   type Hedge,
-  hedgeAfter
+  hedgeAfter,
+  recordFirstReply,
+  recordHedge,
+  recordPrimary
 } from './transfer/hedge.ts'
 export type { FetchPurpose } from './transfer/transfers.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'

@@ -50,19 +50,19 @@ export function receive(
     return core.rounds === undefined ? [] : onSeatMessage(core.rounds, from, message, dataMs)
   }
   if (isMirror(message) || isHeat(message)) {
-    onDirectoryMessage(core.refsTold, from, message, dataMs)
+    onDirectoryMessage(core.mirrorDirectory, from, message, dataMs)
     return []
   }
   if (isRef(message)) {
     const answers = onRefMessage(core.refs, refScene(core, dataMs), from, message)
     if (message.type !== 'ref-ask') return answers
     const asked = { ref: message.id, self: core.self, to: from }
-    return [...shareDirectory(core.refsTold, core.mirrors, asked, dataMs), ...answers]
+    return [...shareDirectory(core.mirrorDirectory, core.mirrors, asked, dataMs), ...answers]
   }
   if (message.type === 'bad-copy') {
     return [{ type: 'check-copy', key: message.key, from, reason: message.reason }]
   }
-  if (isGc(message)) return onGcMessage(core.freeing, core, from, message, dataMs)
+  if (isGc(message)) return onGcMessage(core.gc, core, from, message, dataMs)
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
   if (!isCompare(message)) return surveyed(core, from, message, dataMs)

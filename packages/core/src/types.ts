@@ -99,16 +99,16 @@ export interface Core {
   readonly fetches: Fetches
   readonly reconciler: Reconciler
   readonly surveys: Surveys
-  readonly freeing: Gc
+  readonly gc: Gc
   readonly refs: Refs
   readonly auditing: Auditing
   readonly mirrors: Mirrors
   /** Seat admission. Undefined in a private network. */
   readonly rounds: Rounds | undefined
   /** Known mirrors and read rates of refs. */
-  readonly refsTold: MirrorDirectory
+  readonly mirrorDirectory: MirrorDirectory
   /** Cached replication report, if it showed under-replication, and the placement version it is for. */
-  shortTold: { tally: Tally; atMs: number; view: number } | undefined
+  cachedTally: { tally: Tally; atMs: number; view: number } | undefined
   /** The local member's record as last applied to placement. */
   placed: Member
   /** This node's total stall time, ms, which is not counted against other members. */

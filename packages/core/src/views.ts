@@ -43,10 +43,10 @@ export function membersKnown(core: Core, nowMs: number): number {
 }
 
 /** The view for mirrors. */
-export function mirrorScene({ refs, refsTold, self }: Core, nowMs: number): MirrorScene {
+export function mirrorScene({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorScene {
   return {
     bestOf: (id) => knownRef(refs.table, id)?.entry.best?.record,
-    isWorth: (id, isOne) => isWorthMirroring(refsTold, { ref: id, self, isOne }, nowMs)
+    isWorth: (id, isOne) => isWorthMirroring(mirrorDirectory, { ref: id, self, isOne }, nowMs)
   }
 }
 
@@ -67,12 +67,13 @@ const TALLY_CACHE_MS = 1_000
 
 /** The local replication report. With `without`, as if these members were lost. */
 function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): Tally {
-  const { shortTold, holders } = core
+  const { cachedTally, holders } = core
   if (without.length > 0) return tally(core, { nowMs, without: new Set(without) })
-  if (shortTold?.view === holders.version && nowMs < shortTold.atMs + TALLY_CACHE_MS) return shortTold.tally
+  if (cachedTally?.view === holders.version && nowMs < cachedTally.atMs + TALLY_CACHE_MS)
+    return cachedTally.tally
   const own = tally(core, { nowMs })
   // Never cache a healthy report: a stale one could show unsafe data as safe.
-  core.shortTold = own.short.length > 0 ? { tally: own, atMs: nowMs, view: holders.version } : undefined
+  core.cachedTally = own.short.length > 0 ? { tally: own, atMs: nowMs, view: holders.version } : undefined
   return own
 }
 

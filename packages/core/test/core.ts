@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS } from '../src/base/limits.ts'
-import { coreDeadline, coreStep, leftToHandOver, repairPausedFor } from '../src/core.ts'
+import { coreDeadline, coreStep, pendingHandoff, repairPausedFor } from '../src/core.ts'
 import type { LivingMember } from '../src/membership/member.ts'
 import type { CoreEvent } from '../src/types.ts'
 import { decodeMessage, encodeMessage } from '../src/wire.ts'
@@ -91,7 +91,7 @@ core('becoming full or leaving updates placement', () => {
   coreStep(one, { type: 'summaries', summaries: [summary] }, 0)
   coreStep(one, { type: 'leave' }, 1)
   assert.is(one.holders.standing.has(peer(0)), false)
-  assert.equal(leftToHandOver(one), { blocks: 2, bytes: 20 })
+  assert.equal(pendingHandoff(one), { blocks: 2, bytes: 20 })
 })
 
 core('is deterministic', () => {
@@ -142,15 +142,15 @@ core('discards handoff confirmations after a disconnect or a new incarnation', (
   coreStep(one, { type: 'summaries', summaries: [summary] }, 0)
   const settle = () => {
     hear(one, 1, { type: 'settled', summaries: [summary] })
-    assert.is(leftToHandOver(one).blocks, 0)
+    assert.is(pendingHandoff(one).blocks, 0)
   }
   settle()
   const reborn = { ...member(1), incarnation: 5 } as LivingMember
   coreStep(one, { type: 'disconnected', peer: peer(1) }, 1)
-  assert.is(leftToHandOver(one).blocks, 2)
+  assert.is(pendingHandoff(one).blocks, 2)
   settle()
   hear(one, 1, { type: 'news', rumours: [{ type: 'facts', member: reborn }] })
-  assert.is(leftToHandOver(one).blocks, 2)
+  assert.is(pendingHandoff(one).blocks, 2)
 })
 
 core('reports how long repair is paused after a mass failure', () => {

@@ -127,10 +127,10 @@ function limitBody(req: IncomingMessage): void {
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
-  const asked = whatIsAsked(req)
+  const asked = guardedRequestOf(req)
   if (asked.origin !== undefined) {
     // Also for an origin that is then refused, or its page would see no reason and keep retrying.
-    letRead(res, asked.origin)
+    setCorsHeaders(res, asked.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
   parts.guard.place(asked)
@@ -167,11 +167,11 @@ function stream(
     case 'page':
       return sendPage(request, request.params.file)
     case 'docs':
-      return tellDocs(request.res, node.version)
+      return sendDocs(request.res, node.version)
     case 'content':
       return links.send(request)
     case 'metrics':
-      return tellMetrics(request.res, metrics)
+      return sendMetrics(request.res, metrics)
     case 'put-files':
       return putFiles(node, request, { patience, onBug })
     case 'put-file':
@@ -194,14 +194,14 @@ function stream(
   }
 }
 
-async function tellMetrics(res: ServerResponse, metrics: Metrics): Promise<void> {
+async function sendMetrics(res: ServerResponse, metrics: Metrics): Promise<void> {
   const body = Buffer.from(await metrics.text())
   res.writeHead(200, { 'content-type': METRICS_TYPE, 'content-length': body.length })
   res.end(body)
 }
 
 /** Loaded on demand, like /openapi.json. */
-async function tellDocs(res: ServerResponse, version: string): Promise<void> {
+async function sendDocs(res: ServerResponse, version: string): Promise<void> {
   const [{ describeApi }, { PAGE_POLICY, pageOf }] = await Promise.all([
     import('./routes/openapi.ts'),
     import('./routes/openapi-html.ts')
@@ -212,14 +212,14 @@ async function tellDocs(res: ServerResponse, version: string): Promise<void> {
   res.end(body)
 }
 
-function whatIsAsked(req: IncomingMessage): GuardedRequest {
+function guardedRequestOf(req: IncomingMessage): GuardedRequest {
   const { host, origin, authorization } = req.headers
   const address = req.socket.remoteAddress ?? ''
   return { host, origin, authorization, contentType: req.headers['content-type'], address }
 }
 
 /** Sets the CORS headers for an origin. */
-function letRead(res: ServerResponse, origin: string): void {
+function setCorsHeaders(res: ServerResponse, origin: string): void {
   res.setHeader('access-control-allow-origin', origin)
   res.setHeader('vary', 'origin')
   res.setHeader('cross-origin-resource-policy', 'cross-origin')

@@ -35,7 +35,7 @@ import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claim-signer.ts'
 import { formatInvite } from './home/network.ts'
 import { sealerOf } from './home/seal.ts'
-import { clientInside } from './in-process/client.ts'
+import { inProcessClient } from './in-process/client.ts'
 import { nameBrought } from './names/inline-create.ts'
 import { createPins, type Pins } from './names/pins.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
@@ -44,7 +44,7 @@ import { usageOf } from './names/usage.ts'
 import { knownPeers } from './shell/known-peers.ts'
 import type { Shell } from './shell/shell.ts'
 
-export interface Life {
+export interface Lifecycle {
   readonly notes: readonly string[]
   readonly closed: CairnNode['closed']
   /** The store's scrub operations. */
@@ -54,7 +54,7 @@ export interface Life {
   readonly secrets: readonly Uint8Array[] | undefined
 }
 
-export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secrets }: Life): CairnNode {
+export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secrets }: Lifecycle): CairnNode {
   const { id, network, home, core, transport, store } = shell
   const pins = createPins(shell)
   pins.start()
@@ -65,7 +65,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
   const face: CairnNode = {
     id,
     get client() {
-      client ??= clientInside(face, secrets)
+      client ??= inProcessClient(face, secrets)
       return client
     },
     get name() {
@@ -108,8 +108,8 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
       (await shell.secrets()).map((key) =>
         sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
       ),
-    ...pinsFace(shell, pins),
-    refs: refsFace(shell),
+    ...pinsApi(shell, pins),
+    refs: refsApi(shell),
     buckets: createBuckets(shell),
     mirrors: {
       add: shell.mirrors.add,
@@ -119,13 +119,13 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     },
     async get(cid, { signal, ref, lent = false, asItIs = false } = {}) {
       checkServed(shell, cid)
-      shell.served()
+      shell.noteForeground()
       const refKey = ref && refId(ref, shell.crypto.sha256)
       const bytes = await shell.reads.get(cid, signal, refKey, asItIs)
       return lent ? bytes : new Uint8Array(bytes)
     },
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
-    ...healthFace(shell, pins, disk),
+    ...healthApi(shell, pins, disk),
     peers: () => peersOf(shell),
     forget: (gone) => forgetNode(shell, gone),
     stored: () => store.usage(),
@@ -145,9 +145,9 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
   return face
 }
 
-type Face<K extends keyof CairnNode> = Pick<CairnNode, K>
+type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
 
-function pinsFace(shell: Shell, pins: Pins): Face<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
+function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
   return {
     upload: (upload) => uploadOf(shell, pins, upload),
     pins: () => pins.list(),
@@ -183,7 +183,7 @@ function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
   })
 }
 
-function refsFace(shell: Shell): CairnNode['refs'] {
+function refsApi(shell: Shell): CairnNode['refs'] {
   const { refs } = shell
   return {
     get: (ref, options) => readConfirmingAbsence(shell, ref, options),
@@ -204,15 +204,15 @@ function refsFace(shell: Shell): CairnNode['refs'] {
   }
 }
 
-type Health = Face<'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc'>
+type Health = ApiPart<'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc'>
 
-function healthFace(shell: Shell, pins: Pins, disk: Life['disk']): Health {
+function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
   const { core, store } = shell
   const safety = createSafetyReporter(shell)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {
     async status({ without, foretell } = {}) {
-      await shell.told() // otherwise a put from a moment ago would not be counted
+      await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
       const all = listedNodes(shell)
       const told = await safety.tell(lost(without), foretell)
       return {
@@ -283,7 +283,7 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
 }
 
 /** Concurrent callers share one decommissioning. A forced leave does not wait for it. */
-function leaving(shell: Shell, stop: Life['stop']): CairnNode['leave'] {
+function leaving(shell: Shell, stop: Lifecycle['stop']): CairnNode['leave'] {
   let under: Promise<void> | undefined
   return async (options = {}) => {
     if (options.force === true) await depart(shell, options)

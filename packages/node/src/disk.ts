@@ -3,18 +3,27 @@ import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DiskStore, openStore } from '@cairn/store'
 import { registerReserve } from './base/disk-reserve.ts'
 import type { Shutdown } from './base/shutdown.ts'
-import { type Besides, openDamageLog } from './health/damage-log.ts'
+import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
 import { scrubOf } from './health/scrub.ts'
 import { keptByOthers } from './health/surplus-replicas.ts'
 import { proverOf } from './home/claim-proofs.ts'
 import type { Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
-import { reportLostBlock, tellSaved } from './running.ts'
+import { reportLostBlock, reportSalvaged } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
 type DiskDeps = Pick<
   Shell,
-  'id' | 'network' | 'core' | 'damage' | 'events' | 'asked' | 'dispatch' | 'changed' | 'hasten' | 'usable'
+  | 'id'
+  | 'network'
+  | 'core'
+  | 'damage'
+  | 'events'
+  | 'coreRequests'
+  | 'dispatch'
+  | 'changed'
+  | 'expediteSummaries'
+  | 'usable'
 >
 
 /** Startup note for a data directory that has a network but no store. */
@@ -54,7 +63,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
       damaged++
       const running = shell()
       if (running === undefined) saved.push(key)
-      else tellSaved(running, key)
+      else reportSalvaged(running, key)
     },
     onError: (error) => {
       if (shell() === undefined) notes.push(error.message) // the log has no listener yet
@@ -64,7 +73,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
   })
   ending.add(() => store.close())
   registerReserve(home.path, () => store.giveRoom())
-  const besides: Besides = async (some) => {
+  const besides: SelectSurplus = async (some) => {
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)
   }
@@ -79,7 +88,7 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
     scrubStatus: () => ({ ...store.scrubStatus(), lost: damaged }),
     opened(running: DiskDeps): void {
       for (const one of lost) reportLostBlock(running, ...one)
-      for (const one of saved) tellSaved(running, one)
+      for (const one of saved) reportSalvaged(running, one)
     }
   }
 }

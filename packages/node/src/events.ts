@@ -14,7 +14,7 @@ import type { TransportEvents } from './net/transport.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-type TransportEventsDeps = Pick<Shell, 'core' | 'roundTrips' | 'hasten' | 'compared' | 'fail'>
+type TransportEventsDeps = Pick<Shell, 'core' | 'roundTrips' | 'expediteSummaries' | 'beforeCompare' | 'fail'>
 
 const TWIN_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
@@ -44,8 +44,8 @@ export function transportEvents(to: {
       const error = shell && twin.hear(message, shell.core.placed, monotonicMs())
       if (error === undefined) {
         const hear = (): void => dispatch({ type: 'message', from, message })
-        if (message.type === 'survey') shell?.hasten()
-        const first = message.type === 'compare' ? shell?.compared(from, message.root) : undefined
+        if (message.type === 'survey') shell?.expediteSummaries()
+        const first = message.type === 'compare' ? shell?.beforeCompare(from, message.root) : undefined
         return void (first === undefined ? hear() : first.then(hear))
       }
       log('error', error.message)

@@ -26,7 +26,7 @@ export {
 export { verifier } from './home/identity.ts'
 export { type Invite, inviteText, parseInvite } from './home/network.ts'
 export { nameOf } from './home/node-names.ts'
-export { clientInside } from './in-process/client.ts'
+export { inProcessClient } from './in-process/client.ts'
 export { createNode } from './node.ts'
 export { type RebuildOptions, rebuildHome } from './rebuild.ts'
 export { type Loop, type LoopOptions, startLoop, type Timing } from './shell/loop.ts'

@@ -38,7 +38,7 @@ import { serveForget } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { answerOutlook } from './health/reachability.ts'
 import { claimerOf } from './home/claim-signer.ts'
-import { createLending, keepLending, type Lending } from './home/egress-limit.ts'
+import { createLending, type Lending, persistEgress } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
@@ -46,7 +46,13 @@ import { openMirrorFiles } from './home/mirror-files.ts'
 import type { Network } from './home/network.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
-import { keptMembers, networkToMake, noteIgnored, settle, stableListen } from './home/startup-settings.ts'
+import {
+  keptMembers,
+  networkToMake,
+  noteIgnored,
+  resolveSettings,
+  stableListen
+} from './home/startup-settings.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { isPublic } from './net/admission.ts'
 import type { BulkServer } from './net/bulk-server.ts'
@@ -78,14 +84,14 @@ export function createNode(given: NodeOptions): Promise<CairnNode> {
 }
 
 /** Fault injection hooks, for testing how other nodes cope with a misbehaving one. */
-export interface Ways {
+export interface FaultHooks {
   serve?: (honest: BulkServer, shell: () => Shell) => BulkServer
   servedOn?: (channel: ByteChannel) => ByteChannel
   perform?: (shell: Shell, action: CoreAction) => void
 }
 
 /** Starts a node with fault injection. For tests only. */
-export async function createNodeWith(given: NodeOptions, ways: Ways): Promise<CairnNode> {
+export async function createNodeWith(given: NodeOptions, ways: FaultHooks): Promise<CairnNode> {
   checkArrays()
   const options = checkOptions(given, Object.keys(DEFAULTS))
   checkConfig(options.config)
@@ -120,7 +126,12 @@ function checkConfig(config: NodeOptions['config']): void {
   }
 }
 
-async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: Ways): Promise<CairnNode> {
+async function start(
+  options: NodeOptions,
+  home: Home,
+  ending: Shutdown,
+  ways: FaultHooks
+): Promise<CairnNode> {
   const notes: string[] = home.isPrivate ? [] : [NOT_PRIVATE]
   const known = await home.network()
   const created = known ?? networkToMake(options)
@@ -128,7 +139,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
   const { credentials, addresses: given } = joinNetwork.credentials(created, options.join)
   const expected = { isNamed: credentials.id !== undefined, isLooking: options.mdns === true }
   const addresses = isPublic(credentials) ? await resolveNames(given) : given
-  const settings = await settle(options, { home, notes, isPublic: isPublic(credentials) })
+  const settings = await resolveSettings(options, { home, notes, isPublic: isPublic(credentials) })
   const members = await keptMembers(home, notes)
   const events = broadcast<NodeEvent>((count) => {
     return { type: 'log', level: 'warn', text: `${count} events were dropped: read faster`, atMs: Date.now() }
@@ -145,8 +156,8 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
   const { store, damage, scrub } = disk
   const found = foundPeers()
   // runs after the transport has closed, so that no new work arrives
-  ending.add(async () => shell && withinLimit(shell.settled()))
-  const answerers: Shell['answerers'] = new Map()
+  ending.add(async () => shell && withinLimit(shell.drained()))
+  const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const crypto = cryptoOf(home.identity)
   const transport = await openTransport({
     privateKey: home.identity.privateKey,
@@ -157,7 +168,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
     patience: timeoutsOf(options.config),
     bulkPort: options.bulkPort,
     on: transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell }),
-    answererOf: (subject) => answerers.get(subject),
+    answererOf: (subject) => rpcHandlers.get(subject),
     bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
     ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
   })
@@ -183,7 +194,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
     damage,
     scrub,
     transport,
-    answerers,
+    rpcHandlers,
     secrets: secretsOf(options),
     events,
     log,
@@ -201,7 +212,7 @@ async function start(options: NodeOptions, home: Home, ending: Shutdown, ways: W
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members })
   shell.dispatch({ type: 'join', addresses })
-  await takePart(shell, ending)
+  await startParticipating(shell, ending)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
   return createCairnNode(shell, { notes, closed: ending.closed, disk, stop: ending.end, secrets })
 }
@@ -215,7 +226,7 @@ interface LendingParts extends Pick<Shell, 'home' | 'log'> {
 function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
   const lending = createLending(home.lent, settings.lend ?? {})
   ending.add(
-    keepLending(lending, {
+    persistEgress(lending, {
       save: home.saveLent,
       failed: (cause) => log('warn', `could not save the upload counters: ${asCairnError(cause).message}`)
     })
@@ -224,7 +235,7 @@ function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
 }
 
 /** Starts address announcements, and resumes mirrors and names. */
-async function takePart(shell: Shell, ending: Shutdown): Promise<void> {
+async function startParticipating(shell: Shell, ending: Shutdown): Promise<void> {
   const stay = announceAddressChanges(shell.transport, shell.dispatch)
   ending.add(async () => stay())
   shell.mirrors.start()
@@ -232,7 +243,7 @@ async function takePart(shell: Shell, ending: Shutdown): Promise<void> {
   shell.refs.start()
   const unfollow = followCopies(shell)
   ending.add(async () => unfollow())
-  await shell.taken() // otherwise a busy node would not know its own mirrors yet
+  await shell.eventsProcessed() // otherwise a busy node would not know its own mirrors yet
 }
 
 /** Buffers events until the core exists. */

@@ -4,12 +4,12 @@ import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
 import { listSlots, lookUp } from './blocks/anti-entropy.ts'
 import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
-import { collect, forgetClaims, knowClaims, listTombstoned, takeClaims } from './blocks/gc.ts'
+import { collect, forgetClaims, listTombstoned, lookUpClaims, takeClaims } from './blocks/gc.ts'
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { aloneText } from './health/status-text.ts'
 import { monotonicMs } from './shell/loop.ts'
-import type { Answered, Shell } from './shell/shell.ts'
+import type { CoreAnswer, Shell } from './shell/shell.ts'
 
 /** Performs an action. Shutdown waits for asynchronous ones. */
 export function perform(shell: Shell, action: CoreAction): void {
@@ -85,7 +85,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'verify-copies': verifyCopies,
   'let-go': trimReplicas,
   'take-claims': takeClaims,
-  'know-claims': knowClaims,
+  'know-claims': lookUpClaims,
   'list-ended': listTombstoned,
   collect,
   'list-owned': listOwned,
@@ -95,13 +95,13 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   prove,
   'scrub-message': ({ scrubs }, { from, message }) => scrubs.heard(from, message),
   fault: reportFault,
-  challenged: tellAsker,
-  surveyed: tellAsker,
-  inquired: tellAsker,
-  doomed: tellAsker
+  challenged: resolveRequest,
+  surveyed: resolveRequest,
+  inquired: resolveRequest,
+  doomed: resolveRequest
 }
 
-function tellAsker({ asked }: Shell, action: Answered): void {
+function resolveRequest({ coreRequests: asked }: Shell, action: CoreAnswer): void {
   asked.get(action.request)?.resolve(action)
   asked.delete(action.request)
 }

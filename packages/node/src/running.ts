@@ -9,7 +9,7 @@ import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { createClockSkewMonitor } from './health/clock-skew.ts'
-import { createOutside } from './health/reachability.ts'
+import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
 import type { Claimer } from './home/claim-signer.ts'
 import { cryptoOf } from './home/identity.ts'
@@ -30,7 +30,7 @@ const SERVED_MS = 250
 export interface ShellParts
   extends Pick<
     Shell,
-    | 'answerers'
+    | 'rpcHandlers'
     | 'secrets'
     | 'core'
     | 'home'
@@ -66,7 +66,7 @@ export function runningShell({
   const reads = createReads(there)
   const refs = createNodeRefs(there, refFiles, home.path)
   const mirrors = createNodeMirrors(there, mirrorFiles)
-  const asked: Shell['asked'] = new Map()
+  const asked: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
   const stopped = (): CairnError =>
     new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'use another node, or restart this one' })
@@ -88,7 +88,7 @@ export function runningShell({
     mirrors.close(stopped())
     for (const { reject } of asked.values()) reject(stopped())
   })
-  const outside = createOutside(there)
+  const outside = createExternalAddresses(there)
   ending.add(outside.close)
   return {
     outside,
@@ -96,15 +96,15 @@ export function runningShell({
     send: createSend({ send: transport.send, log, nowMs: monotonicMs }),
     roundTrips: roundTrips(),
     clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
-    ...{ refs, mirrors, asked, settled, scrubs: createNetworkScrubs(there, scrub) },
+    ...{ refs, mirrors, coreRequests: asked, drained: settled, scrubs: createNetworkScrubs(there, scrub) },
     trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
     dispatch: loop.dispatch,
-    taken: loop.taken,
-    served: atMostEvery(SERVED_MS, () => loop.dispatch({ type: 'served' })),
+    eventsProcessed: loop.taken,
+    noteForeground: atMostEvery(SERVED_MS, () => loop.dispatch({ type: 'served' })),
     changed: summaries.changed,
-    hasten: summaries.hasten,
-    compared: summaries.compared,
-    told: summaries.flush,
+    expediteSummaries: summaries.hasten,
+    beforeCompare: summaries.compared,
+    summariesDelivered: summaries.flush,
     during(work) {
       tasks.add(work)
       const over = (): void => void tasks.delete(work)
@@ -141,6 +141,6 @@ export function reportLostBlock(shell: DamageDeps, key: BlockKey, replicas = she
 }
 
 /** Records a block salvaged from a lost file, so that the operator learns of the disk fault. */
-export function tellSaved(shell: DamageDeps, key: BlockKey): void {
+export function reportSalvaged(shell: DamageDeps, key: BlockKey): void {
   shell.damage.found(key, shell.network.replicas)
 }

@@ -5,7 +5,7 @@ import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../src/api/node.ts'
-import type { Ways } from '../src/node.ts'
+import type { FaultHooks } from '../src/node.ts'
 import { type Deeds, drops, neverEnds, stalls, swaps } from './support/liars.ts'
 import { blocksOf, eventsOf, eventually, onDisk, openNodes, sameBytes, uploadOn } from './support/nodes.ts'
 import { until } from './support/peers.ts'
@@ -13,7 +13,7 @@ import { scoped } from './support/scope.ts'
 
 const liars = suite('liars')
 
-const KINDS: { name: string; ways: (deeds: Deeds) => Ways }[] = [
+const KINDS: { name: string; ways: (deeds: Deeds) => FaultHooks }[] = [
   { name: 'sends other bytes', ways: swaps },
   { name: 'has thrown away what it acknowledged', ways: (deeds) => drops(deeds, () => true) },
   { name: 'stalls within a block', ways: (deeds) => stalls(deeds, 5_000) },

@@ -2,7 +2,7 @@
  * Data movement after joins, departures, and changes of capacity, zone or replication factor. It may be at
  * most 1.1 times the minimum, which is one transfer per replica that must be somewhere new.
  */
-import { type BlockKey, type Core, type Facts, leftToHandOver, slotOf } from '@cairn/core'
+import { type BlockKey, type Core, type Facts, pendingHandoff, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -119,7 +119,7 @@ moves('a handoff finishes in time while its blocks are claimed again continuousl
   do {
     last = claimAgain(ten, 0, last, { keys: held, live: true })
     runTo(ten, ten.nowMs + CLAIM_EVERY_MS)
-  } while (leftToHandOver(ten.cores[9] as Core).blocks > 0 && ten.nowMs < startedMs + LIMIT_MS)
+  } while (pendingHandoff(ten.cores[9] as Core).blocks > 0 && ten.nowMs < startedMs + LIMIT_MS)
   const tookMs = ten.nowMs - startedMs
   console.log(`handed over in ${tookMs} ms`)
   assert.ok(tookMs <= LEFT_MS, `${tookMs} ms`)

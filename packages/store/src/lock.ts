@@ -22,7 +22,7 @@ export interface HeldLock {
 export async function holdLock(directory: string): Promise<HeldLock | undefined> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 })
-    return (await open(directory)) ?? (await anew(directory))
+    return (await open(directory)) ?? (await recreateLock(directory))
   } catch (cause) {
     if (isHeld(cause)) return undefined
     throw storeError(cause, `cannot lock ${directory}`)
@@ -42,7 +42,7 @@ async function open(directory: string): Promise<HeldLock | undefined> {
   }
 }
 
-async function anew(directory: string): Promise<HeldLock> {
+async function recreateLock(directory: string): Promise<HeldLock> {
   for (const name of await readdir(directory)) {
     if (name !== LOCKED_FILE) await rm(join(directory, name), { force: true, recursive: true })
   }

@@ -5,11 +5,11 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { HashName } from './cid.ts'
 
-let others: typeof import('./hashes.web.ts').seldomHashes | undefined
+let others: typeof import('./hashes.web.ts').lazyHashes | undefined
 
 /** Must be awaited before using any hash other than SHA-256. */
 export async function loadHash(hash: HashName): Promise<void> {
-  if (hash !== 'sha2-256') others ??= (await import('./hashes.web.ts')).seldomHashes
+  if (hash !== 'sha2-256') others ??= (await import('./hashes.web.ts')).lazyHashes
 }
 
 export function digest(hash: HashName, bytes: Uint8Array): Uint8Array {

@@ -2,4 +2,4 @@
 import { blake3 } from '@noble/hashes/blake3.js'
 import { sha512 } from '@noble/hashes/sha2.js'
 
-export const seldomHashes = { 'sha2-512': sha512, blake3 } as const
+export const lazyHashes = { 'sha2-512': sha512, blake3 } as const

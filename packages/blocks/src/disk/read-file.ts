@@ -48,7 +48,7 @@ export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uin
     const before = await file.stat({ bigint: true })
     if (!before.isFile()) throw changed(path)
     const size = Number(before.size)
-    let sum = wasWrittenLately(before, openedMs) ? 0 : undefined
+    let sum = wasRecentlyModified(before, openedMs) ? 0 : undefined
     next = readPiece(file, how.memory(pieceBytes(size)), 0)
     for (let offset = 0; offset < size; ) {
       const piece = await next
@@ -69,7 +69,7 @@ export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uin
   }
 }
 
-function wasWrittenLately({ mtimeMs, size }: BigIntStats, nowMs: number): boolean {
+function wasRecentlyModified({ mtimeMs, size }: BigIntStats, nowMs: number): boolean {
   return nowMs - Number(mtimeMs) < LATELY_MS + Number(size) / SLOW_BYTES_PER_MS
 }
 
@@ -149,7 +149,7 @@ function readAtOnce(path: string, { place, flags, memory, onRead }: Reading): Bu
 }
 
 /** Two alternating buffers, allocated lazily. */
-export function inTurn(): Memory {
+export function doubleBuffer(): Memory {
   let [last, first]: (Buffer | undefined)[] = []
   return (length) => {
     const whole = first ?? Buffer.allocUnsafeSlow(CHUNK_BYTES)

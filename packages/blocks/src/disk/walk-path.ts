@@ -13,7 +13,7 @@ import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
 import { onDisk } from './error.ts'
 import { diskPath } from './path.ts'
-import { contentAtOnce, contentOf, inTurn, type Memory, type Reading } from './read-file.ts'
+import { contentAtOnce, contentOf, doubleBuffer, type Memory, type Reading } from './read-file.ts'
 
 export interface LeftOut {
   readonly path: string
@@ -66,13 +66,13 @@ export async function* walkPath(
   path: string,
   options: WalkPathOptions = {}
 ): AsyncGenerator<TreeEntry, void> {
-  const memory = options.reuse === true ? inTurn() : Buffer.allocUnsafeSlow
+  const memory = options.reuse === true ? doubleBuffer() : Buffer.allocUnsafeSlow
   const root = textOfName(Buffer.from(path))
   const stats = await onDisk(path, () => stat(diskPath(root), { bigint: true }))
   if (stats.isFile()) {
     const size = Number(stats.size)
     const file = fileAt(root, [], 0, { ...options, memory })
-    yield { size, ...(looksAtStats(options) ? await withStats(file, root, options) : file) }
+    yield { size, ...(needsStats(options) ? await withStats(file, root, options) : file) }
   } else if (stats.isDirectory()) {
     const how = { ...options, memory }
     yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], how)), how)
@@ -134,7 +134,7 @@ async function* walkDirectory(
       if (link !== undefined) yield link
     } else if (entry.isFile()) {
       const file = fileAt(full, below, constants.O_NOFOLLOW, options)
-      if (!looksAtStats(options)) yield file
+      if (!needsStats(options)) yield file
       else {
         const told = await tried(full, options, () => withStats(file, full, options))
         if (told !== undefined) yield told
@@ -184,7 +184,7 @@ function fileAt(full: string, path: readonly string[], flags: number, options: W
   return { type: 'file', path, content, ...skip }
 }
 
-function looksAtStats({ known, preserve }: WalkPathOptions): boolean {
+function needsStats({ known, preserve }: WalkPathOptions): boolean {
   return known !== undefined || preserve === true
 }
 

@@ -110,8 +110,8 @@ async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
   const path = await placeOf(job, entry)
   if (entry.type === 'directory') {
     await makeDirectory(job, path)
-    if (entry.attributes !== undefined) keepForLast(job, { path, attributes: entry.attributes })
-  } else if (entry.type === 'symlink') keepLinkForLast(job, path, entry)
+    if (entry.attributes !== undefined) deferEntry(job, { path, attributes: entry.attributes })
+  } else if (entry.type === 'symlink') deferSymlink(job, path, entry)
   else await startFile(job, path, entry)
 }
 
@@ -121,7 +121,7 @@ function leaveOut({ left }: Job, { path }: WalkEntry, why: Error): void {
 }
 
 /** Work deferred until all files are written: a symlink, or a directory's attributes. */
-interface Last {
+interface DeferredEntry {
   readonly path: string
   readonly target?: Uint8Array
   readonly attributes?: Attributes | undefined
@@ -135,7 +135,7 @@ interface Job {
   runningBytes: number
   /** Called when a running write ends. */
   ended: () => void
-  readonly last: Last[]
+  readonly last: DeferredEntry[]
   lastBytes: number
   /** Case-folded names in each directory on the current path. */
   readonly names: Map<string, string>[]
@@ -210,15 +210,15 @@ async function makeDirectory(job: Job, path: string): Promise<void> {
     // This checks the target itself too: an earlier tree may have left a symlink there, which would lead
     // outside.
     const there = await statOf(path)
-    if (there?.isSymbolicLink()) throw inTheWay('UNSAFE_PATH', path, 'a symlink')
-    if (there !== undefined && !there.isDirectory()) throw inTheWay('FILE_EXISTS', path, 'a file')
+    if (there?.isSymbolicLink()) throw conflictError('UNSAFE_PATH', path, 'a symlink')
+    if (there !== undefined && !there.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a file')
     if (there === undefined) throw diskError(cause, path)
   }
   job.written.directories++
   job.options.onProgress?.({ path, type: 'directory', bytes: 0, kept: 0, done: true })
 }
 
-function inTheWay(code: 'UNSAFE_PATH' | 'FILE_EXISTS', path: string, what: string): CairnError {
+function conflictError(code: 'UNSAFE_PATH' | 'FILE_EXISTS', path: string, what: string): CairnError {
   return new CairnError(code, `${path}: ${what} is in the way`, {
     hint: 'move it away, or choose another target'
   })
@@ -271,8 +271,8 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   const { cid, attributes } = entry
   const there = await statOf(path)
   if (there?.isSymbolicLink() && job.options.overwrite !== true)
-    throw inTheWay('UNSAFE_PATH', path, 'a symlink')
-  if (there?.isDirectory()) throw inTheWay('FILE_EXISTS', path, 'a directory')
+    throw conflictError('UNSAFE_PATH', path, 'a symlink')
+  if (there?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
   if (there?.isFile() && (await sameContent(job, path, cid, there.size))) {
     await setAttributes(path, attributes)
     job.written.files++
@@ -331,7 +331,7 @@ async function fill(job: Job, path: string, file: FileHandle, cid: CID): Promise
   return end
 }
 
-function keepForLast(job: Job, last: Last): void {
+function deferEntry(job: Job, last: DeferredEntry): void {
   job.lastBytes += 2 * last.path.length + (last.target?.length ?? 0)
   if (job.lastBytes > LAST_BYTES_MAX) {
     throw new CairnError('BAD_DAG', 'too many symlinks and directories in one tree', {
@@ -341,16 +341,12 @@ function keepForLast(job: Job, last: Last): void {
   job.last.push(last)
 }
 
-function keepLinkForLast(
-  job: Job,
-  path: string,
-  { target, attributes }: WalkEntry & { type: 'symlink' }
-): void {
+function deferSymlink(job: Job, path: string, { target, attributes }: WalkEntry & { type: 'symlink' }): void {
   if (target.length === 0 || target.includes(0)) {
     throw new CairnError('UNSAFE_PATH', `${path}: the symlink's target is empty or contains a NUL`)
   }
   // a copy, since a view would keep its whole block in memory
-  keepForLast(job, { path, target: target.slice(), attributes })
+  deferEntry(job, { path, target: target.slice(), attributes })
 }
 
 async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<void> {
@@ -358,9 +354,9 @@ async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<
   const same =
     there?.isSymbolicLink() && (await onDisk(path, () => readlink(diskPath(path), 'buffer'))).equals(target)
   if (same !== true) {
-    if (there?.isDirectory()) throw inTheWay('FILE_EXISTS', path, 'a directory')
+    if (there?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
     if (there !== undefined && job.options.overwrite !== true)
-      throw inTheWay('FILE_EXISTS', path, 'another file')
+      throw conflictError('FILE_EXISTS', path, 'another file')
     await onDisk(path, async () => {
       if (there !== undefined) await unlink(diskPath(path))
       await symlink(Buffer.from(target), diskPath(path))

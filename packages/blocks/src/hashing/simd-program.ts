@@ -10,7 +10,7 @@ import { type Code, constant, list, program, unsigned } from './wasm.ts'
 export type Width = 4 | 8
 
 /** Memory layout. K, W and the state hold each word once per lane. */
-export interface Places {
+export interface MemoryLayout {
   constants: number
   state: number
   /** The input area of the first lane. The others follow at intervals of `apart` bytes. */
@@ -21,7 +21,13 @@ export interface Places {
 }
 
 /** Lane buffers are offset by an extra cache line, to avoid cache set conflicts. */
-export const PLACES: Places = { constants: 0, state: 4_096, pieces: 8_192, apart: 16_448, bytes: 16_384 }
+export const PLACES: MemoryLayout = {
+  constants: 0,
+  state: 4_096,
+  pieces: 8_192,
+  apart: 16_448,
+  bytes: 16_384
+}
 const SCHEDULE_AT = 2_048
 /** The working variables a … h between loop iterations. */
 const WORKING_AT = 4_352

@@ -5,7 +5,7 @@
 import { hash, randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
 import { isV8TuningEnabled } from '../memory/v8-opt-in.ts'
-import { lanesProgram, PLACES, type Places, type Width } from './simd-program.ts'
+import { lanesProgram, type MemoryLayout, PLACES, type Width } from './simd-program.ts'
 
 /** Threshold in MiB/s. CPUs without SHA instructions reach half of it, others twice as much. */
 const SHA_INSTRUCTIONS_RATE = 800
@@ -46,7 +46,7 @@ export interface Lanes {
   /** K and the initial state (fractional parts of the roots of the first primes), repeated per lane. */
   constants: Uint32Array
   start: Uint32Array
-  places: Places
+  places: MemoryLayout
 }
 
 export function createLanes(width: Width): Lanes {

@@ -28,14 +28,14 @@ export interface BuffersOptions {
   make: (length: number) => Uint8Array
 }
 
-interface Shelf {
+interface FreeList {
   readonly free: Uint8Array[]
   /** Low-water mark of the free list since the last trim. */
   least: number
 }
 
 export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOptions): Buffers {
-  const shelves = new Map<number, Shelf>(sizes.map((size) => [size, { free: [], least: 0 }]))
+  const shelves = new Map<number, FreeList>(sizes.map((size) => [size, { free: [], least: 0 }]))
   /** Reference counts. They keep a double release from lending one buffer to two blocks. */
   const lent = new WeakMap<ArrayBufferLike, number>()
   let kept = 0
@@ -59,7 +59,7 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
     take(length) {
       const size = length < bytesMin ? undefined : sizes.find((one) => length <= one)
       if (size === undefined) return make(length)
-      const shelf = shelves.get(size) as Shelf
+      const shelf = shelves.get(size) as FreeList
       const known = shelf.free.pop()
       if (known !== undefined) kept -= size
       shelf.least = Math.min(shelf.least, shelf.free.length)

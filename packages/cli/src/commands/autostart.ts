@@ -80,7 +80,7 @@ async function install(session: Session, command: Command): Promise<void> {
       hint: 'install Cairn with npm install --global, then run cairn service install'
     })
   }
-  if (boot.needs !== undefined && !(await isThere(boot.needs))) {
+  if (boot.needs !== undefined && !(await exists(boot.needs))) {
     throw new CairnError('BAD_REQUEST', 'systemd does not run on this machine', {
       hint: `configure your init system to run: ${boot.command.join(' ')}`
     })
@@ -118,7 +118,7 @@ async function install(session: Session, command: Command): Promise<void> {
 
 async function remove(session: Session, command: Command): Promise<void> {
   const boot = bootOf(session, command.opts<Flags>())
-  if (!(await isThere(boot.path))) throw notInstalled(boot)
+  if (!(await exists(boot.path))) throw notInstalled(boot)
   // Stopping fails if the system no longer knows the service. Remove its file anyway.
   for (const words of boot.remove) await ask(words).catch(({ message }: Error) => session.out.note(message))
   await rm(boot.path)
@@ -127,7 +127,7 @@ async function remove(session: Session, command: Command): Promise<void> {
 
 async function status(session: Session, command: Command): Promise<number> {
   const boot = bootOf(session, command.opts<Flags>())
-  if (!(await isThere(boot.path))) throw notInstalled(boot)
+  if (!(await exists(boot.path))) throw notInstalled(boot)
   const [program = '', ...args] = boot.status
   const isActive = await run(program, args, { timeout: ANSWER_MS }).then(
     () => true,
@@ -152,7 +152,7 @@ async function ask([program = '', ...args]: readonly string[]): Promise<void> {
   }
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   return (await stat(path).catch(() => undefined)) !== undefined
 }
 

@@ -70,17 +70,17 @@ async function promote(whole: Session, ref: string, command: Command): Promise<v
       hint: 'a new network needs an empty data directory: --network new --to HOME'
     })
   }
-  if (to !== undefined) return promoteApart(whole, { ref, name, home: resolve(to), capacity })
+  if (to !== undefined) return promoteToNewNetwork(whole, { ref, name, home: resolve(to), capacity })
   const { mirrors } = await session.client()
   const made = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
   out.result({ ref: made.ref, from: made.from }, () => refLine(made.ref))
   const { owner, name: old, sequence, behind } = made.from
   out.note(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
-  for (const line of beyond(behind)) out.note(line)
+  for (const line of lagText(behind)) out.note(line)
   out.note(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
 }
 
-async function promoteApart(
+async function promoteToNewNetwork(
   { out, signal, ...session }: Session,
   {
     ref,
@@ -102,13 +102,13 @@ async function promoteApart(
     `network ${made.network.slice(0, 8)}…: ${plural(made.blocks, 'block')} (${size(made.bytes)}) in ${home}`
   )
   out.note(`from ${safe(old)} of ${owner}, at ${whole?.sequence}`)
-  for (const line of beyond({ ...lag, updates: lag.updates ?? 0, beyond: [], begun: 0 })) out.note(line)
+  for (const line of lagText({ ...lag, updates: lag.updates ?? 0, beyond: [], begun: 0 })) out.note(line)
   out.note(`start it: ${cairn} start --listen ADDRESS`)
   out.note(`others join it with: cairn --home THEIRS join "$(${cairn} invite)"`)
 }
 
 /** Describes the primary's known updates that the mirror lacks, and how recent that knowledge is. */
-function beyond({ updates, ms, heardMs, beyond: roots, begun }: Promoted['behind']): string[] {
+function lagText({ updates, ms, heardMs, beyond: roots, begun }: Promoted['behind']): string[] {
   const heard =
     heardMs === undefined
       ? 'no contact with its voters since this node started: there may be more updates'
@@ -134,10 +134,10 @@ async function add({ out, signal, ...session }: Session, ref: string, command: C
   const { mirrors } = await session.client()
   let mirror = await mirrors.add(ref, { signal, auto, ...given({ lagMs: lag, leaseMs: lease }) })
   if (wait === true) {
-    const onProgress = (now: Mirror): void => out.live.show(() => `${safe(now.name)}  ${doing(now)}`)
+    const onProgress = (now: Mirror): void => out.live.show(() => `${safe(now.name)}  ${phaseText(now)}`)
     mirror = await mirrors.waitFor(mirror, { signal, onProgress })
   }
-  out.result(mirror, () => `${safe(mirror.name)}  ${held(mirror)}`)
+  out.result(mirror, () => `${safe(mirror.name)}  ${contentText(mirror)}`)
   if (wait !== true && mirror.whole === undefined && !auto)
     out.note('check its progress with cairn mirror ls')
 }
@@ -154,7 +154,7 @@ async function list({ out, signal, ...session }: Session): Promise<void> {
     String(one.lag.updates ?? '-'),
     count(one.whole?.blocks ?? 0),
     size(one.whole?.bytes ?? 0),
-    doing(one)
+    phaseText(one)
   ])
 }
 
@@ -171,7 +171,7 @@ function isIdle({ lease, whole, phase }: Mirror): boolean {
   return lease?.leftMs === 0 && whole === undefined && phase !== 'fetching'
 }
 
-function doing(mirror: Mirror): string {
+function phaseText(mirror: Mirror): string {
   const { phase, reason, fetching, lag, lease } = mirror
   const heard =
     lag.heardMs === undefined
@@ -186,7 +186,7 @@ function doing(mirror: Mirror): string {
   return `${phase}${lease === undefined ? '' : `, for ${duration(lease.leftMs)} more`}${quiet}`
 }
 
-function held(mirror: Mirror): string {
+function contentText(mirror: Mirror): string {
   const { whole, fetching } = mirror
   if (isIdle(mirror)) return 'will be mirrored when it is read heavily'
   if (whole === undefined) return fetching === undefined ? 'no data yet' : 'fetching'

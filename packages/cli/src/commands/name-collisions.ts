@@ -3,7 +3,7 @@ import type { Client, Ref } from '@cairn/client'
 import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 
-export async function noteNamesakes(
+export async function warnOfNameCollisions(
   client: Client,
   { name, owner, sequence }: Ref,
   out: Output

@@ -22,7 +22,7 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
 import { withMetadata } from '../trees/posix-metadata.ts'
-import { noteNamesakes } from './name-collisions.ts'
+import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 import { warnOfReadableStates } from './readable-states.ts'
 
@@ -128,7 +128,7 @@ export async function putPath(
   await cache?.save()
   out.live.clear()
   taken.tell(out)
-  if (result.ref !== undefined) await noteNamesakes(client, result.ref, out)
+  if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
   const tookMs = performance.now() - startedMs
   const exit = report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
   if (turnsOn && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)

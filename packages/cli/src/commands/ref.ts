@@ -7,7 +7,7 @@ import { duration, plural, quoted, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import { parseCount, parseName, parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { noteNamesakes } from './name-collisions.ts'
+import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
 import { addRefHistory } from './ref-history.ts'
 
@@ -101,15 +101,15 @@ async function setRef(
   out.result(set, () => refLine(set))
   if (set.replaced !== undefined) out.warn(replacedText(set.name, set.replaced))
   out.note(acknowledgedBy(set.receipts))
-  await noteNamesakes(client, set, out)
+  await warnOfNameCollisions(client, set, out)
 }
 
 async function getRef({ out, signal, ...session }: Session, name: string, command: Command): Promise<void> {
   const { latest = false } = command.opts<{ latest?: boolean }>()
-  tell(out, await (await session.client()).refs.get(name, { latest, signal }))
+  printRef(out, await (await session.client()).refs.get(name, { latest, signal }))
 }
 
-function tell(out: Session['out'], found: RefState): void {
+function printRef(out: Session['out'], found: RefState): void {
   const { rivals, forks } = found
   out.result(found, () => refLine(found))
   if (!out.json) {
@@ -151,7 +151,7 @@ async function removeRef({ out, signal, ...session }: Session, name: string): Pr
 
 async function watchRef({ out, signal, ...session }: Session, name: string): Promise<void> {
   const client: Client = await session.client()
-  for await (const ref of client.refs.watch(name, { signal })) tell(out, ref)
+  for await (const ref of client.refs.watch(name, { signal })) printRef(out, ref)
 }
 
 async function shareRef({ out, signal, ...session }: Session, name: string): Promise<void> {

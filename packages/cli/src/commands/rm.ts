@@ -28,7 +28,7 @@ async function remove(session: Session, what: string, command: Command): Promise
     out.result(told, () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`)
     return out.note(GC_DELAY_NOTE)
   }
-  const told = await removeMeant(client, { what, meant, flags, signal })
+  const told = await removeResolved(client, { what, meant, flags, signal })
   const name = told.name === undefined ? '' : `${safe(told.name)}  `
   out.result(told, () => `no longer kept: ${name}${told.removed}`)
   const states = meant.ref === undefined ? [] : await statesOf(client, meant.ref.name, signal)
@@ -66,7 +66,7 @@ interface Removal {
   signal: AbortSignal
 }
 
-async function removeMeant(
+async function removeResolved(
   client: Client,
   { what, meant, flags: { title, all = false }, signal }: Removal
 ): Promise<{ removed: string; name?: string }> {
@@ -74,7 +74,7 @@ async function removeMeant(
   const sequence = ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
   if (ref !== undefined && path.length === 0 && sequence === undefined && title === undefined && !all) {
     const { owner } = await client.refs.get(ref.name, { signal })
-    if (owner !== ref.owner) throw notOurs(ref)
+    if (owner !== ref.owner) throw notOwnerError(ref)
     await client.refs.rm(ref.name, { signal })
     return { removed: `${root}`, name: ref.name }
   }
@@ -99,7 +99,7 @@ async function nameOf(client: Client, cid: string, signal: AbortSignal): Promise
   return (await client.refs.list({ signal })).find(({ root }) => `${root}` === cid)?.name
 }
 
-function notOurs({ owner, name }: { owner: string; name: string }): CairnError {
+function notOwnerError({ owner, name }: { owner: string; name: string }): CairnError {
   return new CairnError('UNAUTHORIZED', `${name} belongs to ${owner}; only its owner can remove it`, {
     hint: 'run the command on that node, or add --key NAME if the key is yours'
   })

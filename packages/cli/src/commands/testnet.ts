@@ -9,7 +9,7 @@ import {
   homeOf,
   listenOf,
   openTestnet,
-  patienceOf,
+  scaledTimeouts,
   TESTNET_CAPACITY_BYTES,
   TESTNET_NODES_MAX,
   type Testnet
@@ -85,7 +85,7 @@ async function run(session: Session, text: string, command: Command): Promise<nu
   await makeHome(home)
   const plan: NodePlan = {
     ...{ home: homeOf(home, 1), create: { open: true, rules: RULES }, local: true, name: 'n1' },
-    ...{ listen: [listenOf(1)], capacity, config: patienceOf(count) }
+    ...{ listen: [listenOf(1)], capacity, config: scaledTimeouts(count) }
   }
   const over = new AbortController()
   signal.addEventListener('abort', () => over.abort(signal.reason), { once: true })
@@ -98,12 +98,12 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     })
     early.catch(() => {}) // only matters until the invite is available
     const invite = await Promise.race([inviteOf(session), early])
-    testnet = openTestnet({ home, count, invite, capacity, ...told(session, count) })
+    testnet = openTestnet({ home, count, invite, capacity, ...progressCallbacks(session, count) })
     const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
     await Promise.race([startAll(session, testnet, others), first])
     const late = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
-    const tellCost = tellingCost(session, testnet, count)
-    const onAway = (away: number) => tellAway(session, away)
+    const tellCost = measureCost(session, testnet, count)
+    const onAway = (away: number) => reportChurn(session, away)
     await Promise.race([churn(testnet, { everyMs, signal: late, onAway }), first])
     await tellCost()
   } finally {
@@ -119,7 +119,7 @@ async function inviteOf({ home, signal }: Session): Promise<string> {
   return await (await clientOf(targetsOf(await runningNodes(home)))).invite()
 }
 
-function told({ out }: Session, count: number) {
+function progressCallbacks({ out }: Session, count: number) {
   return {
     onChange: (up: number) => out.live.show(() => `${up + 1}/${count} nodes are up`),
     onTrouble: (k: number, why: string) => out.warn(`node ${k} did not start: ${why}`)
@@ -154,7 +154,7 @@ async function startAll({ out, home, signal }: Session, testnet: Testnet, nodes:
 }
 
 /** Starts measuring CPU and memory. The returned function prints the cost per node since then. */
-function tellingCost({ out }: Session, testnet: Testnet, nodes: number): () => Promise<void> {
+function measureCost({ out }: Session, testnet: Testnet, nodes: number): () => Promise<void> {
   const beganMs = performance.now()
   const before = testnet.cost()
   before.catch(() => {}) // awaited below
@@ -172,7 +172,7 @@ function tellingCost({ out }: Session, testnet: Testnet, nodes: number): () => P
   }
 }
 
-function tellAway({ out }: Session, away: number): void {
+function reportChurn({ out }: Session, away: number): void {
   out.result({ event: 'churn', away }, () =>
     away === 0 ? 'the stopped nodes are back' : `${plural(away, 'node')} stopped`
   )

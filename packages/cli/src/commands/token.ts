@@ -44,17 +44,17 @@ async function addOne(session: Session, command: Command): Promise<void> {
   const made = await client.tokens.add({ may, ...(expires && { lifetimeMs: expires }), signal })
   out.result(made, () => made.token)
   const { name } = await client.node()
-  out.note(`Allows ${mayOf(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
+  out.note(`Allows ${rightsText(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const tokens = await (await session.firstClient()).tokens.list({ signal })
-  await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, mayOf(token), untilOf(token)])
+  await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, rightsText(token), untilOf(token)])
   if (tokens.length === 0) out.note('No tokens yet. Create one: cairn token add --may read')
 }
 
-function mayOf({ may }: Token): string {
+function rightsText({ may }: Token): string {
   return may.map(safe).join(', ')
 }
 

@@ -38,7 +38,7 @@ async function whatif(session: Session, command: Command): Promise<number> {
   const { lose: asked } = command.opts<{ lose?: string }>()
   const client = await session.client()
   const peers = await client.peers()
-  if (asked === undefined) return eachAlone(session, peers)
+  if (asked === undefined) return checkSingleLosses(session, peers)
   const lose = losses(asked, peers)
   const onProgress = ({ done, total }: { done: number; total: number }): void =>
     out.live.show(() => `looking at ${plural(total, 'pin or name', 'pins and names')}: ${count(done)}`)
@@ -74,8 +74,11 @@ function notThere(what: string, why: string): CairnError {
 }
 
 /** Checks the loss of each online node, and of each zone with several nodes. */
-async function eachAlone({ out, signal, ...session }: Session, peers: readonly PeerInfo[]): Promise<number> {
-  const alone = lossesAlone(peers)
+async function checkSingleLosses(
+  { out, signal, ...session }: Session,
+  peers: readonly PeerInfo[]
+): Promise<number> {
+  const alone = singleLosses(peers)
   if (alone.length > ASKED_MAX) {
     throw new CairnError(
       'BAD_REQUEST',
@@ -108,14 +111,14 @@ async function eachAlone({ out, signal, ...session }: Session, peers: readonly P
   return worst
 }
 
-interface Alone {
+interface SingleLoss {
   /** Label in the table. */
   lose: string
   /** Selector sent to the node. */
   what: string
 }
 
-export function lossesAlone(peers: readonly PeerInfo[]): Alone[] {
+export function singleLosses(peers: readonly PeerInfo[]): SingleLoss[] {
   const here = peers.filter(({ state }) => state === 'alive')
   const nodes = here.map(({ id, name }) => ({ lose: name ?? id, what: `node:${id}` }))
   const zones = [...Map.groupBy(here, ({ zone }) => zone)]

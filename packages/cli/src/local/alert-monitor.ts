@@ -21,12 +21,12 @@ export interface WatchOptions {
   everyMs?: number
 }
 
-interface Line {
+interface DeliveryQueue {
   deliver(told: AddressedNotice): Promise<void>
   waiting: AddressedNotice[]
 }
 
-async function sendAll({ deliver, waiting }: Line): Promise<void> {
+async function sendAll({ deliver, waiting }: DeliveryQueue): Promise<void> {
   for (let told = waiting[0]; told !== undefined; told = waiting[0]) {
     await deliver(told)
     waiting.shift()
@@ -37,7 +37,7 @@ async function sendAll({ deliver, waiting }: Line): Promise<void> {
 export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers'>, options: WatchOptions) {
   const { home, receivers, out, signal, everyMs = EVERY_MS } = options
   const path = join(home, FILE)
-  const lines: Line[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
+  const lines: DeliveryQueue[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
   const troubles = await readTroubles(path)
   // Durations are measured on the monotonic clock, anchored to the wall clock so that they survive a restart.
   const startMs = Date.now() - performance.now()

@@ -68,7 +68,7 @@ const COMPARED_MS = 600_000
  * Timeouts scaled to the load. Hundreds of nodes on one CPU cannot answer probes every second, and would
  * declare each other dead and reconnect. Failure detection is therefore slower than on real machines.
  */
-export function patienceOf(
+export function scaledTimeouts(
   count: number,
   cores = availableParallelism()
 ): NonNullable<NodeOptions['config']> {
@@ -133,7 +133,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
   }
   const optionsOf = (k: number): NodeOptions => ({
     ...{ home: homeOf(home, k), join: invite, local: true, capacity },
-    ...{ listen: [listenOf(k)], bulkPort: 0, name: `n${k}`, config: patienceOf(count) }
+    ...{ listen: [listenOf(k)], bulkPort: 0, name: `n${k}`, config: scaledTimeouts(count) }
   })
   return {
     up,

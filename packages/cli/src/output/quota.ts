@@ -11,13 +11,13 @@ export interface Offer {
 }
 
 /** The eventual quota in bytes of content. Each byte is stored on N disks. */
-export function mayKeep({ replicas, rules, capacity }: Offer): number {
+export function eventualQuota({ replicas, rules, capacity }: Offer): number {
   return Math.floor((capacity * rules.quotaPercent) / 100 / replicas)
 }
 
 export function offerLines(offer: Offer): string[] {
   const { replicas, rules, capacity } = offer
-  const later = mayKeep(offer)
+  const later = eventualQuota(offer)
   const grows = ` now, ${size(later)} after at least ${duration(rules.ageingMs)}`
   const copies = `in ${plural(replicas, 'copy', 'copies')}`
   return [

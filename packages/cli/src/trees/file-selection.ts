@@ -68,7 +68,7 @@ export function selectFiles({
     },
     unread,
     tell(out) {
-      tellLeftOut(out, leftOut)
+      reportExcluded(out, leftOut)
       if (modes > 0 && !preserve) {
         out.note(
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
@@ -92,7 +92,7 @@ function hasModeOfItsOwn({ mode }: BigIntStats): boolean {
   return process.platform !== 'win32' && ((mode & 0o111n) !== 0n || (mode & 0o077n) === 0n)
 }
 
-function tellLeftOut(out: Output, leftOut: readonly LeftOut[]): void {
+function reportExcluded(out: Output, leftOut: readonly LeftOut[]): void {
   if (leftOut.length === 0) return
   const hidden = leftOut.some(({ why }) => why === 'hidden')
   const named = leftOut.slice(0, LEFT_OUT_NAMED_MAX).map(({ path, why }) => `  ${safe(path)} (${why})`)

@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { configure } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { listenOf, patienceOf, TESTNET_NODES_MAX } from '../../src/local/testnet.ts'
+import { listenOf, scaledTimeouts, TESTNET_NODES_MAX } from '../../src/local/testnet.ts'
 import { COMMAND, cairn, cleanEnv, inTempFolder } from '../support/run.ts'
 
 const testnet = suite('testnet')
@@ -30,10 +30,10 @@ testnet('each node has an address of its own, in a range of its own', () => {
 })
 
 testnet('intervals are stretched only when many nodes share a CPU', () => {
-  assert.equal(configure(patienceOf(10, 2)), configure())
-  assert.is(configure(patienceOf(100, 64)).probeIntervalMs, configure().probeIntervalMs)
+  assert.equal(configure(scaledTimeouts(10, 2)), configure())
+  assert.is(configure(scaledTimeouts(100, 64)).probeIntervalMs, configure().probeIntervalMs)
   for (const count of [100, 300, TESTNET_NODES_MAX]) {
-    const { probeIntervalMs, newsIntervalMs, compareIdleMs } = configure(patienceOf(count, 2))
+    const { probeIntervalMs, newsIntervalMs, compareIdleMs } = configure(scaledTimeouts(count, 2))
     const messages = (2 * count) / probeIntervalMs + (2 * count) / compareIdleMs
     assert.ok(1_000 * messages < 100, `${1_000 * messages} probes and comparisons a second in all`)
     assert.ok(newsIntervalMs < probeIntervalMs)

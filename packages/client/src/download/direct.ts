@@ -5,13 +5,13 @@
  */
 import { keyOf } from '@cairn/blocks'
 import {
-  answeredAfter,
   CairnError,
   createHedge,
   createPlacement,
   type Hedge,
   type PeerId,
   type Placement,
+  recordFirstReply,
   slotOf
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -160,7 +160,7 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
     },
     hedge,
     noteGap(ms) {
-      answeredAfter(hedge, ms)
+      recordFirstReply(hedge, ms)
       gapMs += (ms - gapMs) / 8
     },
     wanted() {

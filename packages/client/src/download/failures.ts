@@ -47,7 +47,7 @@ const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
 ])
 
 /** Requeues the blocks that a holder failed to deliver, for the next holder or the configured nodes. */
-export function passOver(
+export function requeue(
   queue: Queue,
   { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: PendingBlock[] }
 ): void {

@@ -4,15 +4,15 @@
  * response's order and length are never trusted.
  */
 import type { Block } from '@cairn/blocks'
-import { askedOnce, CairnError } from '@cairn/core'
+import { CairnError, recordPrimary } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { createDirect, REST_MS, slotFor } from '#direct'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import { guardProgress } from '../nodes/stall-guard.ts'
 import type { Source } from './direct.ts'
-import { blame, failureOf, passOver } from './failures.ts'
-import { askSecond } from './hedge.ts'
+import { blame, failureOf, requeue } from './failures.ts'
+import { hedgeWhenSlow } from './hedge.ts'
 import { addPending, give, type PendingBlock, type Queue } from './pending-blocks.ts'
 import { type Batch, FIRST_BLOCKS, soonest, sourcesFor, takeBatch } from './source-selection.ts'
 import { takeVerified } from './verified.ts'
@@ -75,10 +75,10 @@ function schedule(queue: Queue): void {
 
 function pump(queue: Queue): void {
   for (let batch = takeBatch(queue); batch !== undefined; batch = takeBatch(queue)) start(queue, batch)
-  wakeAfterRest(queue, performance.now())
+  wakeAfterBackoff(queue, performance.now())
 }
 
-function wakeAfterRest(queue: Queue, now: number): void {
+function wakeAfterBackoff(queue: Queue, now: number): void {
   // pumped again when a request ends
   if (queue.waiting.length === 0 || queue.requests + queue.straight > 0) return
   const next = Math.min(...[...queue.restUntilMs.values()].filter((until) => until > now))
@@ -89,7 +89,7 @@ function start(queue: Queue, batch: Batch): void {
   const { source, wanted, second } = batch
   countRequest(queue, source, 1)
   if (source !== undefined) source.blocks += wanted.length
-  if (queue.direct !== undefined && second !== true) askedOnce(queue.direct.hedge, wanted.length)
+  if (queue.direct !== undefined && second !== true) recordPrimary(queue.direct.hedge, wanted.length)
   void request(queue, batch).finally(() => {
     countRequest(queue, source, -1)
     schedule(queue)
@@ -126,7 +126,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   const ask = (some: readonly PendingBlock[]) => askAnother(queue, batch, some)
   const watched = queue.direct !== undefined && source !== undefined && second !== true
   const over = watched
-    ? askSecond(queue.direct.hedge, { left, quietMs: () => guard.quietMs, ask })
+    ? hedgeWhenSlow(queue.direct.hedge, { left, quietMs: () => guard.quietMs, ask })
     : undefined
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {
@@ -154,8 +154,8 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     if (source === undefined) blame(queue, { node, failure, left, got })
     else {
       const [bad] = left
-      if (failure.type === 'wrong' && bad !== undefined) void tellOfCopy(queue, node, bad)
-      passOver(queue, { source, failure, left: second === true ? [] : left })
+      if (failure.type === 'wrong' && bad !== undefined) void triggerReadRepair(queue, node, bad)
+      requeue(queue, { source, failure, left: second === true ? [] : left })
     }
   } finally {
     over?.()
@@ -166,7 +166,11 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
 }
 
 /** Requests the block again with verification, so that the holder detects and repairs its corrupt copy. */
-async function tellOfCopy({ nodes, stallMs }: Queue, node: NodeAt, { cid }: PendingBlock): Promise<void> {
+async function triggerReadRepair(
+  { nodes, stallMs }: Queue,
+  node: NodeAt,
+  { cid }: PendingBlock
+): Promise<void> {
   try {
     const body = JSON.stringify({ cids: [`${cid}`] })
     const signal = AbortSignal.timeout(stallMs)

@@ -2,14 +2,14 @@
  * Hedged direct reads: when a holder exceeds the recent 95th percentile latency, a second holder is asked,
  * for at most one block in twenty. The first response wins.
  */
-import { askedTwice, type Hedge, hedgeAfter } from '@cairn/core'
+import { type Hedge, hedgeAfter, recordHedge } from '@cairn/core'
 
 /** Recheck interval while the hedging budget is exhausted, ms. */
 const LOOK_MS = 100
 /** Maximum blocks per hedged request. */
 const BLOCKS_MAX = 8
 
-export interface Late<T> {
+export interface HedgedRequest<T> {
   /** The undelivered items, in response order. */
   left(): readonly T[]
   /** Time since the last progress, ms. */
@@ -19,7 +19,7 @@ export interface Late<T> {
 }
 
 /** Watches a response until the returned function is called, and hedges it at most once. */
-export function askSecond<T>(hedge: Hedge, late: Late<T>): () => void {
+export function hedgeWhenSlow<T>(hedge: Hedge, late: HedgedRequest<T>): () => void {
   let timer: ReturnType<typeof setTimeout>
   const look = (): void => {
     const left = late.left()
@@ -32,7 +32,7 @@ export function askSecond<T>(hedge: Hedge, late: Late<T>): () => void {
     }
     let most = 1
     while (most < BLOCKS_MAX && hedgeAfter(hedge, most + 1) !== undefined) most++
-    askedTwice(hedge, late.ask(left.slice(0, most)))
+    recordHedge(hedge, late.ask(left.slice(0, most)))
   }
   timer = setTimeout(look, hedgeAfter(hedge, 1) ?? LOOK_MS)
   return () => clearTimeout(timer)

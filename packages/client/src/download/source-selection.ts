@@ -56,7 +56,7 @@ export function takeBatch(queue: Queue): Batch | undefined {
   const { waiting } = queue
   const ranked = queue.nodes.ranked()
   const now = performance.now()
-  const { each, free } = roomOf(queue)
+  const { each, free } = requestSlots(queue)
   const rests = (node: NodeAt): boolean => (queue.restUntilMs.get(node) ?? 0) > now
   const nodeFor = (wanted: PendingBlock): NodeAt | undefined =>
     ranked.find((node) => !wanted.failures.has(node) && !rests(node))
@@ -112,7 +112,7 @@ function ofHolder({ msPerBlock }: Source): { least: number; most: number } {
 }
 
 /** The request limit per holder, and the number of free request slots. */
-function roomOf({ direct, straight }: Queue): { each: number; free: number } {
+function requestSlots({ direct, straight }: Queue): { each: number; free: number } {
   if (direct === undefined || direct.size === 0) return { each: 0, free: 0 }
   const each = Math.max(OF_A_HOLDER, Math.ceil(REQUESTS_MAX / direct.size))
   return { each, free: Math.min(DIRECT_MAX, each * direct.size) - straight }

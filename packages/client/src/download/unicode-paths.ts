@@ -4,7 +4,7 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 /** The stored spelling of `path` below `root`. Undefined if it equals the input or does not exist. */
-export async function asWritten(
+export async function storedSpelling(
   root: CID,
   path: readonly string[],
   getBlock: GetBlock
@@ -13,7 +13,7 @@ export async function asWritten(
   const written: string[] = []
   let at = root
   for (const typed of path) {
-    const found = await firstThere(at, formsOf(typed), getBlock)
+    const found = await firstExisting(at, formsOf(typed), getBlock)
     if (found === undefined) return undefined
     written.push(found.name)
     at = found.cid
@@ -24,7 +24,7 @@ export async function asWritten(
 /** The typed form comes first, because a tree may contain both. */
 const formsOf = (name: string): string[] => [...new Set([name, name.normalize('NFC'), name.normalize('NFD')])]
 
-async function firstThere(
+async function firstExisting(
   at: CID,
   names: readonly string[],
   getBlock: GetBlock

@@ -11,7 +11,7 @@ const NODES_MAX = 2_000
 /** Concurrent block reads. */
 const AT_ONCE = 16
 
-export interface Staying {
+export interface Overlap {
   /** Size of the old tree according to its links, without the inner nodes that were read. */
   bytes: number
   newBytes: number
@@ -34,11 +34,11 @@ interface Opened {
 }
 
 /** @throws CairnError NO_PROVIDER, BAD_DAG */
-export async function stayingOf(
+export async function overlapOf(
   fetchBlock: FetchBlock,
   { before, now }: { before: CID; now: CID },
   signal?: AbortSignal | undefined
-): Promise<Staying> {
+): Promise<Overlap> {
   const open = async (cid: CID): Promise<Opened> => opened(cid, await fetchBlock(cid, { signal }))
   const [old, next] = await Promise.all([open(before), open(now)])
   const root = { cid: before, bytes: old.bytes, now }
@@ -57,7 +57,7 @@ export async function stayingOf(
   return { ...(await found(root, open, async () => anywhere)), newBytes }
 }
 
-type Found = Pick<Staying, 'bytes' | 'stays'>
+type Found = Pick<Overlap, 'bytes' | 'stays'>
 
 const isHalf = ({ bytes, stays }: Found): boolean => 2 * stays >= bytes
 

@@ -6,7 +6,7 @@ import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { RefState, Refs } from './ref-types.ts'
 
 /** Undefined if the name never existed. `root` is undefined if it was removed. */
-export async function nameNow(
+export async function currentRef(
   refs: Pick<Refs, 'get' | 'owners'>,
   name: string,
   signal: AbortSignal | undefined

@@ -18,7 +18,7 @@ export async function setByNode(scene: Scene, { name, root, options }: Own): Pro
  * name, refuses before storing anything. After a lost answer the name may exist, and setting it again does no
  * harm.
  */
-export async function setBrought(
+export async function createInline(
   scene: Scene,
   owner: PeerId,
   { name, options, brought }: Omit<Own, 'root'> & { brought: Brought }

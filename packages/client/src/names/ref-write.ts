@@ -232,7 +232,7 @@ async function checkDraft(
   // Another node must confirm the next voters, and a first record's N.
   const others = scene.nodes.ranked().filter((node) => node !== from)
   const ask = <T>(path: string, read: (json: unknown) => T) =>
-    firstTold(others, async (node) => read(await scene.nodes.json(node, { path, signal })))
+    firstAnswer(others, async (node) => read(await scene.nodes.json(node, { path, signal })))
   const voters = body.electorate.length
   const members = await ask('/v1/peers', (json) => votersAmong(toPeers(json), voters))
   if (members !== undefined && !isPlaced(body, members, sha256)) {
@@ -258,7 +258,7 @@ async function checkBegun(scene: Scene, from: NodeAt, record: RefRecord): Promis
 }
 
 /** The first successful answer from these nodes, asked in order. */
-async function firstTold<T>(
+async function firstAnswer<T>(
   nodes: readonly NodeAt[],
   ask: (node: NodeAt) => Promise<T>
 ): Promise<T | undefined> {

@@ -11,7 +11,7 @@ import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf } from './owners.ts'
 import { firstId, list, networkFacts, read, type Scene } from './ref-read.ts'
-import { setBrought, setByNetwork, setByNode } from './ref-set.ts'
+import { createInline, setByNetwork, setByNode } from './ref-set.ts'
 import type { BringingRefs, RefSetOptions, RefState, Refs, Resolved } from './ref-types.ts'
 
 export type * from './ref-types.ts'
@@ -48,7 +48,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
     rm: (name, options) => set(name, undefined, options),
     async bring(typed, brought, { hide: _, ...options }) {
       const { owner } = key === undefined ? await networkFacts(scene, options.signal) : {}
-      return owner && setBrought(scene, owner, { name: toRefName(typed), options, brought })
+      return owner && createInline(scene, owner, { name: toRefName(typed), options, brought })
     },
     list: ({ all = false, name, owner: given, signal } = {}) =>
       listOfAll(async () => {

@@ -9,7 +9,7 @@ import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
 import type { BringingRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
-export interface SparingMeans {
+export interface RetentionDependencies {
   fetchBlock: FetchBlock
   pins: Pick<Pins, 'add'>
   spared: SparedCounts
@@ -65,8 +65,8 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
  * Pins a name's previous root if the update discards most of it. A name with `keep` above 0 retains that root
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
-export async function spareReplaced(
-  { fetchBlock, pins, spared }: SparingMeans,
+export async function retainReplaced(
+  { fetchBlock, pins, spared }: RetentionDependencies,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
   { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
 ): Promise<Replaced | undefined> {
@@ -74,7 +74,7 @@ export async function spareReplaced(
   let bytes = 0
   const origin = foreign === true ? { foreign } : {}
   try {
-    const { stayingOf } = await import('./overlap.ts')
+    const { overlapOf: stayingOf } = await import('./overlap.ts')
     const staying = await stayingOf(fetchBlock, { before: root, now }, signal)
     bytes = staying.bytes
     if (foreign !== true) {
@@ -102,7 +102,7 @@ export async function spareReplaced(
  * Wraps the refs API so that updates pin replaced versions. The check runs after the commit, while the name
  * still retains its previous root, so it costs nothing for a new name.
  */
-export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs {
+export function retainingRefs(means: RetentionDependencies & { refs: BringingRefs }): Refs {
   const { bring: _, ...refs } = means.refs
   return {
     ...refs,
@@ -115,18 +115,18 @@ export function sparingRefs(means: SparingMeans & { refs: BringingRefs }): Refs 
       if (root === 'same' || now === undefined || last === undefined || isBack) return set
       if (wantsNothingSpared(set, options.keep)) return set
       const { signal } = options
-      const replaced = await spareReplaced(means, { ...set, ...last }, { now, signal })
+      const replaced = await retainReplaced(means, { ...set, ...last }, { now, signal })
       return replaced === undefined ? set : { ...set, replaced }
     }
   }
 }
 
 /** Like `spareReplaced`, but reads the name's current state first. */
-export async function spareBefore(
-  means: SparingMeans & { refs: Pick<Refs, 'get'> },
+export async function retainCurrent(
+  means: RetentionDependencies & { refs: Pick<Refs, 'get'> },
   name: string,
   about: { now: CID; signal: AbortSignal | undefined }
 ): Promise<Replaced | undefined> {
   const before = await undefinedIfNotFound(means.refs.get(name, { signal: about.signal }))
-  return before && spareReplaced(means, before, about)
+  return before && retainReplaced(means, before, about)
 }

@@ -24,7 +24,7 @@ export interface Meant {
 const TOLD_MAX = 5
 
 /** @throws CairnError NOT_FOUND, BAD_REQUEST if the title is ambiguous */
-export async function meantBy(
+export async function resolveArgument(
   { refs, pins }: { refs: Pick<Refs, 'resolve'>; pins: Pick<Pins, 'list'> },
   where: string,
   signal: AbortSignal | undefined

@@ -9,7 +9,7 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { walkFrom } from '../download/get.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
-import { nameNow } from './read-before-update.ts'
+import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 
 /** Maximum tree entries tracked, at about 130 bytes each. A larger tree is sent in full. */
@@ -43,7 +43,7 @@ export async function keptBelow(
   { signal, files }: { signal: AbortSignal | undefined; files: Reading['files'] }
 ): Promise<Kept | undefined> {
   try {
-    const now = await nameNow(refs, name, signal)
+    const now = await currentRef(refs, name, signal)
     if (now?.root === undefined || now.lifetimeMs > 0) return undefined
     const { root, sequence } = now
     const kept = new Set<string>()

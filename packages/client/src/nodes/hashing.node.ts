@@ -39,12 +39,12 @@ function hashesQuickly(): boolean {
  */
 export function verifySoon(cid: CID, bytes: Uint8Array): Promise<void> | undefined {
   const isAside = isForThreads(bytes) || !isForNow(bytes.length)
-  if (cid.multihash.code === HASHES['sha2-256'] && isAside) return verifyAside(cid, bytes)
+  if (cid.multihash.code === HASHES['sha2-256'] && isAside) return verifyInWorker(cid, bytes)
   verifyBlock(cid, bytes)
   return undefined
 }
 
-async function verifyAside(cid: CID, bytes: Uint8Array): Promise<void> {
+async function verifyInWorker(cid: CID, bytes: Uint8Array): Promise<void> {
   const digest = await sha256Soon(bytes, true)
   if (digest !== toHex(cid.multihash.digest)) verifyBlock(cid, bytes) // throws the appropriate error
 }

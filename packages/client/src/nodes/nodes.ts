@@ -131,7 +131,7 @@ export function createNodes(
     ask: (signal: AbortSignal) => Promise<T>
   ): Promise<T> => {
     asked.signal?.throwIfAborted()
-    const watch = asked.unwatched === true ? undefined : watchOver(node, fetch)
+    const watch = asked.unwatched === true ? undefined : watchLiveness(node, fetch)
     const signals = [asked.signal, watch?.signal].filter((signal) => signal !== undefined)
     const signal = signals.length === 1 ? (signals[0] as AbortSignal) : AbortSignal.any(signals)
     try {
@@ -275,7 +275,7 @@ function initOf(node: NodeAt, asked: Call, signal: AbortSignal): RequestInit {
 }
 
 /** Probes a silent node's liveness: a suspended process keeps its sockets open. */
-function watchOver(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
+function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
   const gone = new AbortController()
   const stopped = new AbortController() // separate from `gone`, which also aborts the response body
   let failures = 0

@@ -98,7 +98,7 @@ async function ask(
     const length = lengthOf(answer.headers)
     const lasts =
       length !== 'chunked' && length >= RECEIVE_BUFFER_BYTES_MIN && length <= RECEIVE_BUFFER_BYTES_MAX
-    const memory = lasts ? land(wire, length, sharedMemory) : NOTHING
+    const memory = lasts ? allocateBody(wire, length, sharedMemory) : NOTHING
     const end = (whole: boolean): void => {
       receiveBuffers.give(memory)
       over(whole)
@@ -122,7 +122,7 @@ function keep(host: string, wire: Wire): void {
 }
 
 /** Allocates one buffer for the whole body, starting with the bytes already read. */
-function land(wire: Wire, length: number, isShared: boolean): Uint8Array {
+function allocateBody(wire: Wire, length: number, isShared: boolean): Uint8Array {
   const memory = isShared ? receiveBuffers.takeShared(length) : receiveBuffers.take(length)
   memory.set(wire.rest)
   wire.rest = memory.subarray(0, wire.rest.length)

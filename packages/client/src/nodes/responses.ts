@@ -99,7 +99,7 @@ export async function* readLines(
   let parts: string[] = []
   let chars = 0
   try {
-    for await (const bytes of heard(answer, listening)) {
+    for await (const bytes of withIdleTimeout(answer, listening)) {
       const [first = '', ...lines] = decoder.decode(bytes, { stream: true }).split('\n')
       parts.push(first)
       chars += first.length
@@ -111,12 +111,12 @@ export async function* readLines(
       }
     }
   } catch (cause) {
-    throw brokenOff(url, cause, caller)
+    throw interruptedError(url, cause, caller)
   }
 }
 
 /** Yields a response's pieces with an idle timeout. Time spent in the consumer does not count. */
-async function* heard(
+async function* withIdleTimeout(
   answer: Response | Posted,
   { silent, silenceMs = SILENCE_MS }: Pick<Listening, 'silent' | 'silenceMs'>
 ): AsyncGenerator<Uint8Array, void> {
@@ -165,8 +165,8 @@ export async function jsonOf(
     const lines = readLines(answer, { ...listening, charsMax: JSON_BYTES_MAX })
     return resultIn<WorkProgress>(lines, url, (progress = {}) => onProgress?.(progress))
   }
-  const text = await textOf(heard(answer, listening), JSON_BYTES_MAX).catch((cause) => {
-    throw brokenOff(url, cause, caller)
+  const text = await textOf(withIdleTimeout(answer, listening), JSON_BYTES_MAX).catch((cause) => {
+    throw interruptedError(url, cause, caller)
   })
   return parseJson(url, text)
 }
@@ -179,7 +179,7 @@ function parseJson(url: string, text: string): unknown {
   }
 }
 
-function brokenOff(url: string, cause: unknown, caller: AbortSignal | undefined): unknown {
+function interruptedError(url: string, cause: unknown, caller: AbortSignal | undefined): unknown {
   if (caller?.aborted === true) return caller.reason
   if (CairnError.is(cause)) return cause
   return new CairnError('UNREACHABLE', `lost the connection to ${url}: ${reasonOf(cause)}`, { cause })

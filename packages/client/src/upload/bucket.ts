@@ -63,7 +63,7 @@ export interface Bucket {
   list(options?: { prefix?: string } & Signalled): List<KeyInfo>
 }
 
-interface BucketMeans extends UploadDependencies {
+interface BucketDependencies extends UploadDependencies {
   nodes: Nodes
   fetchBlock: FetchBlock
   refs: Refs
@@ -85,7 +85,7 @@ async function secretToPut(
   return secret
 }
 
-export function createBucket(means: BucketMeans, typed: string): Bucket {
+export function createBucket(means: BucketDependencies, typed: string): Bucket {
   const { nodes, encryption } = means
   const { fetchBlock } = means.reading
   const name = toRefName(typed)

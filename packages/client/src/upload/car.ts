@@ -46,7 +46,7 @@ export async function* blocksOfCar(
     for (const cid of missing) {
       keyOf(cid)
       const bytes = await fetchBlock(cid, { signal }).catch((cause: unknown) => {
-        throw CairnError.is(cause, 'NO_PROVIDER') ? lacking(whole, cause) : cause
+        throw CairnError.is(cause, 'NO_PROVIDER') ? missingBlocksError(whole, cause) : cause
       })
       yield count({ cid, bytes })
     }
@@ -64,7 +64,7 @@ function verifyInCar(cid: CID, bytes: Uint8Array): void {
     )
 }
 
-function lacking(whole: Completeness, cause: CairnError): CairnError {
+function missingBlocksError(whole: Completeness, cause: CairnError): CairnError {
   const missing = whole.missing(MISSING_TOLD_MAX + 1)
   const told =
     missing.slice(0, MISSING_TOLD_MAX).join(', ') + (missing.length > MISSING_TOLD_MAX ? ', …' : '')

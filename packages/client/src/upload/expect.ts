@@ -102,20 +102,22 @@ function listOf(all: readonly Sum[], name: string): List {
   const paths = [...sums.keys()]
   /** Listed paths by normalized form, for use if there is no exact match. Undefined if ambiguous. */
   const meant = new Map<string, string | undefined>()
-  for (const path of paths) meant.set(meaning(path), meant.has(meaning(path)) ? undefined : path)
-  const bases = ['', `${name}/`, baseOf([...meant.keys()], meaning(name))]
+  for (const path of paths) meant.set(normalizePath(path), meant.has(normalizePath(path)) ? undefined : path)
+  const bases = ['', `${name}/`, baseOf([...meant.keys()], normalizePath(name))]
   return {
     sums,
     find(path) {
       const as = bases.map((base) => base + path)
       return (
         as.find((one) => sums.has(one)) ??
-        as.map((one) => meant.get(meaning(one))).find((one) => one !== undefined)
+        as.map((one) => meant.get(normalizePath(one))).find((one) => one !== undefined)
       )
     },
     alone() {
-      const own = meaning(name)
-      const named = paths.find((path) => meaning(path) === own || meaning(path).endsWith(`/${own}`))
+      const own = normalizePath(name)
+      const named = paths.find(
+        (path) => normalizePath(path) === own || normalizePath(path).endsWith(`/${own}`)
+      )
       return named ?? (paths.length === 1 && NAMELESS.has(paths[0] as string) ? paths[0] : undefined)
     }
   }
@@ -127,7 +129,7 @@ const NAMELESS: ReadonlySet<string> = new Set(['', '-', 'stdin'])
 /**
  * Normalizes a path: Windows uses backslashes, macOS decomposes accents, and editors leave trailing spaces.
  */
-function meaning(path: string): string {
+function normalizePath(path: string): string {
   return path
     .normalize('NFC')
     .replaceAll('\\', '/')

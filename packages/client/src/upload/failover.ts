@@ -46,7 +46,7 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
       leave(up, node)
       if (failures.size < up.nodes.all.length) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
-      if (performance.now() - lifeMs > patienceMs(up, all))
+      if (performance.now() - lifeMs > retryLimitMs(up, all))
         throw allFailed(all, 'no node accepted the blocks')
       failures.clear()
       busy = 0
@@ -56,7 +56,7 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
 }
 
 /** How long to keep retrying these nodes, ms. By default, a node that has never answered is not retried. */
-function patienceMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; error: CairnError }[]): number {
+function retryLimitMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; error: CairnError }[]): number {
   const passing = failed.filter(({ error }) => error.code === 'UNREACHABLE' || error.code === 'BUSY')
   if (passing.length === 0) return 0
   const wasThere = passing.some(({ node, error }) => node.hasAnswered || error.code === 'BUSY')

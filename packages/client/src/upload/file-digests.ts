@@ -61,7 +61,7 @@ export async function* digestedBlocks(
   let pending: Promise<Digests> = Promise.resolve({})
   let said: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
-  const say = async (before: Promise<void>, { file, path, promised }: Said) => {
+  const say = async (before: Promise<void>, { file, path, promised }: PendingDigests) => {
     await before
     const digests = await promised
     onFile?.(path, file, digests)
@@ -106,7 +106,7 @@ export async function* digestedBlocks(
   }
 }
 
-interface Said {
+interface PendingDigests {
   path: readonly string[]
   file: Root
   promised: Promise<Digests>

@@ -3,7 +3,7 @@ import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEnt
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import type { Unread } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
-import { nameNow } from '../names/read-before-update.ts'
+import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, withoutKept } from '../names/retained-blocks.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expect } from './expect.ts'
@@ -80,7 +80,7 @@ function secretForPut(
   if (encrypt !== undefined || ref === undefined || secret === undefined) return byDefault
   return async () => {
     if ((await byDefault()) !== undefined) return secret
-    const root = (await nameNow(refs, ref.name, signal))?.root
+    const root = (await currentRef(refs, ref.name, signal))?.root
     return root !== undefined && (await reading.inside(root, signal)) !== undefined ? secret : undefined
   }
 }

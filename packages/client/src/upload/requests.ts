@@ -12,7 +12,7 @@ export async function sendCar(up: Upload, node: NodeAt, body: Uint8Array): Promi
   const path = `/v1/uploads/${up.id}/blocks${up.query}`
   const { signal } = up
   const asked = { path, type: 'application/vnd.ipld.car', body, signal } as const
-  return told(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
 }
 
 export async function keep(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
@@ -20,10 +20,10 @@ export async function keep(up: Upload, node: NodeAt, cids: readonly CID[]): Prom
   const body = JSON.stringify({ cids: cids.map(String) })
   const { signal } = up
   const asked = { path, type: 'application/json', body, signal } as const
-  return told(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
 }
 
-function told(up: Upload, outcome: Outcome): Outcome {
+function reportReceipts(up: Upload, outcome: Outcome): Outcome {
   for (const receipt of outcome.receipts ?? []) up.onReceipt?.(receipt)
   return outcome
 }

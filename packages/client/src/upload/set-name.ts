@@ -1,10 +1,10 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { wantsNothingSpared } from '@cairn/core'
 import { factsOf, writerOf } from '../names/put-metadata.ts'
-import { nameNow } from '../names/read-before-update.ts'
+import { currentRef } from '../names/read-before-update.ts'
 import type { BringingRefs, Replaced } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
-import { type SparingMeans, spareReplaced } from '../names/replaced-versions.ts'
+import { type RetentionDependencies, retainReplaced } from '../names/replaced-versions.ts'
 import type { Ack, Outcome } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 
@@ -13,7 +13,7 @@ const VALUE_CHARS_MAX = 512
 
 export type RefToPoint = RefSetOptions & { name: string }
 
-export interface PointDependencies extends SparingMeans {
+export interface PointDependencies extends RetentionDependencies {
   refs: Pick<BringingRefs, 'get' | 'set' | 'owners' | 'bring'>
 }
 
@@ -27,7 +27,7 @@ export async function pointRef(
   { name, signal, ...options }: RefToPoint,
   root: UploadRoot
 ): Promise<Pointed> {
-  const before = await nameNow(refs, name, signal)
+  const before = await currentRef(refs, name, signal)
   const [writer] = await refs.owners(signal)
   const metadata = metadataOf(before, { ...options, writer }, root)
   const ref = await refs.set(name, root.cid, {
@@ -41,13 +41,13 @@ export async function pointRef(
   if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined) {
     return {
       ref,
-      replaced: await spareReplaced(means, overwritten, { now: root.cid, signal, foreign: true })
+      replaced: await retainReplaced(means, overwritten, { now: root.cid, signal, foreign: true })
     }
   }
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
   const isSparing = before !== undefined && !wantsNothingSpared(ref, options.keep)
-  const replaced = isSparing ? await spareReplaced(means, before, { now: root.cid, signal }) : undefined
+  const replaced = isSparing ? await retainReplaced(means, before, { now: root.cid, signal }) : undefined
   return { ref, replaced }
 }
 

@@ -1,15 +1,15 @@
-import { answeredAfter, askedOnce, createHedge } from '@cairn/core'
+import { createHedge, recordFirstReply, recordPrimary } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { askSecond } from '../../src/download/hedge.ts'
+import { hedgeWhenSlow } from '../../src/download/hedge.ts'
 
 const second = suite('askSecond')
 
 /** A hedge that has seen this latency, with this many blocks requested. */
 function hedgeAt(tookMs: number, asked: number) {
   const hedge = createHedge()
-  answeredAfter(hedge, tookMs)
-  askedOnce(hedge, asked)
+  recordFirstReply(hedge, tookMs)
+  recordPrimary(hedge, asked)
   return hedge
 }
 
@@ -17,7 +17,7 @@ second('late blocks are hedged once, within a budget of one in twenty', async ()
   const hedge = hedgeAt(4, 60)
   const asked: number[][] = []
   await new Promise<void>((resolve) => {
-    askSecond(hedge, {
+    hedgeWhenSlow(hedge, {
       left: () => [1, 2, 3, 4, 5, 6],
       quietMs: () => 1_000,
       ask(some) {
@@ -35,7 +35,7 @@ second('timely and abandoned blocks are not hedged', async () => {
   const hedge = hedgeAt(4, 60)
   const ask = () => assert.unreachable('it was asked twice') as never
   let looks = 0
-  const over = askSecond(hedge, { left: () => [1], quietMs: () => Number(looks++ < 0), ask })
+  const over = hedgeWhenSlow(hedge, { left: () => [1], quietMs: () => Number(looks++ < 0), ask })
   while (looks < 3) await new Promise((resolve) => setTimeout(resolve, 1))
   over()
   let done = false
@@ -43,7 +43,7 @@ second('timely and abandoned blocks are not hedged', async () => {
     done = true
     return []
   }
-  askSecond(hedge, { left, quietMs: () => 1_000, ask })
+  hedgeWhenSlow(hedge, { left, quietMs: () => 1_000, ask })
   while (!done) await new Promise((resolve) => setTimeout(resolve, 1))
 })
 

@@ -1,7 +1,7 @@
 import { keyOf, treeBlocks } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { asWritten } from '../../src/download/unicode-paths.ts'
+import { storedSpelling } from '../../src/download/unicode-paths.ts'
 
 const paths = suite('Unicode paths')
 const [one, two] = ['\u00c9t\u00e9', 'E\u0301te\u0301'] // visually identical
@@ -18,7 +18,7 @@ async function treeOf(...files: string[][]) {
   return {
     asked,
     look: (...path: string[]) =>
-      asWritten(cid, path, async (of) => {
+      storedSpelling(cid, path, async (of) => {
         asked.push(keyOf(of))
         return blocks.get(keyOf(of)) ?? (assert.unreachable(`${of}`) as never)
       })

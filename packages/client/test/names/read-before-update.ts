@@ -1,7 +1,7 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nameNow } from '../../src/names/read-before-update.ts'
+import { currentRef } from '../../src/names/read-before-update.ts'
 import type { RefState, Refs } from '../../src/names/ref-types.ts'
 
 const [OWN, SHARED] = ['own', 'shared'] as unknown as [PeerId, PeerId]
@@ -31,7 +31,7 @@ now('a read before an update does not search the names of other nodes', async ()
   ] as const
   for (const [names, owner] of cases) {
     const { refs, asked } = refsOf(names)
-    assert.is((await nameNow(refs, 'photos', undefined))?.owner, owner)
+    assert.is((await currentRef(refs, 'photos', undefined))?.owner, owner)
     assert.ok(
       asked.every((one) => one !== undefined),
       'without an owner all names are searched'

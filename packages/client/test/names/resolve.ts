@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Pin } from '../../src/index.ts'
-import { meantBy } from '../../src/names/resolve.ts'
+import { resolveArgument } from '../../src/names/resolve.ts'
 
 const meant = suite('meant')
 const ROOTS = [
@@ -15,8 +15,8 @@ const ROOTS = [
 function found(titles: readonly string[], typed: string) {
   const all = titles.map((name, i) => ({ name, root: ROOTS[i], createdMs: i }) as Pin)
   const refs = { resolve: () => Promise.reject(new CairnError('NOT_FOUND', 'no such name')) }
-  const pins = { list: () => all } as unknown as Parameters<typeof meantBy>[0]['pins']
-  return meantBy({ refs, pins }, typed, undefined)
+  const pins = { list: () => all } as unknown as Parameters<typeof resolveArgument>[0]['pins']
+  return resolveArgument({ refs, pins }, typed, undefined)
 }
 
 meant('an exact label wins over a shorter label that is its prefix', async () => {

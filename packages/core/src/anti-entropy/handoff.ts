@@ -9,24 +9,24 @@ import { actingHolders, type Holders } from '../placement/holders.ts'
 import { type Place, placeOf } from '../placement/place.ts'
 import { askListings, queueList, wasListed } from './listing.ts'
 import type { CompareAction } from './messages.ts'
-import { areActing, wantsList } from './round.ts'
+import { areActingHolders, wantsList } from './round.ts'
 import type { Peer, Reconciler } from './state.ts'
 
 /** Records surplus replicas at a place. Returns false if nothing changed. */
-export function noteSurplus({ strays }: Reconciler, place: Place, fingerprint: string): boolean {
-  if (strays.get(place)?.fingerprint === fingerprint) return false
-  strays.set(place, { fingerprint, settled: new Map() })
+export function noteSurplus({ surplusPlaces }: Reconciler, place: Place, fingerprint: string): boolean {
+  if (surplusPlaces.get(place)?.fingerprint === fingerprint) return false
+  surplusPlaces.set(place, { fingerprint, settled: new Map() })
   return true
 }
 
 /** Makes the next offer due at once, unless the peer ignored the last one. */
-export function offerSoon(peer: Peer): void {
+export function scheduleOffer(peer: Peer): void {
   if (peer.unheeded === 0) peer.offerDueMs = Number.NEGATIVE_INFINITY
 }
 
 /** Discards a member's handoff confirmations. */
-export function unsettle({ strays }: Reconciler, id: PeerId): void {
-  for (const { settled } of strays.values()) settled.delete(id)
+export function resetHandoff({ surplusPlaces }: Reconciler, id: PeerId): void {
+  for (const { settled } of surplusPlaces.values()) settled.delete(id)
 }
 
 /** A confirmed place is offered again after this, ms, in case the member has lost it. An estimate. */
@@ -42,7 +42,7 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   // A leaving member needs confirmations from full members too.
   const isLeaving = !holders.standing.has(state.self)
   const takes = isLeaving || holders.standing.get(peer.id)?.full === false
-  for (const [place, { settled }] of takes ? state.strays : []) {
+  for (const [place, { settled }] of takes ? state.surplusPlaces : []) {
     if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(place)) continue
     const value = state.mine.get(place)
     if (value === undefined || !actingHolders(holders, value.slot, value.replicas).includes(peer.id)) continue
@@ -71,7 +71,7 @@ export function onOffer(
 ): CompareAction[] {
   const alike: SlotSummary[] = []
   for (const value of summaries) {
-    if (!areActing(holders, value, [state.self])) continue
+    if (!areActingHolders(holders, value, [state.self])) continue
     const place = placeOf(value)
     const has = state.mine.get(place)?.fingerprint === value.fingerprint
     if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)
@@ -93,7 +93,7 @@ export function onSettled(
   nowMs: number
 ): void {
   for (const value of summaries) {
-    const stray = state.strays.get(placeOf(value))
+    const stray = state.surplusPlaces.get(placeOf(value))
     if (stray?.fingerprint !== value.fingerprint) continue
     if (!stray.settled.has(peer.id)) peer.unheeded = 0
     stray.settled.set(peer.id, nowMs)

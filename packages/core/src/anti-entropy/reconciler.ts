@@ -12,7 +12,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, livingMembers } from '../placement/holders.ts'
 import { fromPlace, type Place, placeOf } from '../placement/place.ts'
-import { noteSurplus, offerSoon, offerTo, onOffer, onSettled, unsettle } from './handoff.ts'
+import { noteSurplus, offerTo, onOffer, onSettled, resetHandoff, scheduleOffer } from './handoff.ts'
 import { digestsWith } from './hash-tree.ts'
 import {
   askListings,
@@ -45,7 +45,7 @@ export function createReconciler(
   sha256: Crypto['sha256'],
   nowMs: number
 ): Reconciler {
-  const maps = { peers: new Map(), strays: new Map(), knownActing: new Map() }
+  const maps = { peers: new Map(), surplusPlaces: new Map(), knownActing: new Map() }
   const lately = { fresh: new Map(), fewer: new Map(), lostMs: Number.NEGATIVE_INFINITY }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createHeld(), listings: createListings() }
@@ -75,7 +75,7 @@ export function onSummaries(
     }
     hold(state, value)
     if (value.blocks === 0) {
-      state.strays.delete(place)
+      state.surplusPlaces.delete(place)
       state.knownActing.delete(place)
       state.fresh.delete(place)
       for (const peer of state.peers.values()) peer.changed.delete(place)
@@ -125,9 +125,9 @@ function updateOwnership(state: Reconciler, holders: Holders, place: Place, valu
   const acting = actingHolders(holders, value.slot, value.replicas)
   const before = state.knownActing.get(place)
   for (const id of acting) if (id !== state.self) peerOf(state, id).shares = true
-  if (acting.includes(state.self)) state.strays.delete(place)
+  if (acting.includes(state.self)) state.surplusPlaces.delete(place)
   else if (noteSurplus(state, place, value.fingerprint)) {
-    for (const id of acting) offerSoon(peerOf(state, id))
+    for (const id of acting) scheduleOffer(peerOf(state, id))
   }
   if (before === acting) return
   state.knownActing.set(place, acting)
@@ -168,7 +168,7 @@ export function onView(state: Reconciler, holders: Holders): void {
 export function reconcileRestart(state: Reconciler, id: PeerId): void {
   const peer = state.peers.get(id)
   if (peer === undefined) return
-  unsettle(state, id)
+  resetHandoff(state, id)
   peer.agreedVersion = -1
   forgetKnown(peer)
   peer.comparedMs = Number.NEGATIVE_INFINITY
@@ -183,7 +183,7 @@ export function reconcileForget(state: Reconciler, id: PeerId): void {
   if (peer === undefined) return
   forgetListings(state.listings, peer)
   state.peers.delete(id)
-  unsettle(state, id)
+  resetHandoff(state, id)
 }
 
 /** Starts a round if one is due, and requests as many listings as the limits allow. */

@@ -67,7 +67,7 @@ export function onGroups(scene: RoundScene, message: MessageOf<'groups'>): Compa
   round.awaits = 'marks'
   round.untilMs = nowMs + state.config.compareTimeoutMs
   round.wanted = differingSpans(digests, message.digests, peer.cursor)
-  dropWhere(peer, (place) => isSameGroup(digests, message.digests, groupOf(fromPlace(place).slot)))
+  dropEqualPlaces(peer, (place) => isSameGroup(digests, message.digests, groupOf(fromPlace(place).slot)))
   round.touched.clear()
   const groups = round.wanted.spans.map(({ from }) => {
     const group = groupOf(from)
@@ -90,7 +90,7 @@ export function onParts(scene: RoundScene, message: MessageOf<'parts'>): Compare
   if (!areValidSpans(spans)) return []
   answering.awaits = 'slots'
   const isSame = sameSlots(message, spans)
-  dropWhere(peer, (place) => isSame(fromPlace(place).slot), answering.touched)
+  dropEqualPlaces(peer, (place) => isSame(fromPlace(place).slot), answering.touched)
   answering.touched.clear()
   const { summaries, ...told } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
   const marks = summaries.map(({ slot, replicas, fingerprint }) => {
@@ -129,7 +129,7 @@ export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): Compare
   const isTold = inSpans(told.spans)
   const { wanted } = round
   const isLookedInto = message.all && told.all ? inSpans(wanted.spans) : isTold
-  dropWhere(peer, (place) => isLookedInto(fromPlace(place).slot) && !here.has(place), round.touched)
+  dropEqualPlaces(peer, (place) => isLookedInto(fromPlace(place).slot) && !here.has(place), round.touched)
   advanceCursor(peer, round, message.all && told.all ? wanted : { spans: told.spans, round: false })
   const { spans, summaries } = told
   const slots = {
@@ -158,7 +158,7 @@ function differingIn(scene: RoundScene, { round, spans, marks }: MessageOf<'mark
   }
   for (const place of theirs.keys()) {
     const value = state.mine.get(place) ?? emptySummary(place)
-    if (value.blocks === 0 && areActing(holders, value, [state.self, peer.id])) differ.push(value)
+    if (value.blocks === 0 && areActingHolders(holders, value, [state.self, peer.id])) differ.push(value)
   }
   return differ.sort((a, b) => a.slot - b.slot || a.replicas - b.replicas)
 }
@@ -208,7 +208,7 @@ export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): Compare
   const listed = new Set(there.map(placeOf))
   if (answer) {
     const isSame = (place: Place): boolean => isIn(fromPlace(place).slot) && !listed.has(place)
-    dropWhere(peer, isSame, answering?.touched)
+    dropEqualPlaces(peer, isSame, answering?.touched)
   }
   for (const value of there) compareOne(scene, value)
   const untilMs = nowMs + KNOWN_MS
@@ -220,7 +220,7 @@ export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): Compare
   peer.answering = undefined
   peer.comparedMs = nowMs // counts as a round of our own
   const summaries = there
-    .filter((value) => areActing(holders, value, [state.self, peer.id]))
+    .filter((value) => areActingHolders(holders, value, [state.self, peer.id]))
     .map((value) => state.mine.get(placeOf(value)) ?? emptySummary(placeOf(value)))
   const slots = { type: 'slots', round, spans, summaries, answer: false, whole: false } as const
   return [{ type: 'send', to: peer.id, message: slots }]
@@ -235,7 +235,7 @@ function compareOne(scene: RoundScene, theirs: SlotSummary): void {
     peer.changed.delete(place)
     return
   }
-  if (!areActing(holders, theirs, [state.self, peer.id])) return
+  if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
   notePeerCount(state, place, theirs.blocks, scene.nowMs)
   markDiffering(peer, place, theirs.blocks === 0 ? undefined : theirs)
   queueMissing(scene, theirs)
@@ -282,7 +282,7 @@ function inSpans(spans: readonly Span[]): (slot: number) => boolean {
 }
 
 /** Removes the places found equal, except those that changed locally during the round. */
-function dropWhere(
+function dropEqualPlaces(
   { differing, changed }: Peer,
   isSame: (place: Place) => boolean,
   touched: ReadonlySet<Place> = new Set()
@@ -292,7 +292,7 @@ function dropWhere(
   }
 }
 
-export function areActing(
+export function areActingHolders(
   holders: Holders,
   { slot, replicas }: SlotSummary,
   ids: readonly PeerId[]

@@ -149,7 +149,7 @@ export interface Reconciler extends Held {
   readonly peers: Map<PeerId, Peer>
   readonly listings: Listings
   /** Places with surplus replicas here. */
-  readonly strays: Map<Place, SurplusPlace>
+  readonly surplusPlaces: Map<Place, SurplusPlace>
   /** In-sync places with recent writes, oldest first. */
   readonly fresh: Map<Place, Fresh>
   /** When a member last died or left. */

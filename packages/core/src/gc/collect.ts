@@ -41,12 +41,12 @@ import {
   type Ended,
   type EndedFound,
   endedOf,
+  expediteSweep,
   forgetEnded,
-  hurrySweep,
   isPageDue,
-  noteAlike,
+  moveToEnd,
   noteFound,
-  putLast
+  recordAgreement
 } from './sweep.ts'
 import {
   type Broadcast,
@@ -115,8 +115,8 @@ export function createCollector(self: PeerId, life: string, config: DataConfig):
 }
 
 /** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
-export function hurry(state: Collector, isStuck = false): void {
-  hurrySweep(state.sweep, isStuck)
+export function expediteCollection(state: Collector, isStuck = false): void {
+  expediteSweep(state.sweep, isStuck)
   state.isHurried = true
   state.hasGained = true
   state.nextRoundMs = Number.NEGATIVE_INFINITY
@@ -261,7 +261,7 @@ function endRound(state: Collector): void {
   for (const [key, { going }] of state.asked) {
     if (going) continue
     state.asked.delete(key)
-    putLast(state.sweep, key)
+    moveToEnd(state.sweep, key)
   }
   state.roundUntilMs = Number.POSITIVE_INFINITY
 }
@@ -311,7 +311,7 @@ function matchingTombstones(
     const own = endedOf(sweep, key)
     if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) alike.push(own)
   }
-  noteAlike(alike, from, { nowMs, freshMs: config.collectTimeoutMs })
+  recordAgreement(alike, from, { nowMs, freshMs: config.collectTimeoutMs })
   return new Set(alike.map(({ key }) => key))
 }
 

@@ -28,7 +28,7 @@ import {
   collectTick,
   createCollector,
   exemptBlock,
-  hurry,
+  expediteCollection,
   onCollected,
   onCollectMessage,
   onEnded,
@@ -38,7 +38,7 @@ import type { CollectMessage } from './messages.ts'
 import {
   type Copy,
   cancel,
-  isGoing,
+  isBeingDeleted,
   onGone,
   type ReleaseMessage,
   releasesForget,
@@ -46,8 +46,8 @@ import {
 } from './release.ts'
 import {
   createSurplus,
+  expediteSurplus,
   type GcContext,
-  hurrySurplus,
   noteFreeSpace,
   onCopies,
   onCopiesVerified,
@@ -96,7 +96,7 @@ export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
 export type GcMessage = ReleaseMessage | ClaimSyncMessage | CollectMessage
 
 export interface Gc {
-  readonly strays: Surplus
+  readonly surplus: Surplus
   readonly claiming: ClaimSync
   readonly collecting: Collector
 }
@@ -104,7 +104,7 @@ export interface Gc {
 /** @param life the run id: 16 hexadecimal digits, unique per run. It scopes attempt numbers. */
 export function createGc(self: PeerId, life: string, config: DataConfig): Gc {
   return {
-    strays: createSurplus(self, life, config),
+    surplus: createSurplus(self, life, config),
     claiming: createClaimSync(),
     collecting: createCollector(self, life, config)
   }
@@ -121,25 +121,25 @@ export function gcTick(
   // A leaving member merges no more claims: each would change blocks that it must then hand over again.
   const takesClaims = holders.standing.get(reconciler.self)?.living === true
   return [
-    ...surplusTick(state.strays, around, nowMs),
+    ...surplusTick(state.surplus, around, nowMs),
     ...(takesClaims ? claimSyncTick(state.claiming) : []),
     ...collected(state, collectTick(state.collecting, around.holders, nowMs, members))
   ]
 }
 
-export function gcDeadline({ strays, collecting }: Gc, { reconciler }: GcContext): number {
-  return Math.min(surplusDeadline(strays, reconciler), collectDeadline(collecting))
+export function gcDeadline({ surplus, collecting }: Gc, { reconciler }: GcContext): number {
+  return Math.min(surplusDeadline(surplus, reconciler), collectDeadline(collecting))
 }
 
 export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: number): GcAction[] {
-  const { strays, claiming, collecting } = state
+  const { surplus, claiming, collecting } = state
   switch (event.type) {
     case 'copies':
-      return onCopies(strays, around, event, nowMs)
+      return onCopies(surplus, around, event, nowMs)
     case 'verified':
-      return onCopiesVerified(strays, claiming, around, event, nowMs)
+      return onCopiesVerified(surplus, claiming, around, event, nowMs)
     case 'gone':
-      onGone(strays.releases, event.keys)
+      onGone(surplus.releases, event.keys)
       return []
     case 'claims-taken':
       onClaimsTaken(claiming, around, event, nowMs)
@@ -160,11 +160,11 @@ export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: n
       onCollected(collecting, event.keys)
       return []
     case 'collect-now':
-      hurry(collecting, event.isStuck)
-      hurrySurplus(strays, around.reconciler, nowMs)
+      expediteCollection(collecting, event.isStuck)
+      expediteSurplus(surplus, around.reconciler, nowMs)
       return []
     case 'room':
-      noteFreeSpace(strays, event.isShort, nowMs)
+      noteFreeSpace(surplus, event.isShort, nowMs)
       return []
   }
 }
@@ -179,7 +179,7 @@ export function onGcMessage(
   switch (message.type) {
     case 'release':
     case 'promise':
-      return onReleaseMessage(state.strays, around, from, message)
+      return onReleaseMessage(state.surplus, around, from, message)
     case 'more-claims':
       return onMoreClaims(state.claiming, from, message)
     case 'ended':
@@ -191,9 +191,9 @@ export function onGcMessage(
 }
 
 /** Ensures that a replica about to be deleted is not promised, even if it was just verified. */
-function collected({ strays }: Gc, actions: CollectAction[]): CollectAction[] {
+function collected({ surplus }: Gc, actions: CollectAction[]): CollectAction[] {
   for (const action of actions) {
-    if (action.type === 'collect') for (const { key } of action.copies) unverify(strays.releases, key)
+    if (action.type === 'collect') for (const { key } of action.copies) unverify(surplus.releases, key)
   }
   return actions
 }
@@ -204,25 +204,25 @@ export function onDiffering({ claiming }: Gc, from: PeerId, blocks: readonly Cla
 }
 
 /** Cancels any pending release or collection of blocks that are needed or being changed. */
-export function cancelDeletion({ strays, collecting }: Gc, keys: readonly BlockKey[]): void {
+export function cancelDeletion({ surplus, collecting }: Gc, keys: readonly BlockKey[]): void {
   for (const key of keys) {
-    cancel(strays.releases, key)
+    cancel(surplus.releases, key)
     exemptBlock(collecting, key)
   }
 }
 
 /** A replica was quarantined as corrupt. */
-export function onLost({ strays }: Gc, key: BlockKey): void {
-  unverify(strays.releases, key)
+export function onLost({ surplus }: Gc, key: BlockKey): void {
+  unverify(surplus.releases, key)
 }
 
-export function gcForget({ strays, claiming }: Gc, peer: PeerId): void {
-  releasesForget(strays.releases, peer)
+export function gcForget({ surplus, claiming }: Gc, peer: PeerId): void {
+  releasesForget(surplus.releases, peer)
   claimSyncForget(claiming, peer)
 }
 
-export function isBeingReleased({ strays }: Gc, key: BlockKey): boolean {
-  return isGoing(strays.releases, key)
+export function isBeingReleased({ surplus }: Gc, key: BlockKey): boolean {
+  return isBeingDeleted(surplus.releases, key)
 }
 
 const EVENTS: readonly string[] = [

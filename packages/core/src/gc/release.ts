@@ -88,18 +88,22 @@ export function createReleases(self: PeerId, life: string, config: Releases['con
 }
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
-export function isGoing({ copies }: Releases, key: BlockKey): boolean {
+export function isBeingDeleted({ copies }: Releases, key: BlockKey): boolean {
   return copies.get(key)?.going === true
 }
 
 /** A surplus replica, and the members asked to keep theirs. */
-export interface Asking {
+export interface ReleaseRequest {
   copy: Copy
   others: readonly PeerId[]
 }
 
 /** Opens one attempt for all replicas that are not in one yet and have enough other holders. */
-export function openAttempt(state: Releases, asking: readonly Asking[], nowMs: number): ReleaseAction[] {
+export function openAttempt(
+  state: Releases,
+  asking: readonly ReleaseRequest[],
+  nowMs: number
+): ReleaseAction[] {
   const attempt = state.nextAttempt++
   const byPeer = new Map<PeerId, Copy[]>()
   for (const { copy, others } of asking) {

@@ -9,7 +9,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import type { Batching } from './batch.ts'
 import type { Copy } from './release.ts'
-import { allEnded, type Ended, putLast, type Sweep } from './sweep.ts'
+import { allEnded, type Ended, moveToEnd, type Sweep } from './sweep.ts'
 
 interface Asked extends Copy {
   /** The slot's acting holders, and those of them that have agreed. */
@@ -66,7 +66,7 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
     passed.push(key)
   }
   const isHeldUp = passed.length >= LIMITS.collectAsked && state.asked.size < LIMITS.collectPerMember
-  if (isHeldUp) for (const key of passed) putLast(state.sweep, key)
+  if (isHeldUp) for (const key of passed) moveToEnd(state.sweep, key)
   if (state.asked.size > 0 && !state.isStuck) return round
   for (const ended of later) add(state, round, network, { ended, nowMs })
   return round

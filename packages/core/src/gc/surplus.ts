@@ -21,7 +21,6 @@ import { fromPlace, type Place, placeOf } from '../placement/place.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import type { Writes } from '../transfer/write.ts'
 import {
-  type Asking,
   attemptsDeadline,
   type Copy,
   cancel,
@@ -33,6 +32,7 @@ import {
   openAttempt,
   type ReleaseAction,
   type ReleaseMessage,
+  type ReleaseRequest,
   type Releases
 } from './release.ts'
 
@@ -92,8 +92,8 @@ export function surplusTick(state: Surplus, around: GcContext, nowMs: number): S
       if (actingHolders(holders, slotOf(key), replicas).includes(releases.self)) cancel(releases, key)
     }
   }
-  for (const place of expireAttempts(releases, nowMs)) rest(state, place, nowMs)
-  if (nowMs < state.nextTurnMs || reconciler.strays.size + state.sinceMs.size === 0) return []
+  for (const place of expireAttempts(releases, nowMs)) postponePlace(state, place, nowMs)
+  if (nowMs < state.nextTurnMs || reconciler.surplusPlaces.size + state.sinceMs.size === 0) return []
   state.nextTurnMs = nowMs + config.releaseIntervalMs
   note(state, reconciler, nowMs)
   const isAtWork = state.gathering !== undefined || releases.copies.size > 0
@@ -110,14 +110,17 @@ export function surplusTick(state: Surplus, around: GcContext, nowMs: number): S
   return [{ type: 'list-copies', token: state.gathering, places, limit: LIMITS.releaseKeys }]
 }
 
-export function surplusDeadline({ releases, sinceMs, nextTurnMs }: Surplus, { strays }: Reconciler): number {
-  const turnMs = strays.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextTurnMs
+export function surplusDeadline(
+  { releases, sinceMs, nextTurnMs }: Surplus,
+  { surplusPlaces }: Reconciler
+): number {
+  const turnMs = surplusPlaces.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextTurnMs
   return Math.min(attemptsDeadline(releases), turnMs)
 }
 
 /** `gc --now`: releases the current surplus replicas as soon as possible. */
-export function hurrySurplus(state: Surplus, { strays }: Reconciler, nowMs: number): void {
-  for (const place of strays.keys()) state.sinceMs.set(place, Number.NEGATIVE_INFINITY)
+export function expediteSurplus(state: Surplus, { surplusPlaces }: Reconciler, nowMs: number): void {
+  for (const place of surplusPlaces.keys()) state.sinceMs.set(place, Number.NEGATIVE_INFINITY)
   scanSoon(state, nowMs)
 }
 
@@ -135,21 +138,22 @@ function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Su
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }
 
-function rest(state: Surplus, place: Place, nowMs: number): void {
+function postponePlace(state: Surplus, place: Place, nowMs: number): void {
   state.restUntilMs.set(place, nowMs + state.config.releaseRetryMs)
 }
 
 /** Records when each place was first seen to have surplus replicas. */
-function note({ sinceMs, restUntilMs }: Surplus, { strays }: Reconciler, nowMs: number): void {
-  for (const place of strays.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
-  for (const place of sinceMs.keys()) if (!strays.has(place)) sinceMs.delete(place)
+function note({ sinceMs, restUntilMs }: Surplus, { surplusPlaces }: Reconciler, nowMs: number): void {
+  for (const place of surplusPlaces.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
+  for (const place of sinceMs.keys()) if (!surplusPlaces.has(place)) sinceMs.delete(place)
   for (const [place, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(place)
 }
 
 /** Whether the retention of any surplus replica has ended. */
-function isAnyDue(state: Surplus, { strays }: Reconciler, nowMs: number): boolean {
+function isAnyDue(state: Surplus, { surplusPlaces }: Reconciler, nowMs: number): boolean {
   const leastMs = retentionMs(state)
-  for (const place of strays.keys()) if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true
+  for (const place of surplusPlaces.keys())
+    if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true
   return false
 }
 
@@ -158,7 +162,7 @@ function readyPlaces(state: Surplus, around: GcContext, nowMs: number) {
   const { reconciler, holders } = around
   const leastMs = retentionMs(state)
   const places: { slot: number; replicas: number }[] = []
-  for (const [place, { settled }] of reconciler.strays) {
+  for (const [place, { settled }] of reconciler.surplusPlaces) {
     if (places.length === LIMITS.releaseKeys) break
     const heldMs = nowMs - (sinceMs.get(place) ?? nowMs)
     if (heldMs < leastMs || restUntilMs.has(place)) continue
@@ -179,19 +183,19 @@ export function onCopies(
 ): SurplusAction[] {
   if (listed.token !== state.gathering) return []
   state.gathering = undefined
-  const asking: Asking[] = []
+  const asking: ReleaseRequest[] = []
   if (listed.copies.length < LIMITS.releaseKeys) {
     // Back off from a place whose replicas are all protected by a mirror.
     const found = new Set(listed.copies.map(({ key, replicas }) => placeOf({ slot: slotOf(key), replicas })))
-    for (const place of state.gathered) if (!found.has(place)) rest(state, place, nowMs)
+    for (const place of state.gathered) if (!found.has(place)) postponePlace(state, place, nowMs)
   }
   for (const copy of listed.copies.slice(0, LIMITS.releaseKeys)) {
     const place = placeOf({ slot: slotOf(copy.key), replicas: copy.replicas })
     const others = onlyCounted(around.holders, actingHolders(around.holders, slotOf(copy.key), copy.replicas))
-    const isStray = around.reconciler.strays.has(place) && !others.includes(state.releases.self)
+    const isStray = around.reconciler.surplusPlaces.has(place) && !others.includes(state.releases.self)
     if (!isStray || isUnderWay(around, copy.key)) continue
     if (others.length >= copy.replicas) asking.push({ copy, others })
-    else rest(state, place, nowMs)
+    else postponePlace(state, place, nowMs)
   }
   return openAttempt(state.releases, asking, nowMs)
 }

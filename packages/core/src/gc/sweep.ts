@@ -12,7 +12,7 @@ import type { Copy } from './release.ts'
  * Members whose recent queries showed the same claims, so that they need not be asked. Blocks that were
  * queried together share one object.
  */
-interface Alike {
+interface AgreeingPeers {
   readonly sinceMs: number
   readonly ids: readonly PeerId[]
 }
@@ -20,7 +20,7 @@ interface Alike {
 /** A locally stored unclaimed block. */
 export interface Ended extends Copy {
   sinceMs: number
-  alike: Alike | undefined
+  alike: AgreeingPeers | undefined
   /** Its claims may have changed since the listing, so they must be read from the store. */
   isDoubted: boolean
 }
@@ -78,7 +78,7 @@ export function createSweep(): Sweep {
  * `gc --now`: the current and the next sweep skip the grace period.
  * @param isStuck the previous request freed nothing, so all slots are scanned
  */
-export function hurrySweep(sweep: Sweep, isStuck: boolean): void {
+export function expediteSweep(sweep: Sweep, isStuck: boolean): void {
   const isBetween = sweep.fromSlot === 0 && sweep.listing === undefined
   sweep.hurried = isBetween ? 1 : 2
   sweep.nextMs = Number.NEGATIVE_INFINITY
@@ -172,12 +172,12 @@ export function endedOf({ known }: Sweep, key: BlockKey): Ended | undefined {
 }
 
 /** Records that another member has the same claims on these blocks. Valid for `freshMs`. */
-export function noteAlike(
+export function recordAgreement(
   blocks: readonly Ended[],
   id: PeerId,
   { nowMs, freshMs }: { nowMs: number; freshMs: number }
 ): void {
-  const after = new Map<Alike | undefined, Alike>()
+  const after = new Map<AgreeingPeers | undefined, AgreeingPeers>()
   for (const one of blocks) {
     const before = one.alike !== undefined && nowMs - one.alike.sinceMs < freshMs ? one.alike : undefined
     if (before?.ids.includes(id)) continue
@@ -197,7 +197,7 @@ export function forgetEnded(sweep: Sweep, key: BlockKey): void {
 }
 
 /** Moves a block to the end of the query order. */
-export function putLast({ known }: Sweep, key: BlockKey): void {
+export function moveToEnd({ known }: Sweep, key: BlockKey): void {
   const one = known.get(key)
   if (one === undefined) return
   known.delete(key)

@@ -50,7 +50,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
     probing.dueMs = nowMs + config.probeIntervalMs * healthFactor(state)
     const target = nextTarget(state)
     if (target !== undefined) startProbe(state, target, nowMs)
-    else greetAnyone(state)
+    else repeatIntroduction(state)
   }
   if (nowMs >= probing.retryDueMs) {
     probing.retryDueMs = nowMs + config.retryDeadMs
@@ -89,14 +89,14 @@ export function relay(state: Membership, asker: PeerId, ask: { seq: number; targ
 }
 
 /** Introduces this member to a new connection or a dead member. A missing ack has no consequence. */
-export function greet(state: Membership, peer: PeerId): void {
+export function introduce(state: Membership, peer: PeerId): void {
   ping(state, peer, nextSeq(state.probing), true)
 }
 
 /** Repeats the introduction when there are connections but no members: the first one was lost. */
-function greetAnyone(state: Membership): void {
+function repeatIntroduction(state: Membership): void {
   const peer = [...state.connected][pick(state.random, state.connected.size)]
-  if (peer !== undefined) greet(state, peer)
+  if (peer !== undefined) introduce(state, peer)
 }
 
 export function startUrgent(state: Membership, nowMs: number): void {
@@ -227,5 +227,5 @@ function retryDead(state: Membership): void {
   const member = id === undefined ? undefined : state.table.known.get(id)?.member
   if (member === undefined) return
   state.out.push({ type: 'dial', peer: member.id, addresses: member.addresses })
-  greet(state, member.id)
+  introduce(state, member.id)
 }

@@ -27,7 +27,7 @@ import { persistMembers, sweep, sweepMs } from './persistence.ts'
 import {
   createProbing,
   discardProbes,
-  greet,
+  introduce,
   onAck,
   onProbed,
   probingDueMs,
@@ -201,7 +201,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       if (state.connected.size < LIMITS.connections) state.connected.add(event.peer)
       noteConnected(state, event.peer, nowMs)
       // A restarted member introduces itself, because it knows nobody.
-      if (!isAlive(state, event.peer)) greet(state, event.peer)
+      if (!isAlive(state, event.peer)) introduce(state, event.peer)
       return
     case 'disconnected':
       state.connected.delete(event.peer)
@@ -260,7 +260,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
       const rumours = piggyback(
         state,
         from,
-        !state.table.known.has(from) || (state.isPublic && greets(message, from))
+        !state.table.known.has(from) || (state.isPublic && isIntroduction(message, from))
       )
       send(state, from, { type: 'ack', seq: message.seq, digest: digestOf(state.table), rumours })
       syncIfDifferent(state, from, message.digest, nowMs)
@@ -295,7 +295,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
 }
 
 /** Whether a peer introduces itself. In a public network, it can learn of us only directly. */
-function greets({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): boolean {
+function isIntroduction({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): boolean {
   return rumours.some((rumour) => rumour.type === 'facts' && rumour.member.id === from)
 }
 

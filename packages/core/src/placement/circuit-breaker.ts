@@ -25,20 +25,20 @@ export function createCircuitBreaker(): CircuitBreaker {
 
 /** Records a death. `living` is the total capacity of the live members, bytes. */
 export function noteGone(
-  brake: CircuitBreaker,
+  breaker: CircuitBreaker,
   member: { id: PeerId; capacity: number },
   living: number,
   nowMs: number
 ): void {
-  for (const [id, { atMs }] of brake.gone) if (atMs <= nowMs - WINDOW_MS) brake.gone.delete(id)
-  brake.gone.set(member.id, { atMs: nowMs, capacity: member.capacity })
-  if (isMassLoss(brake, living)) brake.untilMs = nowMs + OPEN_MS
+  for (const [id, { atMs }] of breaker.gone) if (atMs <= nowMs - WINDOW_MS) breaker.gone.delete(id)
+  breaker.gone.set(member.id, { atMs: nowMs, capacity: member.capacity })
+  if (isMassLoss(breaker, living)) breaker.untilMs = nowMs + OPEN_MS
 }
 
 /** Records a return. Once enough members are back, the breaker closes and repair resumes. */
-export function noteBack(brake: CircuitBreaker, id: PeerId, living: number): void {
-  if (!brake.gone.delete(id) || isMassLoss(brake, living)) return
-  brake.untilMs = Number.NEGATIVE_INFINITY
+export function noteBack(breaker: CircuitBreaker, id: PeerId, living: number): void {
+  if (!breaker.gone.delete(id) || isMassLoss(breaker, living)) return
+  breaker.untilMs = Number.NEGATIVE_INFINITY
 }
 
 function isMassLoss({ gone }: CircuitBreaker, living: number): boolean {

@@ -29,7 +29,7 @@ export interface Holders {
   /** Members without a seat yet, whose replicas are not counted. */
   readonly newcomers: Placement
   readonly standing: Map<PeerId, Standing>
-  readonly brake: CircuitBreaker
+  readonly circuitBreaker: CircuitBreaker
   /** Members that failed an audit. They still act as holders, but their replicas are not counted. */
   readonly distrusted: Set<PeerId>
   /** Incremented whenever a result of the functions below may change. */
@@ -55,7 +55,7 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
     placement,
     seating,
     newcomers,
-    brake: createCircuitBreaker(),
+    circuitBreaker: createCircuitBreaker(),
     version: 0,
     ...none
   }
@@ -101,12 +101,12 @@ export function placeMember(holders: Holders, member: Member, nowMs: number): vo
     if (placement.has(id)) placement.update(placed)
     else placement.add(placed)
     standing.set(id, { living, full, vacantAtMs: undefined, capacity })
-    if (before?.living !== true) noteBack(holders.brake, id, livingCapacity(holders))
+    if (before?.living !== true) noteBack(holders.circuitBreaker, id, livingCapacity(holders))
     if (before?.living && before.full === full && placement.version === version) return
   } else if (member.state === 'dead') {
     if (before === undefined || !before.living) return
     standing.set(id, { living, full, vacantAtMs: nowMs + repairDelayMs, capacity })
-    noteGone(holders.brake, { id, capacity }, livingCapacity(holders), nowMs)
+    noteGone(holders.circuitBreaker, { id, capacity }, livingCapacity(holders), nowMs)
   } else {
     if (placement.has(id)) placement.remove(id)
     standing.delete(id)
@@ -143,7 +143,7 @@ function livingCapacity({ standing }: Holders): number {
 
 /** Removes members dead for longer than the repair delay, unless the circuit breaker is open. */
 export function vacatePlaces(holders: Holders, nowMs: number): void {
-  if (nowMs < holders.brake.untilMs) return
+  if (nowMs < holders.circuitBreaker.untilMs) return
   for (const [id, { vacantAtMs }] of holders.standing) {
     if (vacantAtMs === undefined || vacantAtMs > nowMs) continue
     holders.placement.remove(id)
@@ -158,14 +158,14 @@ export function vacancyDeadline(holders: Holders): number {
   for (const { vacantAtMs } of holders.standing.values()) {
     if (vacantAtMs !== undefined && vacantAtMs < next) next = vacantAtMs
   }
-  return Math.max(next, holders.brake.untilMs)
+  return Math.max(next, holders.circuitBreaker.untilMs)
 }
 
 /** Time until all dead members have lost their places, ms. 0 if none has one. */
-export function vacantInMs({ standing, brake }: Holders, nowMs: number): number {
+export function vacantInMs({ standing, circuitBreaker }: Holders, nowMs: number): number {
   let last = nowMs
   for (const { vacantAtMs = nowMs } of standing.values()) last = Math.max(last, vacantAtMs)
-  return last === nowMs ? 0 : Math.ceil(Math.max(last, brake.untilMs) - nowMs)
+  return last === nowMs ? 0 : Math.ceil(Math.max(last, circuitBreaker.untilMs) - nowMs)
 }
 
 function changed(holders: Holders): void {

@@ -54,7 +54,7 @@ function confirmedHolders(
   { slot, replicas }: SlotSummary,
   silent: ReadonlySet<PeerId>
 ): number {
-  const settled = reconciler.strays.get(place)?.settled
+  const settled = reconciler.surplusPlaces.get(place)?.settled
   if (settled === undefined) return 0
   const told = (id: PeerId) => settled.has(id) && !silent.has(id) && !isUncounted(holders, id)
   return actingHolders(holders, slot, replicas).filter(told).length

@@ -204,7 +204,7 @@ function reportSurplus(
   acting: readonly PeerId[],
   { place, without, nowMs }: { place: number; without: ReadonlySet<PeerId>; nowMs: number }
 ): PlaceReport | undefined {
-  const settled = state.strays.get(place)?.settled.size ?? 0
+  const settled = state.surplusPlaces.get(place)?.settled.size ?? 0
   const has = (id: PeerId) => (state.peers.get(id)?.differing.get(place)?.blocks ?? 0) > 0
   if (settled > 0 || acting.some(has)) return undefined
   const { blocks, replicas } = state.mine.get(place) ?? { blocks: 0, replicas: 1 }

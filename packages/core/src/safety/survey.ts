@@ -110,13 +110,13 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
   const strangers = Math.max(0, others.length - CONNECTED_MEMBERS)
   const untilMs = nowMs + SURVEY_TIMEOUT_MS + strangers * CONNECTING_MS
   if (event.type === 'inquire') {
-    const keys = atMost(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
+    const keys = checkLength(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
     return ask(surveys, scene, [...others, surveys.self], {
       ...{ by: 'inquired', untilMs, message: { type: 'inquiry', keys } },
       end: (answers, silent) => ({ type: 'inquired', request, holders: holdersOf(keys, answers), silent })
     })
   }
-  const without = atMost(event.without ?? [], LIMITS.lossMembers, 'members lost')
+  const without = checkLength(event.without ?? [], LIMITS.lossMembers, 'members lost')
   if (event.type === 'survey') {
     const own = scene.tallyOf(without)
     return ask(surveys, scene, others, {
@@ -143,7 +143,7 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
   })
 }
 
-function atMost<T>(items: readonly T[], most: number, what: string): T[] {
+function checkLength<T>(items: readonly T[], most: number, what: string): T[] {
   if (items.length > most) throw new RangeError(`${items.length} ${what} exceed the limit of ${most}`)
   return [...items]
 }
@@ -186,7 +186,7 @@ export function onSurveyMessage(
   if (message.type === 'survey') {
     const all = scene.tallyOf(message.without)
     const tally = token >= AND_ENOUGH ? all : { ...all, enough: [] }
-    return tell(surveys, from, { type: 'tally', token, tally })
+    return sendAnswer(surveys, from, { type: 'tally', token, tally })
   }
   if (message.type !== 'inquiry' && message.type !== 'ask-doomed') return onAnswer(surveys, from, message)
   if (lookups.open.size >= SURVEYS_MAX && from !== self) return []
@@ -194,7 +194,7 @@ export function onSurveyMessage(
     const { keys } = message
     const look = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
     return requestFromStore(lookups, look, ({ found }) => {
-      return tell(surveys, from, {
+      return sendAnswer(surveys, from, {
         type: 'inquired',
         token,
         held: bitsOf(keys, (key) => found?.get(key)?.held)
@@ -204,7 +204,11 @@ export function onSurveyMessage(
   const left = scene.doomedOf(message.without).filter((place) => place >= message.from)
   const places = left.slice(0, PLACES_MAX)
   const answer = ({ lists = [] }: Pick<FromStore, 'lists'>) => {
-    return tell(surveys, from, { type: 'tell-doomed', token, ...pageOf(places, lists, left[PLACES_MAX]) })
+    return sendAnswer(surveys, from, {
+      type: 'tell-doomed',
+      token,
+      ...pageOf(places, lists, left[PLACES_MAX])
+    })
   }
   if (places.length === 0) return answer({})
   const slots = places.map((place) => ({ slot: fromPlace(place).slot, after: undefined }))
@@ -214,7 +218,7 @@ export function onSurveyMessage(
   return requestFromStore(lookups, list, answer)
 }
 
-function tell(surveys: Surveys, to: PeerId, message: Answer): SurveyAction[] {
+function sendAnswer(surveys: Surveys, to: PeerId, message: Answer): SurveyAction[] {
   return to === surveys.self ? onAnswer(surveys, to, message) : [{ type: 'send', to, message }]
 }
 

@@ -51,7 +51,7 @@ const UNSEATED_MAX = 1_024
 const DOMAIN = toUtf8('cairn/vouchers/1\n')
 
 /** The latest report accepted from a witness. */
-interface Heard {
+interface LatestReport {
   life: number
   number: number
   /** Reports accepted in this round. */
@@ -61,7 +61,7 @@ interface Heard {
 export interface Reports {
   /** Reports that this member has made in this run. */
   made: number
-  readonly heard: Map<PeerId, Heard>
+  readonly heard: Map<PeerId, LatestReport>
   /** Members that reported in this round but have no seat in our view. */
   readonly unseated: Set<PeerId>
   /** Reports to forward at `passMs`. */
@@ -82,7 +82,7 @@ export function createReports(): Reports {
 }
 
 /** Whether a voucher must be published in this round, because it is new or due for repetition. */
-export function isNews(
+export function mustPublish(
   { vouched }: Pick<Seats, 'vouched'>,
   { id, range }: Voucher,
   { lengthMs, nowMs }: { lengthMs: number; nowMs: number }

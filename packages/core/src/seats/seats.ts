@@ -31,7 +31,7 @@ export interface Seats {
   readonly heard: Map<PeerId, Map<PeerId, { sinceMs: number; range: string | undefined }>>
 }
 
-type Lives = (id: PeerId) => boolean
+type IsAlive = (id: PeerId) => boolean
 
 /**
  * A smaller panel cannot revoke a seat. Otherwise the first newcomer in a new network, as the founder's whole
@@ -83,7 +83,7 @@ export function forget({ met, vouched, heard }: Seats, id: PeerId): void {
 }
 
 /** The members that panels examine: all vouched ones, and the first newcomers of each range. */
-export function candidates({ met, vouched, seated, rules }: Seats, lives: Lives): PeerId[] {
+export function candidates({ met, vouched, seated, rules }: Seats, lives: IsAlive): PeerId[] {
   const found = [...vouched.keys()].filter(lives)
   const most = found.length + Math.max(NEWCOMERS_LEAST, seated.size)
   const inRange = new Map<string, number>()
@@ -100,7 +100,7 @@ export function candidates({ met, vouched, seated, rules }: Seats, lives: Lives)
 }
 
 /** The members that `self` must examine and report on in this round. */
-export function dutiesOf(seats: Seats, self: PeerId, lives: Lives): PeerId[] {
+export function dutiesOf(seats: Seats, self: PeerId, lives: IsAlive): PeerId[] {
   const witnesses = witnessesAmong(seats.seated, lives)
   if (!witnesses.some(({ id }) => id === self)) return []
   return candidates(seats, lives).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
@@ -140,19 +140,19 @@ export function hearVouchers(
 }
 
 /** Ends a round: applies the panels' decisions and recomputes the seats. */
-export function endRound(seats: Seats, lives: Lives, nowMs: number): void {
+export function endRound(seats: Seats, lives: IsAlive, nowMs: number): void {
   const witnesses = witnessesAmong(seats.seated, lives)
   for (const [id, said] of seats.heard) judge(seats, id, { said, witnesses })
   seats.heard.clear()
   seats.seated = seatedAt(seats, nowMs)
 }
 
-type Said = ReadonlyMap<PeerId, { sinceMs: number; range: string | undefined }>
+type Vouchers = ReadonlyMap<PeerId, { sinceMs: number; range: string | undefined }>
 
 function judge(
   { vouched, met, rules }: Seats,
   id: PeerId,
-  { said, witnesses }: { said: Said; witnesses: readonly Witness[] }
+  { said, witnesses }: { said: Vouchers; witnesses: readonly Witness[] }
 ): void {
   const panel = panelOf(id, witnesses, rules)
   const votes = panel.flatMap((witness) => said.get(witness) ?? [])

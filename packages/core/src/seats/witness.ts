@@ -7,7 +7,7 @@ import { isDistrusted } from '../placement/holders.ts'
 import { rangeOf } from './address-ranges.ts'
 import type { SeatAction } from './messages.ts'
 import { pagesOf } from './receive.ts'
-import { isNews, report } from './reports.ts'
+import { mustPublish, report } from './reports.ts'
 import { roundAt } from './round-timing.ts'
 import { hearVouchers, vouchFor } from './seats.ts'
 import type { Rounds, SeatScene } from './state.ts'
@@ -63,7 +63,7 @@ export function publishVouchers(
   hearVouchers(seats, self, found, nowMs)
   if (near() !== undefined) {
     const { lengthMs } = roundAt(seats, nowMs)
-    const news = found.filter((voucher) => isNews(seats, voucher, { lengthMs, nowMs }))
+    const news = found.filter((voucher) => mustPublish(seats, voucher, { lengthMs, nowMs }))
     report(rounds.reports, news, { by: self, life: memberOf(self)?.incarnation ?? 0, crypto }, nowMs)
     return []
   }

@@ -15,7 +15,7 @@ import {
   quietSinceMs,
   silentAtMs
 } from './fetch-timeouts.ts'
-import { answeredAfter, askedOnce, askedTwice, createHedge, type Hedge } from './hedge.ts'
+import { createHedge, type Hedge, recordFirstReply, recordHedge, recordPrimary } from './hedge.ts'
 import { forgetLoad, loadOf, raiseLatency, recordLatency } from './peer-load.ts'
 import { adaptWindow } from './read-window.ts'
 import { createRepairThrottle, type RepairThrottle, updateThrottle, windowFor } from './repair-throttle.ts'
@@ -79,13 +79,13 @@ export interface Fetches extends Transfers {
   readonly readPace: RtoEstimator
   /** Counts of blocks requested for reads in this run. */
   readonly asked: { first: number; hedged: number; again: number }
-  readonly ration: RepairThrottle
+  readonly throttle: RepairThrottle
   /** No want may start before this. */
   wakeMs: number
 }
 
 export function createFetches(self: PeerId, config: DataConfig): Fetches {
-  const rates = { repaired: createMeter(), pace: createRtoEstimator(), ration: createRepairThrottle() }
+  const rates = { repaired: createMeter(), pace: createRtoEstimator(), throttle: createRepairThrottle() }
   const late = {
     hedge: createHedge(),
     readPace: createRtoEstimator(),
@@ -179,7 +179,7 @@ export function onFetched(
   if (transfer.heardMs === undefined) recordLatency(fetches.loads, transfer.from, tookMs)
   if (transfer.purpose === 'read') {
     const quietMs = nowMs - quietSinceMs(fetches.loads, transfer)
-    if (transfer.heardMs === undefined) answeredAfter(fetches.hedge, quietMs)
+    if (transfer.heardMs === undefined) recordFirstReply(fetches.hedge, quietMs)
     recordGap(fetches.readPace, quietMs)
     adaptWindow(load.window, { tookMs, underWay: load.reading }, LIMITS.fetchWindow, nowMs)
   }
@@ -234,7 +234,7 @@ function abortTransfer(fetches: Fetches, transfer: Transfer, why: Omit<Tried, 'p
 /** Starts fetches, hedges silent transfers and cancels those that timed out. */
 export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): FetchAction[] {
   const actions: FetchAction[] = []
-  updateThrottle(fetches.ration, fetches.repairing > 0, nowMs)
+  updateThrottle(fetches.throttle, fetches.repairing > 0, nowMs)
   const lateness = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
     if (nowMs >= givenUpAtMs(lateness, transfer)) {
@@ -252,7 +252,7 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
   fetches.wakeMs = Number.POSITIVE_INFINITY
   const { wants } = fetches
   wakeWants(wants, nowMs)
-  const pass: Pass = { batches: new Map(), actions, nowMs }
+  const pass: AssignmentPass = { batches: new Map(), actions, nowMs }
   for (const known of [...wants.reads]) {
     if (nowMs >= known.deadlineMs) actions.push(...giveUp(fetches, known, nowMs))
     else assign(fetches, holders, known, pass)
@@ -264,7 +264,7 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
       actions.push(fetchFrom(fetches, how, batch.slice(i, i + LIMITS.fetchKeys), nowMs))
     }
   }
-  updateThrottle(fetches.ration, fetches.repairing > 0, nowMs)
+  updateThrottle(fetches.throttle, fetches.repairing > 0, nowMs)
   return actions
 }
 
@@ -280,21 +280,21 @@ function bypassLate(fetches: Fetches, transfer: Transfer, nowMs: number): void {
 }
 
 /** Starts repairs within the window, blocks with the fewest known replicas first. */
-function assignRepairs(fetches: Fetches, holders: Holders, pass: Pass): void {
+function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass): void {
   // Wait for window space for a whole batch, to avoid one request per block.
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
-  const { ration } = fetches
+  const { throttle } = fetches
   let passed = 0
   for (const alike of fetches.wants.ready) {
     for (const known of alike) {
       if (fetches.repairing >= LIMITS.repairWindow) return
       const copies = copiesOf(fetches, holders, known, pass.nowMs)
-      if (fetches.repairingBytes >= windowFor(ration, copies, pass.nowMs)) {
-        if (pass.nowMs < ration.restUntilMs) fetches.wakeMs = Math.min(fetches.wakeMs, ration.restUntilMs)
+      if (fetches.repairingBytes >= windowFor(throttle, copies, pass.nowMs)) {
+        if (pass.nowMs < throttle.restUntilMs) fetches.wakeMs = Math.min(fetches.wakeMs, throttle.restUntilMs)
         return
       }
-      if (fetches.repairing === 0) ration.copies = copies
+      if (fetches.repairing === 0) throttle.copies = copies
       assign(fetches, holders, known, pass)
       // All its sources are busy. After too many such blocks, wait for the next reply.
       if (known.rank !== undefined && ++passed === LIMITS.repairsPassed) return
@@ -314,7 +314,7 @@ function copiesOf({ config, self }: Fetches, holders: Holders, known: Want, nowM
   return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2
 }
 
-interface How {
+interface FetchRoute {
   from: PeerId
   purpose: FetchPurpose
   yields: boolean
@@ -322,7 +322,7 @@ interface How {
 
 function fetchFrom(
   fetches: Fetches,
-  { from, purpose, yields }: How,
+  { from, purpose, yields }: FetchRoute,
   wants: readonly Want[],
   nowMs: number
 ): FetchAction {
@@ -413,13 +413,13 @@ function giveUp(fetches: Fetches, known: Want, nowMs: number): FetchAction[] {
   return endRead(fetches, known, false, nowMs)
 }
 
-interface Pass {
-  batches: Map<string, How & { wants: Want[] }>
+interface AssignmentPass {
+  batches: Map<string, FetchRoute & { wants: Want[] }>
   actions: FetchAction[]
   nowMs: number
 }
 
-function assign(fetches: Fetches, holders: Holders, known: Want, pass: Pass): void {
+function assign(fetches: Fetches, holders: Holders, known: Want, pass: AssignmentPass): void {
   const { key, read, repair, replicas, pending, asked } = known
   if (pending.size > 0 && (read ? !allSilent(known) : isUnderWay(known))) return
   if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
@@ -451,10 +451,10 @@ function countAsked({ hedge, asked }: Fetches, { pending }: Want): void {
   const [first] = pending.values()
   if (first === undefined) {
     asked.first++
-    askedOnce(hedge, 1)
+    recordPrimary(hedge, 1)
   } else if (first.hedged) {
     asked.hedged++
-    askedTwice(hedge, 1)
+    recordHedge(hedge, 1)
   } else asked.again++
 }
 
@@ -464,7 +464,7 @@ function allSilent({ pending }: Want): boolean {
 }
 
 /** Handles running out of candidates: a read fails, and a repair retries with backoff up to a limit. */
-function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: Pass): void {
+function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: AssignmentPass): void {
   if (known.read) actions.push(...endRead(fetches, known, false, nowMs))
   else if (known.attempts >= LIMITS.repairAttempts) actions.push(...forget(fetches, known, false))
   else backOff(fetches, known, nowMs)

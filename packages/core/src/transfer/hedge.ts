@@ -26,7 +26,7 @@ export function createHedge(): Hedge {
 }
 
 /** Records a primary request for `blocks` blocks, which earns budget. */
-export function askedOnce(hedge: Hedge, blocks: number): void {
+export function recordPrimary(hedge: Hedge, blocks: number): void {
   hedge.allowance = Math.min(ALLOWANCE_MAX, hedge.allowance + blocks)
 }
 
@@ -34,7 +34,7 @@ export function askedOnce(hedge: Hedge, blocks: number): void {
  * Records a time to first reply. A sample above the estimate raises it by 19 steps; one below lowers it by
  * one.
  */
-export function answeredAfter(hedge: Hedge, tookMs: number): void {
+export function recordFirstReply(hedge: Hedge, tookMs: number): void {
   if (hedge.p95Ms === undefined) hedge.p95Ms = FIRST_FACTOR * tookMs
   else if (tookMs > hedge.p95Ms) hedge.p95Ms += STEP * (1 - 1 / ONE_IN) * tookMs
   else hedge.p95Ms -= (STEP / ONE_IN) * hedge.p95Ms
@@ -47,6 +47,6 @@ export function hedgeAfter(hedge: Hedge, blocks: number): number | undefined {
 }
 
 /** Records a hedged request for `blocks` blocks, which spends budget. */
-export function askedTwice(hedge: Hedge, blocks: number): void {
+export function recordHedge(hedge: Hedge, blocks: number): void {
   hedge.allowance -= blocks * ONE_IN
 }

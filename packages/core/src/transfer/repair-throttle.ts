@@ -31,30 +31,30 @@ export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean 
 }
 
 /** Records a client read or write. */
-export function noteServed(ration: RepairThrottle, nowMs: number): void {
+export function noteServed(throttle: RepairThrottle, nowMs: number): void {
   // time spent unthrottled does not count towards the pause
-  if (!isBusy(ration, nowMs) && ration.sinceMs !== undefined) ration.sinceMs = nowMs
-  ration.busyUntilMs = nowMs + BUSY_MS
+  if (!isBusy(throttle, nowMs) && throttle.sinceMs !== undefined) throttle.sinceMs = nowMs
+  throttle.busyUntilMs = nowMs + BUSY_MS
 }
 
 /** Tracks repair batches, and starts a pause when one ends. */
-export function updateThrottle(ration: RepairThrottle, underWay: boolean, nowMs: number): void {
+export function updateThrottle(throttle: RepairThrottle, underWay: boolean, nowMs: number): void {
   if (underWay) {
-    ration.sinceMs ??= nowMs
+    throttle.sinceMs ??= nowMs
     return
   }
-  if (ration.sinceMs === undefined) return
-  const tookMs = nowMs - ration.sinceMs
-  ration.sinceMs = undefined
+  if (throttle.sinceMs === undefined) return
+  const tookMs = nowMs - throttle.sinceMs
+  throttle.sinceMs = undefined
   // repair gets a third of the time with two replicas left, a quarter with three
-  if (isBusy(ration, nowMs)) ration.restUntilMs = nowMs + Math.min(tookMs * ration.copies, REST_MS_MAX)
+  if (isBusy(throttle, nowMs)) throttle.restUntilMs = nowMs + Math.min(tookMs * throttle.copies, REST_MS_MAX)
 }
 
 /**
  * The repair window in bytes for a block with this many known replicas; 0 during a pause. Client reads of
  * blocks that belong here also occupy it, so a batch need not wait for an empty window.
  */
-export function windowFor(ration: RepairThrottle, copies: number, nowMs: number): number {
-  if (copies <= 1 || !isBusy(ration, nowMs)) return LIMITS.repairWindowBytes
-  return nowMs >= ration.restUntilMs ? LIMITS.busyWindowBytes : 0
+export function windowFor(throttle: RepairThrottle, copies: number, nowMs: number): number {
+  if (copies <= 1 || !isBusy(throttle, nowMs)) return LIMITS.repairWindowBytes
+  return nowMs >= throttle.restUntilMs ? LIMITS.busyWindowBytes : 0
 }

@@ -202,18 +202,18 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
 /** Starts stand-ins for silent members, retries broken transfers and expires puts. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
   const wasLast = oneIsAwaited(writes)
-  const actions = standIn(writes, holders, wasLast, nowMs)
+  const actions = useSubstitutes(writes, holders, wasLast, nowMs)
   // After that, a single remaining member may be silent under the shorter timeout for the last one.
-  if (!wasLast && oneIsAwaited(writes)) actions.push(...standIn(writes, holders, true, nowMs))
+  if (!wasLast && oneIsAwaited(writes)) actions.push(...useSubstitutes(writes, holders, true, nowMs))
   for (const put of [...writes.puts.values()]) {
     if (nowMs >= put.deadlineMs) actions.push(...expire(writes, holders, put))
     else if (!put.settled && nowMs >= put.graceUntilMs) actions.push(...endGrace(writes, holders, put))
-    else if (!put.settled) actions.push(...lookAgain(writes, holders, put, nowMs))
+    else if (!put.settled) actions.push(...reevaluatePut(writes, holders, put, nowMs))
   }
   return actions
 }
 
-function standIn(writes: Writes, holders: Holders, isLast: boolean, nowMs: number): WriteAction[] {
+function useSubstitutes(writes: Writes, holders: Holders, isLast: boolean, nowMs: number): WriteAction[] {
   const actions: WriteAction[] = []
   for (const transfer of [...writes.transfers.values()]) {
     const put = writes.puts.get(transfer.put)
@@ -228,7 +228,7 @@ function standIn(writes: Writes, holders: Holders, isLast: boolean, nowMs: numbe
 }
 
 /** Re-evaluates a waiting put after a placement change or when a retry is due. */
-function lookAgain(writes: Writes, holders: Holders, put: Put, nowMs: number): WriteAction[] {
+function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number): WriteAction[] {
   const isDue = nowMs >= put.resendAtMs
   if (!isDue && put.viewVersion === holders.version) return []
   put.viewVersion = holders.version

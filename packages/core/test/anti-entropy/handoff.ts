@@ -16,7 +16,7 @@ offering('offers a surplus replica until its holders confirm it', () => {
   keep(stray, [{ key: keyIn(8), replicas: 1 }])
   const { nowMs } = compareFor(four, 20_000)
   assert.ok(four.find(({ id }) => id === holder)?.store.has(keyIn(8)))
-  assert.is(stray.state.strays.get(65_536 + 8)?.settled.size, 1)
+  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 1)
   const { traffic } = compareFor(four, 20_000, { fromMs: nowMs })
   assert.not.ok(traffic.messages.some(({ type }) => type === 'offer'))
 })
@@ -45,7 +45,7 @@ offering('a holder never confirms blocks that it lacks or has not listed', () =>
   keep(stray, [{ key: keyIn(8), replicas: 1 }])
   const { traffic } = compareFor(four, 20_000, { fetch: false })
   assert.ok(traffic.missing.length > 0)
-  assert.is(stray.state.strays.get(65_536 + 8)?.settled.size, 0, 'it lacks the block')
+  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 0, 'it lacks the block')
   keep(holder, [{ key: keyIn(8), replicas: 1 }])
   // The slot changes between two pages, so the reader misses a key that was added to the first.
   for (let i = 0; i < DATA_LIMITS.pageKeys; i++) keep(stray, [{ key: keyIn(8, 10 + 2 * i), replicas: 1 }])
@@ -63,7 +63,7 @@ offering('a holder never confirms blocks that it lacks or has not listed', () =>
     }
   })
   assert.ok(added, 'a second page was requested')
-  assert.is(stray.state.strays.get(65_536 + 8)?.settled.size, 0)
+  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 0)
 })
 
 offering('backs off from a holder that ignores offers, and offers nothing to a full one', () => {

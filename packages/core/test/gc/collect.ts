@@ -12,7 +12,7 @@ import {
   collectTick,
   createCollector,
   exemptBlock,
-  hurry,
+  expediteCollection,
   onCollected,
   onEnded,
   onCollectMessage as onMessage,
@@ -217,7 +217,7 @@ collect('ignores a block that was deleted during the listing', () => {
 
 collect('gc --now skips the grace period', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
-  hurry(state)
+  expediteCollection(state)
   assert.ok(questions(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
   runTo(state, [], 10 * collectIntervalMs, { fromMs: 3 * collectIntervalMs })
   const later = copy(keyIn(slotOfMine, 1))
@@ -241,11 +241,11 @@ collect('gc --now lists only changed slots, unless it made no progress', () => {
     [0, 7, 7, 7]
   )
   const fromMs = 4 * collectIntervalMs
-  hurry(state)
+  expediteCollection(state)
   assert.is(sinceAt(fromMs), 7)
-  hurry(state)
+  expediteCollection(state)
   assert.is(sinceAt(fromMs + 1), 7, 'however often it is requested')
-  hurry(state, true)
+  expediteCollection(state, true)
   assert.is(sinceAt(fromMs + 2), 0)
   assert.is(sinceAt(fromMs + 2 + collectIntervalMs), 7)
 })
@@ -440,7 +440,7 @@ collect('a query always gets a reply, and a broadcast never does', () => {
 
 collect('blocks without a quorum move to the end of the queue', () => {
   const state = createCollector(peer(0), LIFE, CONFIG)
-  hurry(state)
+  expediteCollection(state)
   const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
   const first = questions(runTo(state, copies, collectIntervalMs))
   const { round } = state
@@ -515,7 +515,7 @@ function alike(count: number) {
   const copies = slots.slice(0, count).map((slot) => copy(keyIn(slot)))
   const [asker, other] = [0, 1].map((n) => createCollector(peer(n), LIFE, CONFIG)) as [Collector, Collector]
   for (const state of [asker, other]) {
-    hurry(state)
+    expediteCollection(state)
     runTo(state, copies, 0)
   }
   return { asker, other, copies }

@@ -34,14 +34,14 @@ function scene(members = 3) {
   return { state: createGc(peer(0), LIFE, CONFIG), around }
 }
 
-const freeing = suite('garbage collection')
+const test = suite('garbage collection')
 
-freeing('recognises its own events', () => {
+test('recognises its own events', () => {
   assert.ok(isGcEvent({ type: 'collect-now' }))
   assert.not(isGcEvent({ type: 'tick' }))
 })
 
-freeing('never promises a block that is about to be collected, even if verified', () => {
+test('never promises a block that is about to be collected, even if verified', () => {
   const { state, around } = scene(1)
   const copies = [{ ...copy, claims: [{ ...ENDED, live: true }] }]
   const release = { type: 'release', life: LIFE, attempt: 1, copies } as const
@@ -60,13 +60,13 @@ freeing('never promises a block that is about to be collected, even if verified'
   assert.not(said.some((one) => one.type === 'send' && one.message.type === 'promise'))
 })
 
-freeing('cancels the release of a needed block, and tracks deletions in progress', () => {
+test('cancels the release of a needed block, and tracks deletions in progress', () => {
   const { state, around } = scene()
-  openAttempt(state.strays.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
+  openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
   assert.not(isBeingReleased(state, copy.key))
   cancelDeletion(state, [copy.key])
-  assert.is(state.strays.releases.copies.size, 0)
-  openAttempt(state.strays.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
+  assert.is(state.surplus.releases.copies.size, 0)
+  openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
   const promise: GcMessage = { type: 'promise', life: LIFE, attempt: 2, keys: [copy.key] }
   const [go] = onGcMessage(state, around, peer(1), promise, 0)
   assert.is(go?.type, 'let-go')
@@ -75,7 +75,7 @@ freeing('cancels the release of a needed block, and tracks deletions in progress
   assert.not(isBeingReleased(state, copy.key))
 })
 
-freeing('fetches no claims from a member that is gone', () => {
+test('fetches no claims from a member that is gone', () => {
   const { state, around } = scene()
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
   gcForget(state, peer(1))
@@ -84,7 +84,7 @@ freeing('fetches no claims from a member that is gone', () => {
   assert.ok(gcDeadline(state, around) > 0)
 })
 
-freeing('a leaving member merges no claims, so that its handoff stays valid', () => {
+test('a leaving member merges no claims, so that its handoff stays valid', () => {
   const { state, around } = scene()
   const takes = () => gcTick(state, around, 0).some(({ type }) => type === 'take-claims')
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
@@ -94,4 +94,4 @@ freeing('a leaving member merges no claims, so that its handoff stays valid', ()
   assert.ok(takes())
 })
 
-freeing.run()
+test.run()

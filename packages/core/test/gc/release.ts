@@ -9,7 +9,7 @@ import {
   cancel,
   createReleases,
   expireAttempts,
-  isGoing,
+  isBeingDeleted,
   onGone,
   onPromise,
   onRelease,
@@ -145,9 +145,9 @@ promises('deletes the replica once, after N promises from members that were aske
   assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [])
   assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [], 'a duplicate counts once')
   assert.equal(onPromise(state, peer(7), promise(1, [keyIn(1)])), [], 'it was not asked')
-  assert.is(isGoing(state, keyIn(1)), false)
+  assert.is(isBeingDeleted(state, keyIn(1)), false)
   assert.equal(gone(onPromise(state, peer(3), promise(1, [keyIn(1)]))), [keyIn(1)])
-  assert.is(isGoing(state, keyIn(1)), true)
+  assert.is(isBeingDeleted(state, keyIn(1)), true)
   assert.equal(onPromise(state, peer(2), promise(1, [keyIn(1)])), [])
 })
 
@@ -184,7 +184,7 @@ promises('an attempt times out, except for replicas being deleted', () => {
   assert.is(attemptsDeadline(state), Number.POSITIVE_INFINITY)
   assert.equal([...state.copies.keys()], [keyIn(1)])
   cancel(state, keyIn(1))
-  assert.is(isGoing(state, keyIn(1)), true, 'a deletion cannot be cancelled')
+  assert.is(isBeingDeleted(state, keyIn(1)), true, 'a deletion cannot be cancelled')
   onGone(state, [keyIn(1)])
   assert.is(state.copies.size + state.attempts.size, 0)
 })

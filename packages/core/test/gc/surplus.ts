@@ -6,8 +6,8 @@ import { slotOf } from '../../src/base/block.ts'
 import type { Copy } from '../../src/gc/release.ts'
 import {
   createSurplus,
+  expediteSurplus,
   type GcContext,
-  hurrySurplus,
   noteFreeSpace,
   onCopies,
   onCopiesVerified,
@@ -57,7 +57,7 @@ function strayKey({ holders }: Scene, n: number) {
 function scatter({ around, holders }: Scene, key: Copy['key'], settled = N): void {
   const place = placeOf({ slot: slotOf(key), replicas: N })
   const acting = actingHolders(holders, slotOf(key), N)
-  around.reconciler.strays.set(place, {
+  around.reconciler.surplusPlaces.set(place, {
     fingerprint: 'f',
     settled: new Map(acting.slice(0, settled).map((id) => [id, 0]))
   })
@@ -86,15 +86,15 @@ function opened(): Scene & { key: Copy['key'] } {
   return { ...one, key }
 }
 
-const strays = suite('surplus replicas')
+const test = suite('surplus replicas')
 
-strays('has no deadline without surplus replicas', () => {
+test('has no deadline without surplus replicas', () => {
   const { state, around } = scene(0)
   assert.is(surplusDeadline(state, around.reconciler), Number.POSITIVE_INFINITY)
   assert.equal(surplusTick(state, around, 1e9), [])
 })
 
-strays('releases a confirmed surplus replica after its retention', () => {
+test('releases a confirmed surplus replica after its retention', () => {
   const one = scene(0)
   const key = strayKey(one, 0)
   scatter(one, key)
@@ -115,7 +115,7 @@ strays('releases a confirmed surplus replica after its retention', () => {
   )
 })
 
-strays('shortens the retention when free space is short', () => {
+test('shortens the retention when free space is short', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0))
   noteFreeSpace(one.state, true, 0)
@@ -123,7 +123,7 @@ strays('shortens the retention when free space is short', () => {
   assert.equal(types(runTo(one, releaseShortMs, releaseShortMs)), ['list-copies'])
 })
 
-strays('scans rarely under a long retention, until free space is short', () => {
+test('scans rarely under a long retention, until free space is short', () => {
   const one = scene(0)
   const { around } = one
   scatter(one, strayKey(one, 0))
@@ -135,33 +135,33 @@ strays('scans rarely under a long retention, until free space is short', () => {
   assert.equal(types(runTo({ ...one, state }, DEFAULTS.releaseShortMs)), ['list-copies'])
 })
 
-strays('gc --now releases at once', () => {
+test('gc --now releases at once', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0))
   assert.equal(runTo(one, releaseIntervalMs), [])
-  hurrySurplus(one.state, one.around.reconciler, releaseIntervalMs)
+  expediteSurplus(one.state, one.around.reconciler, releaseIntervalMs)
   assert.equal(types(runTo(one, 2 * releaseIntervalMs, 2 * releaseIntervalMs)), ['list-copies'])
 })
 
-strays('gc --now releases as soon as the holders confirm, whatever the retention', () => {
+test('gc --now releases as soon as the holders confirm, whatever the retention', () => {
   const one = { ...scene(0), state: createSurplus(peer(0), LIFE, DEFAULTS) }
   const { state, around } = one
   const key = strayKey(one, 0)
   scatter(one, key, N - 1)
-  hurrySurplus(state, around.reconciler, 0)
+  expediteSurplus(state, around.reconciler, 0)
   assert.equal(runTo(one, 3 * releaseIntervalMs), [])
   scatter(one, key)
   assert.ok(surplusDeadline(state, around.reconciler) <= 4 * releaseIntervalMs)
   assert.equal(types(runTo(one, 4 * releaseIntervalMs, 4 * releaseIntervalMs)), ['list-copies'])
 })
 
-strays('does not release until enough holders have confirmed', () => {
+test('does not release until enough holders have confirmed', () => {
   const one = scene(0)
   scatter(one, strayKey(one, 0), N - 1)
   assert.equal(runTo(one, 3 * releaseAfterMs), [])
 })
 
-strays('does not release a block that is being fetched or written', () => {
+test('does not release a block that is being fetched or written', () => {
   for (const busy of ['wanted', 'being put']) {
     const one = scene(0)
     const key = strayKey(one, 0)
@@ -176,7 +176,7 @@ strays('does not release a block that is being fetched or written', () => {
   }
 })
 
-strays('cancels the release when the member becomes a holder again', () => {
+test('cancels the release when the member becomes a holder again', () => {
   const { state, around, holders, key } = opened()
   assert.is(state.releases.copies.size, 1)
   for (const id of actingHolders(holders, slotOf(key), N)) {
@@ -186,14 +186,14 @@ strays('cancels the release when the member becomes a holder again', () => {
   assert.is(state.releases.copies.size, 0)
 })
 
-strays('backs off after an attempt times out', () => {
+test('backs off after an attempt times out', () => {
   const one = opened()
   const overMs = releaseAfterMs + releaseTimeoutMs
   assert.equal(runTo(one, overMs + releaseRetryMs - releaseIntervalMs, overMs), [])
   assert.equal(types(runTo(one, overMs + releaseRetryMs, overMs + releaseRetryMs)), ['list-copies'])
 })
 
-strays('a leaving member neither promises nor releases', () => {
+test('a leaving member neither promises nor releases', () => {
   const one = scene(0)
   become(one.holders, 0, { state: 'leaving' })
   scatter(one, strayKey(one, 0))
@@ -203,7 +203,7 @@ strays('a leaving member neither promises nor releases', () => {
   assert.equal(onReleaseMessage(one.state, one.around, peer(1), message), [])
 })
 
-strays('a release request makes a holder fetch a block that it lacks', () => {
+test('a release request makes a holder fetch a block that it lacks', () => {
   const one = scene(0)
   let slot = 0
   while (!actingHolders(one.holders, slot, N).includes(peer(0))) slot++
@@ -216,4 +216,4 @@ strays('a release request makes a holder fetch a block that it lacks', () => {
   assert.equal([...(one.around.fetches.wants.byKey.get(keyIn(slot))?.sources ?? [])], [peer(1)])
 })
 
-strays.run()
+test.run()

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
-import { allEnded, createSweep, noteAlike, noteFound } from '../../src/gc/sweep.ts'
+import { allEnded, createSweep, noteFound, recordAgreement } from '../../src/gc/sweep.ts'
 import { keyIn } from '../support/data.ts'
 
 const sweeping = suite('sweep')
@@ -13,7 +13,7 @@ sweeping('blocks queried together share one record of agreement, which expires',
   const [a, b, c] = [...allEnded(sweep)]
   assert.ok(a && b && c)
   const note = (blocks: (typeof a)[], id: string, nowMs: number): void =>
-    noteAlike(blocks, id as PeerId, { nowMs, freshMs: 100 })
+    recordAgreement(blocks, id as PeerId, { nowMs, freshMs: 100 })
   note([a, b], 'first', 0)
   note([a, b, c], 'second', 50)
   note([a], 'second', 60)

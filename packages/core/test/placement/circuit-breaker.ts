@@ -12,11 +12,11 @@ import { become, holdersOf, peer } from '../support/data.ts'
 const TEN_MINUTES_MS = 600_000
 
 /** Kills `count` of `all` members of equal capacity, `gapMs` apart. */
-function lose(brake: CircuitBreaker, count: number, all: number, gapMs = 1): number {
+function lose(breaker: CircuitBreaker, count: number, all: number, gapMs = 1): number {
   let nowMs = 0
   for (let n = 0; n < count; n++) {
     nowMs += gapMs
-    noteGone(brake, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
+    noteGone(breaker, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
   }
   return nowMs
 }
@@ -32,22 +32,22 @@ braking('opens when ten members with over a third of the capacity die within ten
     [10, 29, 70_000, false], // the first is out of the window
     [400, 1_000, 1, true]
   ] as const) {
-    const brake = createCircuitBreaker()
-    const nowMs = lose(brake, count, all, gapMs)
+    const breaker = createCircuitBreaker()
+    const nowMs = lose(breaker, count, all, gapMs)
     const untilMs = isOn ? nowMs + TEN_MINUTES_MS : Number.NEGATIVE_INFINITY
-    assert.is(brake.untilMs, untilMs, `${count} of ${all}, ${gapMs} ms apart`)
+    assert.is(breaker.untilMs, untilMs, `${count} of ${all}, ${gapMs} ms apart`)
   }
 })
 
 braking('closes as soon as enough members return', () => {
-  const brake = createCircuitBreaker()
-  lose(brake, 12, 29)
-  noteBack(brake, peer(0), 18)
-  assert.ok(brake.untilMs > 0, 'eleven are gone')
-  noteBack(brake, peer(999), 18)
-  noteBack(brake, peer(1), 19)
-  noteBack(brake, peer(2), 20)
-  assert.is(brake.untilMs, Number.NEGATIVE_INFINITY)
+  const breaker = createCircuitBreaker()
+  lose(breaker, 12, 29)
+  noteBack(breaker, peer(0), 18)
+  assert.ok(breaker.untilMs > 0, 'eleven are gone')
+  noteBack(breaker, peer(999), 18)
+  noteBack(breaker, peer(1), 19)
+  noteBack(breaker, peer(2), 20)
+  assert.is(breaker.untilMs, Number.NEGATIVE_INFINITY)
 })
 
 braking('while it is open, only slots with one live replica get new holders', () => {

@@ -18,7 +18,7 @@ function holding({ members = 4, isLeaving = true }: { members?: number; isLeavin
   }
   const ask = (silent: number[] = [], isFirst = false) =>
     departureOf({ reconciler: one.state, holders: one.holders, isFirst }, new Set(silent.map(peer)))
-  return { all, one, ask, settled: one.state.strays.get(PLACE)?.settled as Map<string, number> }
+  return { all, one, ask, settled: one.state.surplusPlaces.get(PLACE)?.settled as Map<string, number> }
 }
 
 const departure = suite('departure')

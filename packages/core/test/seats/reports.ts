@@ -7,7 +7,7 @@ import { type Report, type Voucher, vouchersCodec } from '../../src/seats/messag
 import {
   createReports,
   forwardReports,
-  isNews,
+  mustPublish,
   onReport,
   renewReports,
   report
@@ -102,12 +102,19 @@ reports('the largest report fits a message', () => {
 reports('publishes new vouchers at once, and agreed ones in the first rounds and two of eight', () => {
   const lengthMs = 10_000
   const round = (n: number, range?: string) =>
-    isNews(seats, { id: peer(0), knownMs: 0, range }, { lengthMs, nowMs: -RULES.ageingMs + n * lengthMs })
+    mustPublish(
+      seats,
+      { id: peer(0), knownMs: 0, range },
+      { lengthMs, nowMs: -RULES.ageingMs + n * lengthMs }
+    )
   const told = Array.from({ length: 32 }, (_, n) => n).filter((n) => round(n, RANGE))
   assert.equal(told, [0, 1, 2, 3, 8, 9, 16, 17, 24, 25])
   assert.ok(round(5, undefined), 'it is gone')
   assert.ok(round(5, '10.0.1.0/24'), 'it has moved')
-  assert.ok(isNews(seats, { id: peer(7), knownMs: 0, range: RANGE }, { lengthMs, nowMs: 0 }), 'it is new')
+  assert.ok(
+    mustPublish(seats, { id: peer(7), knownMs: 0, range: RANGE }, { lengthMs, nowMs: 0 }),
+    'it is new'
+  )
 })
 
 reports.run()

@@ -9,7 +9,7 @@ import {
   quietSinceMs,
   silentAtMs
 } from '../../src/transfer/fetch-timeouts.ts'
-import { answeredAfter, askedOnce, createHedge } from '../../src/transfer/hedge.ts'
+import { createHedge, recordFirstReply, recordPrimary } from '../../src/transfer/hedge.ts'
 import { type Loads, loadOf } from '../../src/transfer/peer-load.ts'
 import { createRtoEstimator, recordGap } from '../../src/transfer/rto.ts'
 import { CONFIG, peer } from '../support/data.ts'
@@ -46,12 +46,12 @@ lateness('uses the configured timeouts before any sample', () => {
 
 lateness('a read without a reply is hedged after the p95, if the budget allows', () => {
   const pacing = fresh()
-  answeredAfter(pacing.hedge, 30)
+  recordFirstReply(pacing.hedge, 30)
   assert.is(silentAtMs(currentTimeouts(pacing), asked), 1_090, 'three times the first sample')
   assert.is(failedAtMs(currentTimeouts(pacing), asked), 1_000 + hedgeAfterMs)
   const two = { ...asked, keys: { size: 2 } }
   assert.is(silentAtMs(currentTimeouts(pacing), two), 1_000 + hedgeAfterMs, 'no budget for two blocks')
-  askedOnce(pacing.hedge, 20)
+  recordPrimary(pacing.hedge, 20)
   assert.is(silentAtMs(currentTimeouts(pacing), two), 1_090)
   assert.is(silentAtMs(currentTimeouts(pacing), { ...asked, heardMs: 1_010 }), 1_000 + hedgeAfterMs)
 })

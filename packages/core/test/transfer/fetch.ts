@@ -354,7 +354,7 @@ fetching('throttles repair while serving clients, except for last replicas', () 
   const one = script()
   const keys = keysHeldBy0(one.holders, 4)
   const size = DATA_LIMITS.busyWindowBytes
-  noteServed(one.fetches.ration, 0)
+  noteServed(one.fetches.throttle, 0)
   for (const key of keys) {
     one.repair(key, 1, 0, size)
     one.repair(key, 2, 0, size)
@@ -371,7 +371,7 @@ fetching('throttles repair while serving clients, except for last replicas', () 
   const [last] = keysHeldBy0(one.holders, 5).slice(4)
   one.repair(last as BlockKey, 1, 300, size)
   const comparedMs = 300 + CONFIG.settleMs + CONFIG.compareIdleMs
-  noteServed(one.fetches.ration, comparedMs)
+  noteServed(one.fetches.throttle, comparedMs)
   one.tick(comparedMs)
   assert.equal([one.sent[2]?.keys, one.sent[2]?.yields], [[last], false])
   adds(one.fetches)
@@ -381,7 +381,7 @@ fetching('a block whose only live holder reported it counts as a last replica at
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   const [second, third] = actingHolders(one.holders, slotOf(key), 3).filter((id) => id !== peer(0))
-  noteServed(one.fetches.ration, 0)
+  noteServed(one.fetches.throttle, 0)
   become(one.holders, Number(third?.slice(5)), { state: 'dead' }, 0)
   one.repair(key, Number(second?.slice(5)))
   one.tick()

@@ -1,7 +1,13 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { seeded } from '../../src/base/random.ts'
-import { answeredAfter, askedOnce, askedTwice, createHedge, hedgeAfter } from '../../src/transfer/hedge.ts'
+import {
+  createHedge,
+  hedgeAfter,
+  recordFirstReply,
+  recordHedge,
+  recordPrimary
+} from '../../src/transfer/hedge.ts'
 
 const hedge = suite('hedge')
 
@@ -17,7 +23,7 @@ hedge('the estimate converges to the p95 and tracks it', () => {
     [200, 1_200],
     [20, 120]
   ] as const) {
-    for (let i = 0; i < 5_000; i++) answeredAfter(one, low + random() * (high - low))
+    for (let i = 0; i < 5_000; i++) recordFirstReply(one, low + random() * (high - low))
     const p95 = low + 0.95 * (high - low)
     const found = hedgeAfter(one, 1) as number
     assert.ok(found > 0.85 * p95 && found < 1.2 * p95, `${found} of ${p95}`)
@@ -26,24 +32,24 @@ hedge('the estimate converges to the p95 and tracks it', () => {
 
 hedge('hedges at most one block in twenty, with a bounded burst', () => {
   const one = createHedge()
-  answeredAfter(one, 10)
+  recordFirstReply(one, 10)
   let twice = 0
   const ask = (): void => {
-    askedOnce(one, 1)
+    recordPrimary(one, 1)
     if (hedgeAfter(one, 1) === undefined) return
-    askedTwice(one, 1)
+    recordHedge(one, 1)
     twice++
   }
   for (let i = 0; i < 1_000; i++) ask()
   assert.is(twice, 51) // the initial budget allows one more
-  askedOnce(one, 1_000_000)
+  recordPrimary(one, 1_000_000)
   assert.is(hedgeAfter(one, 17), undefined)
   assert.is(hedgeAfter(one, 16), 30)
 })
 
 hedge('the hedge delay has a minimum', () => {
   const one = createHedge()
-  for (let i = 0; i < 100; i++) answeredAfter(one, 0)
+  for (let i = 0; i < 100; i++) recordFirstReply(one, 0)
   assert.is(hedgeAfter(one, 1), 10)
 })
 

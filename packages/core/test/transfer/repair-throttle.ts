@@ -8,9 +8,9 @@ import {
   windowFor
 } from '../../src/transfer/repair-throttle.ts'
 
-const ration = suite('repair throttle')
+const test = suite('repair throttle')
 
-ration('repair is unthrottled when the node is idle, and for last replicas', () => {
+test('repair is unthrottled when the node is idle, and for last replicas', () => {
   const one = createRepairThrottle()
   assert.is(windowFor(one, 2, 0), LIMITS.repairWindowBytes)
   noteServed(one, 0)
@@ -19,7 +19,7 @@ ration('repair is unthrottled when the node is idle, and for last replicas', () 
   assert.is(windowFor(one, 2, 3_000), LIMITS.repairWindowBytes, 'the node is idle again')
 })
 
-ration('the pause after a batch grows with its duration and replica count, up to a cap', () => {
+test('the pause after a batch grows with its duration and replica count, up to a cap', () => {
   for (const [copies, tookMs, restMs] of [
     [2, 40, 80],
     [3, 40, 120],
@@ -42,7 +42,7 @@ ration('the pause after a batch grows with its duration and replica count, up to
   }
 })
 
-ration('time spent unthrottled does not count towards the pause', () => {
+test('time spent unthrottled does not count towards the pause', () => {
   const one = createRepairThrottle()
   one.copies = 2
   updateThrottle(one, true, 0)
@@ -53,4 +53,4 @@ ration('time spent unthrottled does not count towards the pause', () => {
   assert.is(one.restUntilMs, 930, 'a running pause is not extended')
 })
 
-ration.run()
+test.run()

@@ -6,7 +6,7 @@
 import { CairnError } from '@cairn/core'
 
 /** Limit on reserved queue positions. Further clients get BUSY without a reservation. */
-export const LINE_MAX = 4_096
+export const RESERVATIONS_MAX = 4_096
 /** Bounds of the retry time, ms. Retry-After has a resolution of one second. */
 const RETRY_MS_MIN = 1_000
 const RETRY_MS_MAX = 10_000
@@ -15,27 +15,27 @@ const RETRY_MS_MAX = 10_000
  */
 const LATE_MS = 3_000
 /** Initial estimate of a transfer's duration, ms: a batch of 6 MiB at 20 MB/s. */
-const TOOK_MS = 300
+const TRANSFER_MS = 300
 /** Idle time after which a transfer may be evicted, ms. Above a round trip and a retransmission. */
 export const IDLE_MS = 5_000
 
 /** The slot of an admitted transfer. */
-export interface Place {
+export interface TransferSlot {
   /** Marks the transfer as waiting for its client, until `goOn`. */
   awaitClient(): void
-  goOn(): void
+  resume(): void
   /** Marks the transfer as holding upload memory, for which others may wait. */
-  holdsRoom(): void
+  holdsMemory(): void
   leave(): void
 }
 
-export interface Places {
+export interface TransferAdmission {
   /**
    * Takes a slot, or reserves a queue position. `who` identifies the upload or reader across retries. `lose`
    * is called on eviction, and must end the transfer.
    * @throws CairnError BUSY; `retryAfterMs` gives the retry time
    */
-  enter(who: string, lose: (error: CairnError) => void): Place
+  enter(who: string, lose: (error: CairnError) => void): TransferSlot
   /** Called while uploads wait for memory. Evicts the longest-idle transfer that holds some. */
   dropIdle(): void
 }
@@ -43,7 +43,7 @@ export interface Places {
 interface Running {
   /** Since when the transfer has waited for its client, ms. */
   idleSinceMs: number
-  holdsRoom: boolean
+  holdsMemory: boolean
   lose: (error: CairnError) => void
 }
 
@@ -54,11 +54,11 @@ export function retryAfterMs(error: CairnError): number {
   return waits.get(error) ?? RETRY_MS_MIN
 }
 
-export function createPlaces(total: number, nowMs: () => number): Places {
+export function createTransferAdmission(total: number, nowMs: () => number): TransferAdmission {
   /** The expiry of each reserved position, in order of arrival. */
   const line = new Map<string, number>()
   const running = new Set<Running>()
-  let tookMs = TOOK_MS
+  let tookMs = TRANSFER_MS
 
   /** The number of queued clients ahead of this one. */
   const ahead = (who: string, now: number): number => {
@@ -84,23 +84,23 @@ export function createPlaces(total: number, nowMs: () => number): Places {
     )
   }
   return {
-    dropIdle: () => dropOf([...running].filter(({ holdsRoom }) => holdsRoom)),
+    dropIdle: () => dropOf([...running].filter(({ holdsMemory }) => holdsMemory)),
     enter(who, lose) {
       const now = nowMs()
       const before = ahead(who, now)
       if (running.size + before < total) {
         line.delete(who)
-        const one = { idleSinceMs: Number.POSITIVE_INFINITY, holdsRoom: false, lose }
+        const one = { idleSinceMs: Number.POSITIVE_INFINITY, holdsMemory: false, lose }
         running.add(one)
         return {
           awaitClient() {
             one.idleSinceMs = nowMs()
           },
-          goOn() {
+          resume() {
             one.idleSinceMs = Number.POSITIVE_INFINITY
           },
-          holdsRoom() {
-            one.holdsRoom = true
+          holdsMemory() {
+            one.holdsMemory = true
           },
           leave() {
             if (running.delete(one)) tookMs += (nowMs() - now - tookMs) / 8
@@ -110,7 +110,7 @@ export function createPlaces(total: number, nowMs: () => number): Places {
       dropOf([...running])
       const turns = (running.size + before + 1 - total) / total
       const waitMs = Math.min(Math.max(RETRY_MS_MIN, turns * tookMs), RETRY_MS_MAX)
-      if (line.has(who) || line.size < LINE_MAX) line.set(who, now + waitMs + LATE_MS)
+      if (line.has(who) || line.size < RESERVATIONS_MAX) line.set(who, now + waitMs + LATE_MS)
       const error = new CairnError('BUSY', `${total} transfers are in progress`, {
         hint: `retry in ${Math.ceil(waitMs / 1_000)} s`
       })

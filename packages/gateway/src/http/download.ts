@@ -79,7 +79,7 @@ export async function sendRange(res: ServerResponse, download: Download): Promis
     const blocks = isWide ? WIDE_BLOCKS : NARROW_BLOCKS
     const release = size <= SLICE_BYTES ? undefined : await readAheadMemory.acquire(memoryFor(blocks), signal)
     const read = () => download.read({ start, end: range.end }, blocks)
-    const turn: Turn = await sendTurn(res, read, download, isWide).finally(() => release?.())
+    const turn: Burst = await sendBurst(res, read, download, isWide).finally(() => release?.())
     if (turn.sent === 0) throw new CairnError('BAD_DAG', 'the file is shorter than its recorded size')
     start += turn.sent
     wasStalled = turn.blocked !== undefined
@@ -88,24 +88,24 @@ export async function sendRange(res: ServerResponse, download: Download): Promis
   res.end()
 }
 
-interface Turn {
+interface Burst {
   sent: number
   /** The write on which the client stalled. */
   blocked?: Promise<void>
 }
 
 /** Opens the source itself, so that nothing refers to its blocks while the caller waits for the client. */
-async function sendTurn(
+async function sendBurst(
   res: ServerResponse,
   read: () => AsyncIterable<Uint8Array>,
   { status, headers, signal }: Download,
   isWide: boolean
-): Promise<Turn> {
+): Promise<Burst> {
   let sent = 0
   for await (const piece of read()) {
     if (!res.headersSent) res.writeHead(status, headers)
     for (let at = 0; at < piece.length; ) {
-      const { bytes, onTaken } = lend(res, piece, at)
+      const { bytes, onTaken } = socketPiece(res, piece, at)
       at += bytes.length
       sent += bytes.length
       const blocked = write(res, bytes, { signal, onTaken })
@@ -118,13 +118,17 @@ async function sendTurn(
 }
 
 /** Apart from `lend`, whose closures would keep the whole piece alive. */
-function copyOf(slice: Uint8Array): ReturnType<typeof lend> {
+function copyOf(slice: Uint8Array): ReturnType<typeof socketPiece> {
   const bytes = Buffer.from(slice)
   return { bytes, onTaken: () => freeNow(bytes) }
 }
 
 /** The whole piece without a copy if `socketMemory` allows it, else a copy of its next slice. */
-function lend(res: ServerResponse, piece: Uint8Array, at: number): { bytes: Uint8Array; onTaken(): void } {
+function socketPiece(
+  res: ServerResponse,
+  piece: Uint8Array,
+  at: number
+): { bytes: Uint8Array; onTaken(): void } {
   const release =
     at === 0 && piece.length > SLICE_BYTES && !res.destroyed && socketMemory.tryAcquire(piece.length)
   if (!release) return copyOf(piece.subarray(at, at + SLICE_BYTES))

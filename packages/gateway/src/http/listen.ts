@@ -14,7 +14,7 @@ const READ_BYTES = 64 * 1024
 /** Grace period for running requests at shutdown, ms. */
 const CLOSE_MS = 2_000
 
-export interface Answering {
+export interface Responder {
   answer(req: IncomingMessage, res: ServerResponse): Promise<void>
   /** Sends the error that `answer` has thrown. */
   refuse(cause: unknown, req: IncomingMessage, res: ServerResponse): void
@@ -22,7 +22,7 @@ export interface Answering {
   keepAliveMs: number
 }
 
-export function createHttpServer({ answer, refuse, keepAliveMs }: Answering): Server {
+export function createHttpServer({ answer, refuse, keepAliveMs }: Responder): Server {
   const options = {
     headersTimeout: HEAD_MS,
     requestTimeout: 0, // uploads may take any time; the body's reader detects stalls

@@ -85,7 +85,7 @@ export async function write(
   if (res.write(bytes, (error) => error ?? onTaken?.())) return
   const slow = onSlow && setInterval(onSlow, SLOW_MS)
   try {
-    await stalling(res, signal, (resolve) => {
+    await awaitEvent(res, signal, (resolve) => {
       res.once('drain', resolve)
       return () => res.off('drain', resolve)
     })
@@ -96,7 +96,7 @@ export async function write(
 
 /** Waits until everything written has been flushed. @throws TIMEOUT as `write` does */
 export async function flushed(res: ServerResponse, signal: AbortSignal): Promise<void> {
-  await stalling(res, signal, (resolve) => {
+  await awaitEvent(res, signal, (resolve) => {
     // This callback runs after all earlier writes. Below the high-water mark no `drain` would come.
     res.write(NOTHING, () => resolve())
     return () => {}
@@ -257,7 +257,7 @@ export function disconnectSignal(res: ServerResponse): AbortSignal {
  * Waits for the event that `listen` subscribes to; `listen` returns its unsubscribe function. Uses plain
  * listeners, because a composite signal per write caused a sixth of the old-generation garbage.
  */
-function stalling(
+function awaitEvent(
   res: ServerResponse,
   signal: AbortSignal,
   listen: (resolve: () => void) => () => void

@@ -11,7 +11,7 @@ const SLOW_MS = 500
 /** Interval at which memory is reclaimed while uploads wait, ms. */
 const LOOK_MS = 250
 
-export interface Room {
+export interface MemoryLease {
   /** Accounts for received bytes. Returns false if they must be stored before more are read. */
   hold(bytes: number): boolean
   /** Marks the received bytes as being stored; that time does not count against the client. */
@@ -21,9 +21,9 @@ export interface Room {
   leave(): void
 }
 
-export interface Rooms {
+export interface UploadMemory {
   /** @param announced the size that the client has declared, bytes */
-  take(announced: number, signal: AbortSignal): Promise<Room>
+  take(announced: number, signal: AbortSignal): Promise<MemoryLease>
   used(): number
 }
 
@@ -37,7 +37,7 @@ interface Held {
 }
 
 /** @param onWait called repeatedly while an upload waits */
-export function createRooms(total: number, nowMs: () => number, onWait: () => void): Rooms {
+export function createUploadMemory(total: number, nowMs: () => number, onWait: () => void): UploadMemory {
   const budget = createSemaphore(total)
   const all = new Set<Held>()
   const makeRoom = (): void => {
@@ -63,12 +63,12 @@ export function createRooms(total: number, nowMs: () => number, onWait: () => vo
       const give = await waited(bytes, signal)
       const held: Held = { bytes, here: 0, sinceMs: nowMs(), isSlow: false, give }
       all.add(held)
-      return roomOf(held, nowMs, () => all.delete(held))
+      return leaseOf(held, nowMs, () => all.delete(held))
     }
   }
 }
 
-function roomOf(held: Held, nowMs: () => number, onLeave: () => void): Room {
+function leaseOf(held: Held, nowMs: () => number, onLeave: () => void): MemoryLease {
   return {
     hold(bytes) {
       held.here += bytes

@@ -5,7 +5,7 @@ import { NOT_WANTED } from '@cairn/core'
 import type { Semaphore } from '@cairn/node'
 import { blockBuffers, type CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import type { Place } from '../http/admission.ts'
+import type { TransferSlot } from '../http/admission.ts'
 import {
   BLOCKS_BODY_BYTES_MAX,
   type Blocks,
@@ -29,13 +29,13 @@ const LOOKED_UP_BYTES_MIN = 64 * 1024
 export async function answer(
   node: CairnNode,
   { req, res, query }: BulkRequest,
-  { answering, place }: { answering: Semaphore; place: Place }
+  { answering, place }: { answering: Semaphore; place: TransferSlot }
 ): Promise<void> {
   const signal = disconnectSignal(res)
   const asItIs = isVerifiedByReader(query)
   place.awaitClient()
   const asked = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
-  place.goOn()
+  place.resume()
   signal.throwIfAborted() // a listener handles later aborts
   const { blocks, stepBack } = ahead(node, asked, { answering, signal, asItIs })
   try {
@@ -45,10 +45,10 @@ export async function answer(
     const known = length === undefined ? {} : { 'content-length': length }
     res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...known })
     const torn: { error?: unknown } = {}
-    for await (const bytes of carOf([], untilTorn(first, blocks, torn))) {
+    for await (const bytes of carOf([], untilError(first, blocks, torn))) {
       place.awaitClient()
       await write(res, bytes, { signal, onTaken: () => blockBuffers.give(bytes), onSlow: stepBack })
-      place.goOn()
+      place.resume()
     }
     if ('error' in torn) {
       // Blocks before the missing one are still sent, so that the client can identify it.
@@ -162,7 +162,7 @@ interface Fetched {
 }
 
 /** Yields `first` and the rest. An error goes to `torn`, because throwing would drop buffered output. */
-async function* untilTorn(
+async function* untilError(
   first: IteratorResult<Block, void>,
   rest: AsyncGenerator<Block, void>,
   torn: { error?: unknown }

@@ -11,10 +11,10 @@ import {
   verifySoon
 } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import type { Place } from '../http/admission.ts'
+import type { TransferSlot } from '../http/admission.ts'
 import { parsePutQuery, parseUploadId } from '../http/schemas.ts'
 import { COPIED, readBody, tooLarge } from '../http/streams.ts'
-import type { Room, Rooms } from '../http/upload-memory.ts'
+import type { MemoryLease, UploadMemory } from '../http/upload-memory.ts'
 import type { BulkRequest } from './table.ts'
 
 /** Body size limit of one upload, including the CAR header and CIDs. */
@@ -30,7 +30,7 @@ const SHORT_MAX = 100
 export async function receive(
   node: CairnNode,
   { req, params, query }: BulkRequest,
-  { sending, place, signal }: { sending: Rooms; place: Place; signal: AbortSignal }
+  { sending, place, signal }: { sending: UploadMemory; place: TransferSlot; signal: AbortSignal }
 ): Promise<Outcome> {
   const upload = node.upload(parseUploadId(params.id))
   const options: PutOptions = { ...parsePutQuery(query), signal }
@@ -39,9 +39,9 @@ export async function receive(
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
-  const body = await begun(limited(awaited(readBody(req, COPIED), place), bytesMax))
+  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), place), bytesMax))
   const room = await sending.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), signal)
-  place.holdsRoom()
+  place.holdsMemory()
   try {
     const outcomes: Outcome[] = []
     const { verify, all } = verdicts()
@@ -57,14 +57,14 @@ export async function receive(
     }
     if (outcomes.length === 0)
       throw new CairnError('BAD_REQUEST', 'the CAR holds no block', { hint: 'send at least one' })
-    return outcomes.reduce(both)
+    return outcomes.reduce(mergeOutcomes)
   } finally {
     room.leave()
   }
 }
 
 /** Resolves with the body once its first bytes have arrived. */
-async function begun(body: AsyncGenerator<Uint8Array>): Promise<AsyncGenerator<Uint8Array>> {
+async function awaitFirstBytes(body: AsyncGenerator<Uint8Array>): Promise<AsyncGenerator<Uint8Array>> {
   const first = await body.next()
   return (async function* () {
     try {
@@ -77,14 +77,17 @@ async function begun(body: AsyncGenerator<Uint8Array>): Promise<AsyncGenerator<U
 }
 
 /** The idle timeout runs only while waiting for data, not while processing it. */
-async function* awaited(body: AsyncIterable<Uint8Array>, place: Place): AsyncGenerator<Uint8Array> {
+async function* withIdleTimeout(
+  body: AsyncIterable<Uint8Array>,
+  place: TransferSlot
+): AsyncGenerator<Uint8Array> {
   place.awaitClient()
   for await (const part of body) {
-    place.goOn()
+    place.resume()
     yield part
     place.awaitClient()
   }
-  place.goOn()
+  place.resume()
 }
 
 async function* limited(body: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
@@ -115,7 +118,7 @@ function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () =>
 }
 
 /** Splits the blocks into batches, each verified before it is yielded. */
-async function* groups(blocks: AsyncIterable<Block>, room: Room): AsyncGenerator<PutBlock[]> {
+async function* groups(blocks: AsyncIterable<Block>, room: MemoryLease): AsyncGenerator<PutBlock[]> {
   let group: PutBlock[] = []
   let bytes = 0
   for await (const block of blocks) {
@@ -131,7 +134,7 @@ async function* groups(blocks: AsyncIterable<Block>, room: Room): AsyncGenerator
 }
 
 /** Merges the outcomes of two batches. */
-function both(a: Outcome, b: Outcome): Outcome {
+function mergeOutcomes(a: Outcome, b: Outcome): Outcome {
   const holders = a.holders.map((holder) => ({ ...holder }))
   for (const more of b.holders) {
     const known = holders.find(({ peer }) => peer === more.peer)

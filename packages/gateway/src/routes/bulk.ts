@@ -5,7 +5,7 @@
 
 import type { CairnNode } from '@cairn/node'
 import { createSemaphore } from '@cairn/node'
-import { createPlaces, type Place } from '../http/admission.ts'
+import { createTransferAdmission, type TransferSlot } from '../http/admission.ts'
 import {
   acceptsNdjson,
   bodyReceived,
@@ -14,7 +14,7 @@ import {
   type Work
 } from '../http/heartbeat.ts'
 import { sendError } from '../http/streams.ts'
-import { createRooms } from '../http/upload-memory.ts'
+import { createUploadMemory } from '../http/upload-memory.ts'
 import { answer } from './block-download.ts'
 import { receive } from './block-upload.ts'
 import type { BulkRequest } from './table.ts'
@@ -35,14 +35,14 @@ export interface Bulk {
 
 export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patience' | 'onBug'>): Bulk {
   const nowMs = (): number => performance.now()
-  const places = createPlaces(BULK_MAX, nowMs)
-  const sending = createRooms(SENDING_BYTES, nowMs, places.dropIdle)
+  const places = createTransferAdmission(BULK_MAX, nowMs)
+  const sending = createUploadMemory(SENDING_BYTES, nowMs, places.dropIdle)
   const answering = createSemaphore(ANSWERING_BYTES)
 
   const bounded = async (
     who: string,
     { req, res }: BulkRequest,
-    work: (place: Place) => Promise<void>
+    work: (place: TransferSlot) => Promise<void>
   ): Promise<void> => {
     const place = places.enter(who, (error) => {
       const cut = (): void => void req.destroy(error)

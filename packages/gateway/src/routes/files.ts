@@ -41,7 +41,7 @@ async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Wor
     for (const [before, { name, file }] of kept.entries()) {
       await node
         .pin(file.cid, given({ name, replicas: options.replicas }), work)
-        .catch((cause: unknown) => Promise.reject(keptInPart(cause, before, kept.length)))
+        .catch((cause: unknown) => Promise.reject(partialUploadError(cause, before, kept.length)))
     }
     return { files: kept.map(({ name, file: { cid, size } }) => ({ name, cid, size })) }
   } finally {
@@ -50,7 +50,7 @@ async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Wor
 }
 
 /** Earlier pins of the form are not rolled back, because other callers may rely on them by now. */
-function keptInPart(cause: unknown, before: number, all: number): unknown {
+function partialUploadError(cause: unknown, before: number, all: number): unknown {
   if (before === 0 || !CairnError.is(cause)) return cause
   const { code, message, shellHint: hint } = cause
   return new CairnError(code, `${message}; files kept: ${before} of ${all}`, given({ cause, hint }))

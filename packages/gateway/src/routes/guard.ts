@@ -72,7 +72,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
       const { access, may } = match.route
       const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
       const holder = needsToken ? checkToken(asked) : undefined
-      if (holder !== undefined) checkRight(holder, may, nameMeant(match))
+      if (holder !== undefined) checkRight(holder, may, targetName(match))
       checkType(asked.contentType, match.route)
       return holder
     }
@@ -80,7 +80,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
 }
 
 /** The name that a route updates, in its stored form. File routes take the user-facing form. */
-function nameMeant({ route, params: { name } }: Match): string | undefined {
+function targetName({ route, params: { name } }: Match): string | undefined {
   return name !== undefined && route.path.startsWith('/name/') ? toRefName(name) : name
 }
 

@@ -60,18 +60,18 @@ export interface JsonRequest extends Work {
 export type JsonAnswers = Record<JsonRouteName, (asking: JsonRequest) => Promise<object> | object>
 
 /** Issuers of credentials that work without a token. */
-export interface Doors {
+export interface CredentialIssuers {
   signIns: SignIns
   links: ContentLinks
 }
 
-export function jsonAnswers(node: CairnNode, { signIns, links }: Doors): JsonAnswers {
+export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssuers): JsonAnswers {
   return {
-    ...aboutNode(node),
-    ...aboutData(node),
-    ...aboutNames(node),
-    ...aboutUploads(node),
-    ...aboutAccess(node),
+    ...nodeRoutes(node),
+    ...dataRoutes(node),
+    ...nameRoutes(node),
+    ...uploadRoutes(node),
+    ...accessRoutes(node),
     'add-sign-in': () => ({ path: pathToSignIn(signIns) }),
     'sign-in': async (asked) => {
       signIns.use(check(ACCESS_SCHEMAS.signIn, await asked.json()).code)
@@ -82,12 +82,12 @@ export function jsonAnswers(node: CairnNode, { signIns, links }: Doors): JsonAns
 }
 
 const cidIn = ({ params }: JsonRequest) => parseCid(params.cid ?? '')
-const heard = ({ signal, onProgress }: JsonRequest): Work => ({ signal, onProgress })
+const workOptions = ({ signal, onProgress }: JsonRequest): Work => ({ signal, onProgress })
 const nameIn = ({ params }: JsonRequest, { id }: CairnNode) => {
   return { owner: parseOwner(params.owner, id), name: params.name ?? '' }
 }
 
-function aboutNode(node: CairnNode) {
+function nodeRoutes(node: CairnNode) {
   return {
     hint: () => ({
       cairn: node.version,
@@ -127,31 +127,32 @@ function aboutNode(node: CairnNode) {
   } satisfies Partial<JsonAnswers>
 }
 
-function aboutData(node: CairnNode) {
+function dataRoutes(node: CairnNode) {
   return {
     status: (asked) => node.status(parseLossesQuery(asked.query)),
     'status-of': (asked) =>
       node.statusOf(cidIn(asked), {
-        ...heard(asked),
+        ...workOptions(asked),
         ...parseLossesQuery(asked.query),
         ...queryOf(SCHEMAS.replicas, asked.query),
         ...parsePrefixQuery(asked.query)
       }),
     // In a private network every node lists the same pins, so the client need not ask another.
     pins: async () => ({ pins: await node.pins(), all: !node.network.open }),
-    pin: async (asked) => node.pin(cidIn(asked), check(REF_SCHEMAS.pin, await asked.json()), heard(asked)),
+    pin: async (asked) =>
+      node.pin(cidIn(asked), check(REF_SCHEMAS.pin, await asked.json()), workOptions(asked)),
     unpin: async (asked) => {
       const { all, ...named } = queryOf(QUERIES.unpin, asked.query)
-      await node.unpin(cidIn(asked), { ...named, all: all !== undefined }, heard(asked))
+      await node.unpin(cidIn(asked), { ...named, all: all !== undefined }, workOptions(asked))
       return {}
     },
-    usage: (asked) => node.usage(heard(asked)),
-    garbage: (asked) => node.gc(heard(asked)),
-    collect: (asked) => node.gc({ ...heard(asked), now: true })
+    usage: (asked) => node.usage(workOptions(asked)),
+    garbage: (asked) => node.gc(workOptions(asked)),
+    collect: (asked) => node.gc({ ...workOptions(asked), now: true })
   } satisfies Partial<JsonAnswers>
 }
 
-function aboutNames(node: CairnNode) {
+function nameRoutes(node: CairnNode) {
   return {
     refs: async (asked) => {
       const { owner, name } = queryOf(QUERIES.refs, asked.query)
@@ -166,13 +167,13 @@ function aboutNames(node: CairnNode) {
     'set-ref': async (asked) => {
       const { owner, name } = nameIn(asked, node)
       const { asked: update, brought } = await parseSetRef(await asked.json(SET_BODY_BYTES_MAX))
-      return node.refs.set(name, update, owner, { ...heard(asked), brought })
+      return node.refs.set(name, update, owner, { ...workOptions(asked), brought })
     },
     'draft-ref': async (asked) =>
       node.refs.draft({ ...parseRefUpdate(await asked.json()), ...nameIn(asked, node) }),
     'propose-ref': async (asked) => {
       const record = parseProposedRecord(await asked.json(PROPOSE_BODY_BYTES_MAX))
-      return node.refs.propose(record, asked.params.name, heard(asked))
+      return node.refs.propose(record, asked.params.name, workOptions(asked))
     },
     'add-bucket': async (asked) => {
       const { name, encrypt } = check(OBJECT_SCHEMAS.bucket, await asked.json())
@@ -204,12 +205,12 @@ function aboutNames(node: CairnNode) {
   } satisfies Partial<JsonAnswers>
 }
 
-function aboutUploads(node: CairnNode) {
+function uploadRoutes(node: CairnNode) {
   const upload = ({ params }: JsonRequest) => node.upload(parseUploadId(params.id))
   return {
     keep: async (asked) => {
       const cids = parseKeepRequest(await asked.json(KEEP_BODY_BYTES_MAX))
-      return upload(asked).keep(cids, { ...parsePutQuery(asked.query), ...heard(asked) })
+      return upload(asked).keep(cids, { ...parsePutQuery(asked.query), ...workOptions(asked) })
     },
     finish: async (asked) => {
       const { root, about } = parseFinishRequest(await asked.json())
@@ -223,7 +224,7 @@ function aboutUploads(node: CairnNode) {
 }
 
 /** S3 keys, tokens and allowed origins. */
-function aboutAccess(node: CairnNode) {
+function accessRoutes(node: CairnNode) {
   const keyRing = keyRingOf(node)
   const { tokens, origins } = node.access
   return {

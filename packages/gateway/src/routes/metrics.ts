@@ -38,30 +38,30 @@ export function createMetrics(node: CairnNode): Metrics {
       const [status, mirrors] = await Promise.all([node.status({ foretell: false }), node.mirrors.list()])
       const metrics = [
         gauge('cairn_build_info', 'Always 1; the version is a label.', [[{ version: node.version }, 1]]),
-        ...ofDisk(status),
-        ...ofNetwork(status),
-        ...ofNames(status),
-        ...ofMembers(node.peers()),
-        ...ofFlow(node),
+        ...diskMetrics(status),
+        ...networkMetrics(status),
+        ...nameMetrics(status),
+        ...memberMetrics(node.peers()),
+        ...flowMetrics(node),
         gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
-        ...ofMirrors(mirrors),
-        ...ofProcess(loop)
+        ...mirrorMetrics(mirrors),
+        ...processMetrics(loop)
       ]
       loop?.reset()
-      loop ??= startedLook()
+      loop ??= monitorLoopDelay()
       return metrics.map(textOf).join('')
     },
     close: () => void loop?.disable()
   }
 }
 
-function startedLook(): IntervalHistogram {
+function monitorLoopDelay(): IntervalHistogram {
   const loop = monitorEventLoopDelay({ resolution: LOOP_LOOK_MS })
   loop.enable()
   return loop
 }
 
-function ofDisk({ usage, scrub, damage }: NodeStatus): Metric[] {
+function diskMetrics({ usage, scrub, damage }: NodeStatus): Metric[] {
   return [
     gauge('cairn_store_blocks', 'Blocks on this disk.', usage.blocks),
     gauge('cairn_store_block_bytes', 'Bytes of the blocks on this disk.', usage.bytes),
@@ -81,7 +81,7 @@ function ofDisk({ usage, scrub, damage }: NodeStatus): Metric[] {
 }
 
 /** Network-wide figures, which are the same on every node. */
-function ofNetwork(status: NodeStatus): Metric[] {
+function networkMetrics(status: NodeStatus): Metric[] {
   const { verdict, wanted, byCopies, bytesByCopies, repairing, etaSeconds } = status
   const by = (counts: readonly number[]): Sample[] => counts.map((count, copies) => [{ copies }, count])
   const risk = bytesByCopies.slice(0, wanted > 1 ? 2 : 1).reduce((sum, bytes) => sum + bytes, 0)
@@ -109,7 +109,7 @@ function ofNetwork(status: NodeStatus): Metric[] {
   ]
 }
 
-function ofNames({ nameProblems = [] }: NodeStatus): Metric[] {
+function nameMetrics({ nameProblems = [] }: NodeStatus): Metric[] {
   const count = (kind: string): number => nameProblems.filter(({ problem }) => problem === kind).length
   return [
     gauge('cairn_names_without_quorum', 'Names and buckets that have no quorum.', count('no-quorum')),
@@ -125,7 +125,7 @@ function ofNames({ nameProblems = [] }: NodeStatus): Metric[] {
   ]
 }
 
-function ofMembers(peers: readonly PeerInfo[]): Metric[] {
+function memberMetrics(peers: readonly PeerInfo[]): Metric[] {
   const count = (is: (peer: PeerInfo) => boolean): number => peers.filter(is).length
   return [
     gauge(
@@ -146,7 +146,7 @@ function ofMembers(peers: readonly PeerInfo[]): Metric[] {
   ]
 }
 
-function ofFlow(node: CairnNode): Metric[] {
+function flowMetrics(node: CairnNode): Metric[] {
   const flow = node.flow()
   const { puttingBytes, receivingBytes, readingBytes, asked, repaired } = flow
   const held: Sample[] = [
@@ -178,7 +178,7 @@ function ofFlow(node: CairnNode): Metric[] {
   ]
 }
 
-function ofMirrors(mirrors: readonly Mirror[]): Metric[] {
+function mirrorMetrics(mirrors: readonly Mirror[]): Metric[] {
   const by = (of: (mirror: Mirror) => number | undefined): Sample[] =>
     mirrors.flatMap((mirror): Sample[] => {
       const value = of(mirror)
@@ -205,7 +205,7 @@ function ofMirrors(mirrors: readonly Mirror[]): Metric[] {
 }
 
 /** Process metrics, under their conventional Prometheus names. */
-function ofProcess(loop: IntervalHistogram | undefined): Metric[] {
+function processMetrics(loop: IntervalHistogram | undefined): Metric[] {
   const { user, system } = process.cpuUsage()
   const lateS = (quantile: number): number => {
     const ms = (loop as IntervalHistogram).percentile(quantile * 100) / 1e6

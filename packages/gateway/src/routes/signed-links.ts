@@ -13,7 +13,7 @@ import * as z from 'zod'
 import { disconnectSignal } from '../http/streams.ts'
 
 import { parseAddress } from '../web/address.ts'
-import { createTurns } from '../web/admission.ts'
+import { createAdmission } from '../web/admission.ts'
 import { negotiateFormat } from '../web/formats.ts'
 import { HttpError } from '../web/http-error.ts'
 
@@ -61,7 +61,7 @@ export function createContentLinks(
   node: CairnNode,
   { nowMs, epochMs }: { nowMs: () => number; epochMs: () => number }
 ): ContentLinks {
-  const inTurn = createTurns(nowMs)
+  const inTurn = createAdmission(nowMs)
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
     add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS } = {}) {

@@ -17,9 +17,9 @@ const IDLE_MS = 5_000
 const LOOK_MS = 250
 
 /** Runs the work once it is admitted. @throws HttpError if the queue is full */
-export type Turns = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
+export type Admission = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
 
-export function createTurns(nowMs: () => number, answersMax = ANSWERS_MAX): Turns {
+export function createAdmission(nowMs: () => number, answersMax = ANSWERS_MAX): Admission {
   const slots = createSemaphore(answersMax, {
     waitingMax: WAITING_MAX,
     refusal: () => new HttpError(503, `${answersMax} transfers are in progress`, { 'retry-after': '5' })

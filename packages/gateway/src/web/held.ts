@@ -3,7 +3,7 @@ import type { Files } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 
 /** Yields the bytes of `read`, and holds all blocks below `root` meanwhile. */
-export async function* held(
+export async function* withBlocksHeld(
   files: Files,
   root: CID,
   read: () => AsyncIterable<Uint8Array>

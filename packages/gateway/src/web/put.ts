@@ -27,7 +27,7 @@ export interface Change {
 
 export async function changeFile(site: Writable, address: Address, change: Change): Promise<void> {
   const { req, res, late } = change
-  const place = placeOf(address)
+  const place = destinationOf(address)
   const options = { ...late, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
@@ -49,7 +49,7 @@ function sendNothing(res: ServerResponse): void {
   res.end()
 }
 
-interface Place {
+interface Destination {
   /** The name as stored in ref records. */
   name: string
   key: string
@@ -76,7 +76,7 @@ async function filesOf({ buckets, files, network }: Writable, name: string): Pro
 
 async function putFile(
   site: Writable,
-  { name, key }: Place,
+  { name, key }: Destination,
   { req, nowMs }: Change,
   signal: AbortSignal
 ): Promise<Kept> {
@@ -96,7 +96,7 @@ async function putFile(
 }
 
 /** @throws CairnError FORBIDDEN, BAD_REQUEST */
-function placeOf({ root, path, isFolder }: Address): Place {
+function destinationOf({ root, path, isFolder }: Address): Destination {
   if (!('name' in root) || root.owner !== undefined)
     throw new CairnError('FORBIDDEN', 'only names owned by the network can be changed this way', {
       hint: 'write /name/NAME/path'

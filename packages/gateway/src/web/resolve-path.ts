@@ -18,7 +18,7 @@ import { HttpError } from './http-error.ts'
 /** Limit on segments per path. */
 const NAMES_MAX = 1_024
 
-interface Place {
+interface ResolvedPath {
   readonly cid: CID
   /** The CID of each resolved segment, starting with the root. */
   readonly roots: readonly CID[]
@@ -26,12 +26,12 @@ interface Place {
   readonly way: readonly CID[]
 }
 /** A folder. In a bucket, `cid` is the bucket itself, because its folders have no blocks. */
-export interface Folder extends Place {
+export interface Folder extends ResolvedPath {
   readonly type: 'directory'
   /** The folder's key prefix in the bucket. */
   readonly prefix?: string
 }
-export interface File extends Place {
+export interface File extends ResolvedPath {
   readonly type: 'file'
   /** Bytes. */
   readonly size: number
@@ -41,9 +41,9 @@ export interface File extends Place {
 export type Found =
   | Folder
   | File
-  | (Place & { readonly type: 'symlink'; readonly target: Uint8Array })
+  | (ResolvedPath & { readonly type: 'symlink'; readonly target: Uint8Array })
   /** A JSON or CBOR block, or the content of an identity CID. */
-  | (Place & { readonly type: 'document'; readonly bytes: Uint8Array })
+  | (ResolvedPath & { readonly type: 'document'; readonly bytes: Uint8Array })
 
 /** @throws HttpError, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
 export async function find(root: CID, path: readonly string[], getBlock: GetBlock): Promise<Found> {
@@ -62,7 +62,7 @@ export async function find(root: CID, path: readonly string[], getBlock: GetBloc
     at = next.to
     left = left.slice(next.used)
   }
-  return { ...(await whatIs(at, getBlock)), roots, way }
+  return { ...(await classifyBlock(at, getBlock)), roots, way }
 }
 
 type Ended = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
@@ -103,7 +103,7 @@ function fileOf({ key: _, cid, size, ...facts }: StoredObject): Omit<File, 'root
   return { type: 'file', cid, size, facts }
 }
 
-async function whatIs(cid: CID, getBlock: GetBlock) {
+async function classifyBlock(cid: CID, getBlock: GetBlock) {
   const bytes = await getBlock(cid)
   if (isInlined(cid) || documentOf(cid) !== undefined) return { type: 'document', cid, bytes } as const
   const node = readNode(cid, bytes)

@@ -6,13 +6,13 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { SELF_LIMITED, sendBytes } from '../http/download.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
-import { createTurns } from './admission.ts'
+import { createAdmission } from './admission.ts'
 import { carBytes, carTag, carType, parseCarRequest } from './car.ts'
 import { type Content, isUnchanged, sendContent, sendUnchanged } from './content.ts'
 import { disposition, needsContent, SNIFFED_BYTES, typeByName, typeOfContent } from './content-type.ts'
 import { canServeAs, documentOf } from './documents.ts'
 import { typeOf } from './formats.ts'
-import { held } from './held.ts'
+import { withBlocksHeld } from './held.ts'
 import { LISTING, listing, PREVIEW, preview } from './html.ts'
 import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
@@ -28,28 +28,28 @@ const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
 /** Concurrent archives. A stalled one cannot release its read-ahead, which is about 25 MiB. */
 export const ARCHIVES_MAX = 8
 /** Archives queue apart from files, so that stalled ones delay only other archives. */
-const inArchiveTurn = createTurns(() => performance.now(), ARCHIVES_MAX)
+const inArchiveTurn = createAdmission(() => performance.now(), ARCHIVES_MAX)
 
 export async function respond(asked: FileRequest, found: Found): Promise<void> {
   const { format } = asked.wanted
   switch (format) {
     case 'raw':
-      return tellBlock(asked, found)
+      return sendBlock(asked, found)
     case 'car':
-      return tellCar(asked, found)
+      return sendCar(asked, found)
     case 'tar':
-      return tellTar(asked, found)
+      return sendTar(asked, found)
     case 'zip':
-      return tellZip(asked, found)
+      return sendZip(asked, found)
   }
-  if (found.type === 'document') return tellDocument(asked, found)
+  if (found.type === 'document') return sendDocument(asked, found)
   if (format === 'dag-json' || format === 'dag-cbor')
     throw new HttpError(
       406,
       `${found.cid} is not ${format}: request it without a format, or as raw, car or tar`
     )
-  if (found.type === 'file') return tellFile(asked, found, found.cid)
-  if (found.type === 'directory') return tellFolder(asked, found)
+  if (found.type === 'file') return sendFile(asked, found, found.cid)
+  if (found.type === 'directory') return sendFolder(asked, found)
   return sendContent(asked, {
     ...bytesAs(found.target),
     etag: found.cid.toString(),
@@ -82,7 +82,7 @@ function fileName({ address }: FileRequest): string | undefined {
   }
 }
 
-function saved(
+function dispositionHeaders(
   asked: FileRequest,
   usual: string,
   how: 'inline' | 'attachment' = 'attachment'
@@ -92,17 +92,17 @@ function saved(
   return { 'content-disposition': disposition(forced ? 'attachment' : how, name ?? usual) }
 }
 
-async function tellBlock(asked: FileRequest, { cid }: Found): Promise<void> {
+async function sendBlock(asked: FileRequest, { cid }: Found): Promise<void> {
   const type = { 'content-type': typeOf('raw') }
   return sendContent(asked, {
     ...bytesAs(await asked.getBlock(cid)),
     etag: `${cid}.raw`,
-    headers: { ...cached(asked), ...saved(asked, `${cid}.bin`), ...type }
+    headers: { ...cached(asked), ...dispositionHeaders(asked, `${cid}.bin`), ...type }
   })
 }
 
 /** A streamed response of unknown length. It supports no ranges except `entity-bytes`. */
-async function tellMade(
+async function sendGenerated(
   asked: FileRequest,
   { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
 ): Promise<void> {
@@ -117,13 +117,13 @@ async function tellMade(
   res.end()
 }
 
-function tellCar(asked: FileRequest, found: Found): Promise<void> {
+function sendCar(asked: FileRequest, found: Found): Promise<void> {
   const car = parseCarRequest(asked.address.query, asked.wanted)
   const way = found.way.length === 0 ? '' : `.by.${found.way[0]}`
-  return tellMade(asked, {
+  return sendGenerated(asked, {
     etag: `${found.cid}.${carTag(car, way)}`,
-    headers: { 'content-type': carType(car), ...saved(asked, `${found.cid}.car`) },
-    read: () => held(asked.site.files, found.cid, () => carBytes(found, car, asked.getBlock))
+    headers: { 'content-type': carType(car), ...dispositionHeaders(asked, `${found.cid}.car`) },
+    read: () => withBlocksHeld(asked.site.files, found.cid, () => carBytes(found, car, asked.getBlock))
   })
 }
 
@@ -133,29 +133,32 @@ function treeOf({ getBlock }: FileRequest, found: Found): CID | Promise<CID> {
   return prefix === '' ? found.cid : resolvePath(found.cid, prefix.slice(0, -1).split('/'), getBlock)
 }
 
-async function tellTar(asked: FileRequest, found: Found): Promise<void> {
+async function sendTar(asked: FileRequest, found: Found): Promise<void> {
   const { getBlock, signal, site } = asked
   const cid = await treeOf(asked, found)
-  return tellMade(asked, {
+  return sendGenerated(asked, {
     etag: `${cid}.x-tar`,
-    headers: { 'content-type': typeOf('tar'), ...saved(asked, `${cid}.tar`) },
-    read: () => held(site.files, cid, () => tarOf(cid, { files: site.files, getBlock, signal }))
+    headers: { 'content-type': typeOf('tar'), ...dispositionHeaders(asked, `${cid}.tar`) },
+    read: () => withBlocksHeld(site.files, cid, () => tarOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 
-async function tellZip(asked: FileRequest, found: Found): Promise<void> {
+async function sendZip(asked: FileRequest, found: Found): Promise<void> {
   const { getBlock, signal, site } = asked
   const cid = await treeOf(asked, found)
-  return tellMade(asked, {
+  return sendGenerated(asked, {
     etag: `${cid}.zip`,
-    headers: { 'content-type': typeOf('zip'), ...saved(asked, `${asked.address.path.at(-1) ?? cid}.zip`) },
-    read: () => held(site.files, cid, () => zipOf(cid, { files: site.files, getBlock, signal }))
+    headers: {
+      'content-type': typeOf('zip'),
+      ...dispositionHeaders(asked, `${asked.address.path.at(-1) ?? cid}.zip`)
+    },
+    read: () => withBlocksHeld(site.files, cid, () => zipOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 
-async function tellDocument(asked: FileRequest, { cid, bytes }: Found & { type: 'document' }): Promise<void> {
+async function sendDocument(asked: FileRequest, { cid, bytes }: Found & { type: 'document' }): Promise<void> {
   const own = documentOf(cid)
-  if (own === undefined) return tellInlined(asked, cid, bytes)
+  if (own === undefined) return sendInlined(asked, cid, bytes)
   const { format = own } = asked.wanted
   if (format === 'html') {
     const content = { ...bytesAs(Buffer.from(preview(cid, bytes))), etag: `${PREVIEW}_CID-${cid}` }
@@ -176,7 +179,7 @@ async function tellDocument(asked: FileRequest, { cid, bytes }: Found & { type: 
     etag: `${cid}.${format}`,
     headers: {
       ...cached(asked),
-      ...saved(asked, name, isJson ? 'inline' : 'attachment'),
+      ...dispositionHeaders(asked, name, isJson ? 'inline' : 'attachment'),
       'content-type': typeOf(format)
     }
   })
@@ -184,7 +187,7 @@ async function tellDocument(asked: FileRequest, { cid, bytes }: Found & { type: 
 
 const HTML = { 'content-type': 'text/html; charset=utf-8' }
 
-async function tellInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
+async function sendInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
   const type = await typeOfContent(typeByName(fileName(asked)), bytes, true)
   const headers = { ...cached(asked), ...named(asked), 'content-type': type }
   return sendContent(asked, { ...bytesAs(bytes), etag: cid.toString(), headers })
@@ -194,11 +197,11 @@ async function tellInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Pro
 function named(asked: FileRequest): OutgoingHttpHeaders {
   const { query } = asked.address
   if (!query.has('filename') && query.get('download') !== 'true') return {}
-  return saved(asked, fileName(asked) ?? 'download', 'inline')
+  return dispositionHeaders(asked, fileName(asked) ?? 'download', 'inline')
 }
 
 /** @param version the CID used as ETag: the file's, or the directory's for an index page */
-async function tellFile(asked: FileRequest, file: File, version: CID): Promise<void> {
+async function sendFile(asked: FileRequest, file: File, version: CID): Promise<void> {
   const { site, signal, address } = asked
   const { cid, size, facts } = file
   const isNamed = 'name' in address.root
@@ -209,7 +212,7 @@ async function tellFile(asked: FileRequest, file: File, version: CID): Promise<v
     headers: {
       ...cached(asked),
       'content-type': await typeOfFile(asked, file),
-      ...keptHeaders(file, isNamed),
+      ...storedHeaders(file, isNamed),
       ...named(asked)
     },
     hold: () => site.files.hold?.(cid),
@@ -218,7 +221,7 @@ async function tellFile(asked: FileRequest, file: File, version: CID): Promise<v
   })
 }
 
-function keptHeaders({ facts }: File, isNamed: boolean): OutgoingHttpHeaders {
+function storedHeaders({ facts }: File, isNamed: boolean): OutgoingHttpHeaders {
   const kept = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
   return Object.fromEntries(
     kept.flatMap((name) => {
@@ -243,7 +246,7 @@ async function typeOfFile(asked: FileRequest, { cid, size, facts }: File): Promi
   return typeOfContent(type, Buffer.concat(parts), size <= SNIFFED_BYTES)
 }
 
-async function tellFolder(asked: FileRequest, folder: Folder): Promise<void> {
+async function sendFolder(asked: FileRequest, folder: Folder): Promise<void> {
   const { address, getBlock, res } = asked
   if (!address.isFolder) {
     const query = address.query.size === 0 ? '' : `?${address.query}`
@@ -253,7 +256,7 @@ async function tellFolder(asked: FileRequest, folder: Folder): Promise<void> {
     return
   }
   const index = await indexOf(folder, asked)
-  if (index !== undefined) return tellFile(withName(asked, 'index.html'), index, folder.cid)
+  if (index !== undefined) return sendFile(withName(asked, 'index.html'), index, folder.cid)
   const etag = `${LISTING}_CID-${folder.cid}`
   const headers = { ...cached(asked, A_WEEK), ...HTML }
   if (isUnchanged(asked, { etag })) return sendUnchanged(asked, { ...headers, etag: `"${etag}"` })

@@ -13,7 +13,7 @@ import { answerMalformedRequests, createHttpServer, inBrackets, listen } from '.
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
 import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
-import { createTurns, type Turns } from './admission.ts'
+import { type Admission, createAdmission } from './admission.ts'
 import { negotiateFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
 import { rootOf } from './names.ts'
@@ -52,9 +52,9 @@ interface Parts {
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
   checkToken: (asked: Bearer) => Principal
-  inTurn: Turns
+  inTurn: Admission
   /** Separate from reads, so that stalled uploads delay no download. */
-  inWriteTurn: Turns
+  inWriteTurn: Admission
   late: Change['late']
 }
 
@@ -67,8 +67,8 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     hosts: new Set([...LOOPBACK, inBrackets(host), ...hosts].map((name) => name.toLowerCase())),
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
-    inTurn: createTurns(() => performance.now()),
-    inWriteTurn: createTurns(() => performance.now()),
+    inTurn: createAdmission(() => performance.now()),
+    inWriteTurn: createAdmission(() => performance.now()),
     late: { patience: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   const server = createHttpServer({

@@ -1,16 +1,22 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createPlaces, IDLE_MS, LINE_MAX, type Place, retryAfterMs } from '../../src/http/admission.ts'
+import {
+  createTransferAdmission,
+  IDLE_MS,
+  RESERVATIONS_MAX,
+  retryAfterMs,
+  type TransferSlot
+} from '../../src/http/admission.ts'
 
 const places = suite('places')
 
 function script(total: number) {
   const at = { ms: 0 }
   const lost: string[] = []
-  const { enter, dropIdle } = createPlaces(total, () => at.ms)
+  const { enter, dropIdle } = createTransferAdmission(total, () => at.ms)
   /** The slot, or the retry time in ms. */
-  const ask = (who: string): Place | number => {
+  const ask = (who: string): TransferSlot | number => {
     try {
       return enter(who, (error) => lost.push(`${who} ${error.code}`))
     } catch (error) {
@@ -18,11 +24,11 @@ function script(total: number) {
       return retryAfterMs(error)
     }
   }
-  const entered = (place: Place | number, what?: string): Place => {
+  const entered = (place: TransferSlot | number, what?: string): TransferSlot => {
     assert.type(place, 'object', what)
-    return place as Place
+    return place as TransferSlot
   }
-  const end = (place: Place | number): void => entered(place).leave()
+  const end = (place: TransferSlot | number): void => entered(place).leave()
   return { at, ask, end, entered, lost, dropIdle }
 }
 
@@ -75,15 +81,15 @@ places('the retry time grows with the position, up to a limit', () => {
 places('while others wait, the longest-idle transfer is evicted', () => {
   const { at, ask, end, entered, lost, dropIdle } = script(3)
   const [busy, idle, idler] = ['busy', 'idle', 'idler'].map((who) => entered(ask(who))) as [
-    Place,
-    Place,
-    Place
+    TransferSlot,
+    TransferSlot,
+    TransferSlot
   ]
   idler.awaitClient()
   at.ms = 1_000
   for (const place of [busy, idle]) place.awaitClient()
   at.ms = IDLE_MS - 1
-  busy.goOn()
+  busy.resume()
   assert.type(ask('next'), 'number')
   assert.equal(lost, [], 'not yet')
   at.ms = IDLE_MS + 1_000
@@ -93,7 +99,7 @@ places('while others wait, the longest-idle transfer is evicted', () => {
   entered(ask('next'))
   dropIdle()
   assert.equal(lost, ['idler TIMEOUT'], 'a reader has no room that an upload waits for')
-  idle.holdsRoom()
+  idle.holdsMemory()
   dropIdle()
   dropIdle()
   assert.equal(lost, ['idler TIMEOUT', 'idle TIMEOUT'], 'once each, and none that the node works for')
@@ -102,7 +108,7 @@ places('while others wait, the longest-idle transfer is evicted', () => {
 places('the queue is bounded, and a client outside it gets only a free slot', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
-  for (let i = 0; i < LINE_MAX + 10; i++) assert.type(ask(`b${i}`), 'number')
+  for (let i = 0; i < RESERVATIONS_MAX + 10; i++) assert.type(ask(`b${i}`), 'number')
   end(running)
   at.ms = 20_000 // all are late
   entered(ask('c'))

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COMING_BYTES, createRooms } from '../../src/http/upload-memory.ts'
+import { COMING_BYTES, createUploadMemory } from '../../src/http/upload-memory.ts'
 
 const MIB = 1024 * 1024
 const SLOW_MS = 10_000
@@ -10,7 +10,7 @@ function script(total: number) {
   const at = { ms: 0 }
   const never = new AbortController().signal
   let onLook = (): void => {}
-  const { take, used } = createRooms(
+  const { take, used } = createUploadMemory(
     total,
     () => at.ms,
     () => onLook()

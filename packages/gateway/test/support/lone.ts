@@ -7,8 +7,8 @@ import { type Block, fileBlocks, joinFiles, keyOf, readFile, verifyBlock } from 
 import { type BlockKey, CairnError, type PeerId, type Random, seeded } from '@cairn/core'
 import {
   type CairnNode,
-  clientInside,
   createAccess,
+  inProcessClient,
   type NodeEvent,
   type Outcome,
   type Pin,
@@ -140,7 +140,7 @@ export function loneNode({
       for (const listener of listeners) listener(event)
     },
     get client() {
-      return clientInside(lone)
+      return inProcessClient(lone)
     },
     addresses: () => ['/ip4/127.0.0.1/tcp/1'],
     invite: () => `/ip4/127.0.0.1/tcp/1#${hex(seeded(1), 16)}`,

@@ -2,7 +2,7 @@
  * Serial task queue. Tasks run one at a time in call order; a failure rejects only its own caller and does
  * not stop the queue.
  */
-export function inTurn(): <T>(work: () => Promise<T>) => Promise<T> {
+export function serialQueue(): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve()
   return (work) => {
     const done = last.then(work)
@@ -12,7 +12,7 @@ export function inTurn(): <T>(work: () => Promise<T>) => Promise<T> {
 }
 
 /** One serial queue per key. Tasks with different keys run concurrently. */
-export function inTurnByKey(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
+export function serialQueueByKey(): <T>(key: string, work: () => Promise<T>) => Promise<T> {
   const last = new Map<string, Promise<unknown>>()
   return async (key, work) => {
     const before = last.get(key) ?? Promise.resolve()

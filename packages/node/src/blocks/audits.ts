@@ -49,7 +49,7 @@ export async function prove(shell: AuditsDeps, action: Of<'prove'>): Promise<voi
   const { token, holder, nonce, items, anywhere } = action
   const digests: (Uint8Array | undefined)[] = []
   for (const item of items) {
-    const bytes = anywhere ? await anybodys(shell, item.key) : await own(shell, item.key)
+    const bytes = anywhere ? await readFromAnyNode(shell, item.key) : await own(shell, item.key)
     digests.push(bytes && proveRange({ nonce, holder, ...item }, bytes, shell.crypto.sha256))
   }
   shell.dispatch({ type: 'proved', token, digests })
@@ -61,7 +61,7 @@ async function own(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undef
   return attempt(shell, what, () => shell.store.get(key))
 }
 
-async function anybodys(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undefined> {
+async function readFromAnyNode(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undefined> {
   try {
     return await shell.reads.get(cidOfKey(key, 'raw'))
   } catch (error) {

@@ -21,7 +21,7 @@ import type { Shell } from '../shell/shell.ts'
 import { createQuotas, type Quotas } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
-import { keepEntries } from './storing.ts'
+import { storeWrittenEntries } from './storing.ts'
 
 type BlockServerDeps = Pick<
   Shell,
@@ -33,11 +33,11 @@ type BlockServerDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'damage'
   | 'trusted'
   | 'dispatch'
-  | 'served'
+  | 'noteForeground'
   | 'changed'
   | 'during'
   | 'nameOf'
@@ -62,7 +62,7 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   })
   return {
     receive(from, entries, signs) {
-      shell().served()
+      shell().noteForeground()
       quotas ??= createQuotas(shell())
       return shell().during(receive(shell(), quotas, { from, pushed: entries, signs }))
     },
@@ -76,7 +76,7 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
     async read(from, key, forRepair) {
       const reason = refusalToServe(shell(), { from, key, forRepair })
       if (reason !== undefined) return { reason }
-      if (!forRepair) shell().served()
+      if (!forRepair) shell().noteForeground()
       const block = await read(key)
       if (block !== undefined) {
         shell().lending.sent(block.bytes.length, Date.now())
@@ -131,7 +131,7 @@ async function receive(
   const over = quotas.refuse(good)
   for (const [key, why] of over) refused.set(key, why)
   const entries = good.filter(({ key }) => !over.has(key))
-  const kept = entries.length === 0 ? { items: [] } : await keepEntries(shell, entries)
+  const kept = entries.length === 0 ? { items: [] } : await storeWrittenEntries(shell, entries)
   shell.changed()
   let next = 0
   const items = pushed.map(({ key }) => {

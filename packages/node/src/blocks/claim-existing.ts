@@ -15,7 +15,7 @@ type ClaimExistingDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'uploads'
   | 'clocks'
   | 'dispatch'

@@ -6,7 +6,7 @@ import { type BlockKey, blockKeyCodec, createLru, decode, encode, list, type Pee
 import type { Entry } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
-type DeleteReserveDeps = Pick<Shell, 'id' | 'network' | 'store' | 'transport' | 'answerers'>
+type DeleteReserveDeps = Pick<Shell, 'id' | 'network' | 'store' | 'transport' | 'rpcHandlers'>
 
 const SUBJECT = 'delete reserve'
 /** Keys per announcement. A commit of 1,000 deletes rewrites a few thousand nodes at most. */
@@ -29,7 +29,7 @@ function admit({ store }: DeleteReserveDeps, keys: readonly BlockKey[]): void {
 /** Not offered in a public network, where a stranger could exhaust the reserve. */
 export function serveDeleteReserve(shell: DeleteReserveDeps): void {
   if (shell.network.genesis !== undefined) return
-  shell.answerers.set(SUBJECT, async (_, message) => {
+  shell.rpcHandlers.set(SUBJECT, async (_, message) => {
     admit(shell, decode(keysCodec, message))
     return OK
   })

@@ -14,7 +14,7 @@ import { isLeaf, NOTHING } from './dag.ts'
 
 type DownloadHoldsDeps = Pick<
   Shell,
-  'id' | 'network' | 'core' | 'store' | 'transport' | 'answerers' | 'reads' | 'log'
+  'id' | 'network' | 'core' | 'store' | 'transport' | 'rpcHandlers' | 'reads' | 'log'
 >
 
 const SUBJECT = 'download holds'
@@ -71,7 +71,7 @@ export function holdDownload({ store }: DownloadHoldsDeps, cid: CID): () => void
 
 export function serveDownloadHolds(shell: DownloadHoldsDeps): void {
   if (shell.network.genesis !== undefined) return
-  shell.answerers.set(SUBJECT, async (_, message) =>
+  shell.rpcHandlers.set(SUBJECT, async (_, message) =>
     encode(keysCodec, await heldHere(shell, decode(keysCodec, message)))
   )
 }

@@ -32,7 +32,7 @@ type GcDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'reads'
   | 'damage'
   | 'events'
@@ -63,7 +63,7 @@ export async function takeClaims(shell: GcDeps, action: ActionOf<'take-claims'>)
   } catch (error) {
     shell.log('warn', `cannot fetch claims from ${shell.nameOf(from)}: ${asCairnError(error).message}`)
   }
-  const outcomes = await keepClaims(shell, told, { from, endedForMs, exhausted })
+  const outcomes = await storeClaims(shell, told, { from, endedForMs, exhausted })
   shell.changed()
   shell.dispatch({ type: 'claims-taken', transfer, outcomes })
 }
@@ -95,7 +95,7 @@ interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'> {
 }
 
 /** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
-async function keepClaims(
+async function storeClaims(
   shell: GcDeps,
   told: readonly Got[],
   { from, endedForMs, exhausted }: Source
@@ -125,7 +125,7 @@ async function keepClaims(
   return outcomes
 }
 
-export async function knowClaims(shell: GcDeps, action: ActionOf<'know-claims'>): Promise<void> {
+export async function lookUpClaims(shell: GcDeps, action: ActionOf<'know-claims'>): Promise<void> {
   const { token, keys } = action
   const heads = await attempt(shell, 'cannot read the claims of a block', () => shell.store.knownHeads(keys))
   const known = new Map<BlockKey, KnownClaims>()

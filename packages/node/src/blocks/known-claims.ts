@@ -20,7 +20,7 @@ type KnownClaimsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'damage'
   | 'events'
   | 'trusted'

@@ -26,7 +26,7 @@ export function outcomeOf(
   const absent = settled.filter((block) => block.absent && block.receipts.length < block.wanted)
   const rest = settled.filter((block) => !absent.includes(block))
   const failed = rest.filter(({ receipts, needed }) => receipts.length < needed)
-  if (failed.length > 0) throw tooFew(shell, failed, cidOf)
+  if (failed.length > 0) throw tooFewReplicas(shell, failed, cidOf)
   const short = rest.filter(({ receipts, wanted }) => receipts.length < wanted)
   return {
     blocks: settled.length,
@@ -36,7 +36,7 @@ export function outcomeOf(
     needed: Math.max(1, ...rest.map(({ needed }) => needed)),
     holders: [...byHolder].map(([peer, blocks]) => ({ peer, name: shell.nameOf(peer), blocks })),
     short: short.slice(0, SHORT_NAMED_MAX).map(({ key, receipts, reason }) => {
-      return { cid: cidOf(key), replicas: receipts.length, reason: said(shell, reason) }
+      return { cid: cidOf(key), replicas: receipts.length, reason: withNodeNames(shell, reason) }
     }),
     absent: absent.map(({ key }) => cidOf(key))
   }
@@ -45,21 +45,21 @@ export function outcomeOf(
 const WAITING = 'waiting for a member'
 
 /** Replaces node ids with names in a reason from core. */
-function said(shell: PutOutcomeDeps, reason = WAITING): string {
+function withNodeNames(shell: PutOutcomeDeps, reason = WAITING): string {
   const newcomers = reason === WAITING ? newcomersOf(shell) : []
   if (newcomers.length > 0)
     return `replicas on nodes without a seat do not count yet: ${namesOf(shell, newcomers)}`
   return reason.replace(PEER_ID, (id) => shell.nameOf(id as PeerId))
 }
 
-function tooFew(
+function tooFewReplicas(
   shell: PutOutcomeDeps,
   failed: readonly SettledBlock[],
   cidOf: (key: BlockKey) => CID
 ): CairnError {
   const [first] = failed as [SettledBlock]
   if (failed.every(({ reason }) => reason?.includes(FULL_MARK))) {
-    const why = said(shell, first.reason).replace(FULL_MARK, '')
+    const why = withNodeNames(shell, first.reason).replace(FULL_MARK, '')
     const isDiskFull = shell.store.usage().diskFull === true && !why.includes('disk')
     const disk = isDiskFull ? `; the disk of ${shell.nameOf(shell.id)} is full` : ''
     const hours = Math.max(1, Math.round(shell.core.config.uploadIdleFullMs / HOUR_MS))
@@ -75,7 +75,7 @@ function tooFew(
   const more = failed.length > named.length ? ` and ${failed.length - named.length} more` : ''
   return new CairnError(
     'TOO_FEW_REPLICAS',
-    `too few replicas were confirmed for ${named.join(', ')}${more}: ${said(shell, first.reason)}`,
+    `too few replicas were confirmed for ${named.join(', ')}${more}: ${withNodeNames(shell, first.reason)}`,
     { hint: 'put again to resume: stored blocks are not sent twice' }
   )
 }

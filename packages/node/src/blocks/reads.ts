@@ -35,7 +35,7 @@ type ReadsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'damage'
   | 'events'
   | 'trusted'
@@ -92,7 +92,7 @@ interface Wanted {
 
 export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
-  const keep = (entries: Entry[]) => shell().during(keepAll(shell(), entries))
+  const keep = (entries: Entry[]) => shell().during(storeFetched(shell(), entries))
   const look = (asTheyAre: boolean) =>
     together((keys: BlockKey[]) => shell().store.getMany(keys, asTheyAre), {
       most: LOOK_MAX,
@@ -248,7 +248,7 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
     const fetched = { type: 'fetched', transfer, key, outcome } as const
     shell.dispatch(reason === undefined ? fetched : { ...fetched, reason })
   }
-  if (bytes === undefined) return say('absent', whyAbsent(got))
+  if (bytes === undefined) return say('absent', absenceReason(got))
   const size = bytes.length
   try {
     await verifySoon(key, bytes, purpose === 'read')
@@ -274,7 +274,7 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
 }
 
 /** Stores all that came in one turn with one call, which shares a signature check, a record and a sync. */
-async function keepAll(shell: ReadsDeps, entries: readonly Entry[]): Promise<Answer['items']> {
+async function storeFetched(shell: ReadsDeps, entries: readonly Entry[]): Promise<Answer['items']> {
   const byKey = new Map(entries.map((entry) => [entry.key, entry]))
   const { items } = await storeEntries(shell, [...byKey.values()])
   shell.changed()
@@ -290,7 +290,7 @@ async function lastLook(
   try {
     const bytes = await shell.store.get(key)
     for (const reader of readers) {
-      if (bytes === undefined) reader.reject(nobodyHas(shell, reader.cid, tried))
+      if (bytes === undefined) reader.reject(noProvider(shell, reader.cid, tried))
       else {
         blockBuffers.share(bytes)
         reader.resolve(bytes)
@@ -342,7 +342,7 @@ export function checkedClaims(shell: ReadsDeps, got: Got, from: PeerId): HeldCla
 }
 
 /** Why the holder did not give the block. An entry without bytes has the reason in place of a proof. */
-function whyAbsent({ proofs: [why] }: Got): string {
+function absenceReason({ proofs: [why] }: Got): string {
   return why === undefined || why.length === 0 ? ABSENT : reasonOf(Buffer.from(why).toString())
 }
 
@@ -355,12 +355,12 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
   return tried.some(isDamaged) && tried.every((one) => isDamaged(one) || one.outcome === 'absent')
 }
 
-function whyNobody(shell: ReadsDeps, tried: readonly Tried[]): string {
+function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
-function nobodyHas(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
+function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const hindered = tried.filter(({ reason }) => reason !== ABSENT)
   const told = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
@@ -372,7 +372,7 @@ function nobodyHas(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnEr
   if (isDamagedHere) told.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
   return new CairnError(
     corrupt ? 'BLOCK_CORRUPT' : 'NO_PROVIDER',
-    `no node could provide ${cid}: ${told.length > 0 ? told.join('; ') : whyNobody(shell, tried)}`,
+    `no node could provide ${cid}: ${told.length > 0 ? told.join('; ') : describeAttempts(shell, tried)}`,
     { hint: `cairn status ${cid} lists its holders; retry later` }
   )
 }

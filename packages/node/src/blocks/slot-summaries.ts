@@ -46,7 +46,7 @@ export interface Summaries {
 const SPARES_SHARE = 0.5
 
 /** True if the space of surplus replicas is needed. */
-function shortOfRoom(usage: Usage): boolean {
+function isLowOnSpace(usage: Usage): boolean {
   return isOutOfSpace(usage) || usage.diskBytes > SPARES_SHARE * usage.capacity
 }
 
@@ -89,7 +89,7 @@ export function startSummaries(
 
   const look = (): void => {
     const usage = store.usage()
-    if (shortOfRoom(usage) !== isShort) {
+    if (isLowOnSpace(usage) !== isShort) {
       isShort = !isShort
       dispatch({ type: 'room', isShort })
     }

@@ -11,7 +11,7 @@ import { withReserve } from './delete-reserve.ts'
 
 type StoringDeps = Pick<
   Shell,
-  'id' | 'network' | 'core' | 'store' | 'transport' | 'answerers' | 'dispatch' | 'log'
+  'id' | 'network' | 'core' | 'store' | 'transport' | 'rpcHandlers' | 'dispatch' | 'log'
 >
 
 /** Stores entries with distinct keys. Returns their outcomes in order, once they are durable. */
@@ -35,7 +35,7 @@ export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]
 }
 
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
-export async function keepEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
+export async function storeWrittenEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
   // A replica that is being deleted gets no receipt, so that the sender tries the next node.
   const staying = entries.filter(({ key }) => !isDeleting(shell.core, key))
   const answer = await storeEntries(shell, staying)

@@ -32,7 +32,7 @@ import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
 import { announceReserved } from './delete-reserve.ts'
 import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
-import { keepEntries } from './storing.ts'
+import { storeWrittenEntries } from './storing.ts'
 
 type UploadsDeps = Pick<
   Shell,
@@ -43,7 +43,7 @@ type UploadsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'clocks'
   | 'dispatch'
   | 'changed'
@@ -238,7 +238,7 @@ function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, 
   put.users++
   const entries = keys.map((key) => put.entries.get(key) as Sent)
   const start = () =>
-    to === shell.id ? shell.during(keepOwn(shell, entries, put)) : sendTo(shell, action, entries, put)
+    to === shell.id ? shell.during(storeLocally(shell, entries, put)) : sendTo(shell, action, entries, put)
   const sending = put.reserve ? announceReserved(shell, to, keys).then(start) : start()
   const ended = (): void => {
     put.users--
@@ -311,8 +311,8 @@ function claimed(
 }
 
 /** Stores blocks of which this node is a holder. */
-async function keepOwn(shell: UploadsDeps, entries: readonly Entry[], put: Put): Promise<Answer> {
-  const answer = await keepEntries(shell, entries)
+async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: Put): Promise<Answer> {
+  const answer = await storeWrittenEntries(shell, entries)
   shell.changed()
   if (put.receipts === undefined) return answer // the put's own node needs no receipt of itself
   const items = heldItems(shell, answer, put)

@@ -35,7 +35,7 @@ type BucketsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'uploads'
   | 'reads'
   | 'refs'

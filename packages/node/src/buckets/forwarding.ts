@@ -8,7 +8,7 @@ import { within } from '../base/within.ts'
 import { QUESTION_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type ForwardingDeps = Pick<Shell, 'transport' | 'answerers' | 'nameOf' | 'log'>
+type ForwardingDeps = Pick<Shell, 'transport' | 'rpcHandlers' | 'nameOf' | 'log'>
 
 /**
  * RPC subject. Nodes of 0.1.0 use another one, whose batches have no stamp and can be replayed. Neither
@@ -38,7 +38,9 @@ export function createForwarder(
   serve: (message: Uint8Array) => Promise<Uint8Array>
 ): Forwarder {
   const bypassed = createLru<PeerId, { why: Failure; probeAtMs: number }>({ max: BYPASSED_MAX })
-  shell.answerers.set(SUBJECT, async (_, message) => (message.length === PING.length ? PING : serve(message)))
+  shell.rpcHandlers.set(SUBJECT, async (_, message) =>
+    message.length === PING.length ? PING : serve(message)
+  )
 
   const note = (peer: PeerId, answer: Uint8Array | Failure): Uint8Array | Failure => {
     if (typeof answer !== 'string') bypassed.delete(peer)

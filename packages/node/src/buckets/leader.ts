@@ -25,7 +25,7 @@ import { type BatchQueue, batchQueue, type ChangeQueue, changeQueue } from './qu
 
 type LeaderDeps = Pick<
   Shell,
-  'id' | 'crypto' | 'claimer' | 'core' | 'transport' | 'answerers' | 'usable' | 'nameOf' | 'log'
+  'id' | 'crypto' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'usable' | 'nameOf' | 'log'
 >
 
 const SESSION_BYTES = 6

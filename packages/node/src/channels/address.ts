@@ -37,7 +37,7 @@ export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
 }
 
 /** Filters a peer's advertised addresses. Loopback is dropped if the peer is on another machine. */
-export function believable(said: readonly string[], seen: Multiaddr): string[] {
+export function usableAddresses(said: readonly string[], seen: Multiaddr): string[] {
   const read = said.map(readAddress).filter((address) => address !== undefined)
   return read.filter((address) => isLoopback(seen) || !isLoopback(address)).map(withoutPeer)
 }

@@ -7,7 +7,7 @@ import { CairnError, type Looking, type PeerId } from '@cairn/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import multicastDns, { type MulticastDNS, type ResponsePacket } from 'multicast-dns'
 import { errnoOf } from '../base/files.ts'
-import { believable, isLoopback, peerOf, readAddress } from './address.ts'
+import { isLoopback, peerOf, readAddress, usableAddresses } from './address.ts'
 
 const SERVICE = '_cairn._udp.local'
 const PREFIX = 'dnsaddr='
@@ -123,7 +123,7 @@ function peersIn(packet: Pick<ResponsePacket, 'answers' | 'additionals'>, from: 
     const address = text.startsWith(PREFIX) ? readAddress(text.slice(PREFIX.length)) : undefined
     const peer = address && peerOf(address)
     if (address === undefined || peer === undefined) continue
-    peers.set(peer, [...(peers.get(peer) ?? []), ...believable([String(address)], seen)])
+    peers.set(peer, [...(peers.get(peer) ?? []), ...usableAddresses([String(address)], seen)])
   }
   return peers
 }

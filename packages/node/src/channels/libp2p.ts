@@ -11,7 +11,7 @@ import { createLibp2p } from 'libp2p'
 import { errnoOf } from '../base/files.ts'
 import { readAddress } from './address.ts'
 import { perHost } from './host-limit.ts'
-import { frugalNoise, signingOnce } from './noise.ts'
+import { lowCopyNoise, signingOnce } from './noise.ts'
 import { withBatchedWindowUpdates } from './yamux-window.ts'
 
 const CONNECTIONS_MAX = 1_024
@@ -65,7 +65,7 @@ export async function makeLibp2p(options: {
     privateKey: signingOnce(options.privateKey),
     addresses: { listen: [...options.listen] },
     transports: [tcp()],
-    connectionEncrypters: [frugalNoise()],
+    connectionEncrypters: [lowCopyNoise()],
     streamMuxers: [() => withBatchedWindowUpdates(muxers())],
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,

@@ -20,7 +20,7 @@ const SHORT = new RangeError('the length of the next message has not arrived yet
 type Bytes = Uint8Array | { length: number; getUint16(at: number): number }
 
 /** The internals of a `@chainsafe/libp2p-noise` connection that are patched here. */
-interface Noisy {
+interface NoiseInternals {
   decoder?: { lengthDecoder?: (bytes: Bytes) => number }
   encrypt?(bytes: Uint8Array | Uint8ArrayList): Uint8ArrayList
 }
@@ -61,19 +61,19 @@ export function signingOnce(key: Ed25519PrivateKey): Ed25519PrivateKey {
   }
 }
 
-export function frugalNoise(): (components: Parameters<ReturnType<typeof noise>>[0]) => ConnectionEncrypter {
+export function lowCopyNoise(): (components: Parameters<ReturnType<typeof noise>>[0]) => ConnectionEncrypter {
   const make = noise({ crypto: handshake })
   return (components) => {
     const encrypter: ConnectionEncrypter = make(components)
     const { secureInbound, secureOutbound } = encrypter
-    encrypter.secureInbound = async (...args) => spared(await secureInbound.apply(encrypter, args))
-    encrypter.secureOutbound = async (...args) => spared(await secureOutbound.apply(encrypter, args))
+    encrypter.secureInbound = async (...args) => patchConnection(await secureInbound.apply(encrypter, args))
+    encrypter.secureOutbound = async (...args) => patchConnection(await secureOutbound.apply(encrypter, args))
     return encrypter
   }
 }
 
-function spared<E>(secured: SecuredConnection<E>): SecuredConnection<E> {
-  const noisy = secured.connection as Noisy
+function patchConnection<E>(secured: SecuredConnection<E>): SecuredConnection<E> {
+  const noisy = secured.connection as NoiseInternals
   const { decoder, encrypt } = noisy
   if (decoder?.lengthDecoder !== undefined) decoder.lengthDecoder = lengthIn
   if (encrypt !== undefined)

@@ -155,7 +155,7 @@ async function openTo(
   const isCalled = gives || isHidden
   if ((isHidden || isBlocked(blocked, peer)) && (!isCalled || isBlocked(mute, peer))) return undefined
   const over = await state.connection(peer)
-  const taken = isCalled ? await beDialled(state, peer, { over, signal }) : undefined
+  const taken = isCalled ? await requestDialBack(state, peer, { over, signal }) : undefined
   signal.throwIfAborted()
   if (taken !== undefined || isHidden || isBlocked(blocked, peer)) return taken
   const channel = await dial(state, peer, { over, signal })
@@ -164,17 +164,17 @@ async function openTo(
   return channel
 }
 
-interface Way {
+interface ControlPath {
   /** The control connection to the peer. */
   over: Connection
   signal: AbortSignal
 }
 
 /** Asks the peer to dial this node, because only the dialling side can read without copying. */
-async function beDialled(
+async function requestDialBack(
   { listener, mute, tickets }: State,
   peer: PeerId,
-  { over, signal }: Way
+  { over, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
   if (listener === undefined || isBlocked(mute, peer)) return undefined
   const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)])
@@ -197,7 +197,7 @@ async function beDialled(
 async function dial(
   { blocked, gate, stallMs }: State,
   peer: PeerId,
-  { over, signal }: Way
+  { over, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
   const host = gate.mayDial(over.remoteAddr) ? hostOf(over.remoteAddr) : undefined
   const ticket = host === undefined ? 'lacks it' : await askTicket(over, signal)

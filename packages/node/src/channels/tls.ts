@@ -63,7 +63,7 @@ export async function connectChannel(
 ): Promise<ByteChannel> {
   let socket: TLSSocket | undefined
   const channel = makeChannel(peer, limits, (events) => {
-    const onread = { buffer: () => events.space(), callback: (count: number) => tell(events, count) }
+    const onread = { buffer: () => events.space(), callback: (count: number) => reportFilled(events, count) }
     // `onread` is passed on to net.connect, though the types of tls.connect lack it.
     const options: ConnectionOptions & { onread: typeof onread } = {
       ...SECURE,
@@ -90,7 +90,7 @@ export async function connectChannel(
   }
 }
 
-function tell(events: WireEvents, count: number): boolean {
+function reportFilled(events: WireEvents, count: number): boolean {
   events.filled(count)
   return true // backpressure is applied through `pause`
 }

@@ -20,7 +20,7 @@ const HELD_BACK_MAX = 64
 export function withBatchedWindowUpdates(factory: StreamMuxerFactory): StreamMuxerFactory {
   return {
     protocol: factory.protocol,
-    createStreamMuxer: (connection) => grantRarely(factory.createStreamMuxer(connection))
+    createStreamMuxer: (connection) => batchWindowUpdates(factory.createStreamMuxer(connection))
   }
 }
 
@@ -29,7 +29,7 @@ interface Yamux extends StreamMuxer {
   send(frame: unknown): boolean
 }
 
-function grantRarely(muxer: StreamMuxer): StreamMuxer {
+function batchWindowUpdates(muxer: StreamMuxer): StreamMuxer {
   const yamux = muxer as Yamux
   const send = yamux.send.bind(yamux)
   /** Withheld credit in bytes, by stream id. */
@@ -41,7 +41,7 @@ function grantRarely(muxer: StreamMuxer): StreamMuxer {
     const bytes = grant.getUint32(BYTES_AT) + (heldBack.get(stream) ?? 0)
     if (bytes < GRANT_BYTES_LEAST) {
       heldBack.set(stream, bytes)
-      if (heldBack.size > HELD_BACK_MAX) forgetOver(heldBack, yamux)
+      if (heldBack.size > HELD_BACK_MAX) forgetClosedStreams(heldBack, yamux)
       return true
     }
     heldBack.delete(stream)
@@ -62,7 +62,7 @@ function grantOf(frame: unknown): DataView | undefined {
   return isGrant ? view : undefined
 }
 
-function forgetOver(heldBack: Map<number, number>, { streams }: StreamMuxer): void {
+function forgetClosedStreams(heldBack: Map<number, number>, { streams }: StreamMuxer): void {
   const open = new Set(streams.map(({ id }) => id))
   for (const stream of heldBack.keys()) if (!open.has(`${stream}`)) heldBack.delete(stream)
 }

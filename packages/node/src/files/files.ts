@@ -41,7 +41,7 @@ type FilesDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'uploads'
   | 'reads'
   | 'during'
@@ -59,7 +59,7 @@ export async function endUpload(shell: FilesDeps, id: string): Promise<void> {
   void swept.catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
-interface Keeping extends PutFileOptions {
+interface StoreFileOptions extends PutFileOptions {
   place: MemoryShare
 }
 
@@ -73,7 +73,12 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
         id,
         blocks.map((block) => ({ ...block, verified: true as const })),
         // By default a cut link must not stall the write: a quorum, then a grace period for the rest.
-        { ack: 'quorum', graceful: options.ack === undefined, ...options, onReleased: () => giveBack(blocks) }
+        {
+          ack: 'quorum',
+          graceful: options.ack === undefined,
+          ...options,
+          onReleased: () => releaseBuffers(blocks)
+        }
       )
     return { put, release: () => endUpload(shell, id) }
   }
@@ -88,7 +93,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   const keepLarge = async (
     first: readonly Block[],
     blocks: AsyncIterator<Block, Root>,
-    { place, ...options }: Keeping
+    { place, ...options }: StoreFileOptions
   ): Promise<Omit<StoredFile, 'md5'>> => {
     const { put, release } = openUpload()
     try {
@@ -103,7 +108,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
 
   const keepAll = async (
     blocks: AsyncGenerator<Block, Root>,
-    options: Keeping
+    options: StoreFileOptions
   ): Promise<Omit<StoredFile, 'md5'>> => {
     const first = (await blocks.next()).value as Block
     const second = await blocks.next()
@@ -112,7 +117,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     if (options.carried !== true || first.bytes.length > CARRIED_BYTES_MAX)
       return { cid, size, release: await keepSmall(first, options) }
     const bytes = new Uint8Array(first.bytes) // long-lived, so copied out of the pool
-    giveBack([first])
+    releaseBuffers([first])
     return { cid, size, bytes, release: async () => {} }
   }
 
@@ -178,6 +183,6 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   return files
 }
 
-function giveBack(blocks: readonly Block[]): void {
+function releaseBuffers(blocks: readonly Block[]): void {
   for (const { bytes } of blocks) blockBuffers.give(bytes)
 }

@@ -33,7 +33,9 @@ interface Entry {
 }
 
 /** Selects the blocks that this node need not hold and that N other nodes have. */
-export type Besides = (some: readonly { key: BlockKey; replicas: number }[]) => Promise<ReadonlySet<BlockKey>>
+export type SelectSurplus = (
+  some: readonly { key: BlockKey; replicas: number }[]
+) => Promise<ReadonlySet<BlockKey>>
 
 interface Kept {
   v: number
@@ -44,7 +46,7 @@ interface Kept {
 
 export async function openDamageLog(
   home: string,
-  { store, log, besides }: { store: Pick<Store, 'heads'>; log: Shell['log']; besides: Besides }
+  { store, log, besides }: { store: Pick<Store, 'heads'>; log: Shell['log']; besides: SelectSurplus }
 ): Promise<Damage> {
   const path = join(home, FILE)
   const kept = await read(path, log)

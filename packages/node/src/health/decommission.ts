@@ -16,13 +16,13 @@ type DecommissionDeps = Pick<
   | 'claimer'
   | 'core'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'refs'
-  | 'asked'
+  | 'coreRequests'
   | 'dispatch'
-  | 'hasten'
-  | 'told'
-  | 'settled'
+  | 'expediteSummaries'
+  | 'summariesDelivered'
+  | 'drained'
   | 'usable'
   | 'nameOf'
   | 'log'
@@ -42,14 +42,14 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   options.signal?.throwIfAborted()
   shell.usable()
   if (options.force !== true) {
-    await shell.settled()
-    await shell.told()
+    await shell.drained()
+    await shell.summariesDelivered()
     const departure = mayLeave(shell.core)
-    if (departure.verdict === 'stay') throw await tooFew(shell, departure)
+    if (departure.verdict === 'stay') throw await tooFewReplicas(shell, departure)
   }
   shell.dispatch({ type: 'leave' })
   // blocks that are still being received may get a receipt, and then must be handed over, too
-  await shell.settled()
+  await shell.drained()
   if (options.force !== true) await handedOver(shell, options)
   shell.dispatch({ type: 'left-now' })
   await wait(FAREWELL_MS)
@@ -60,13 +60,13 @@ async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs
   let least = Number.POSITIVE_INFINITY
   let movedMs = performance.now()
   for (;;) {
-    await shell.told()
+    await shell.summariesDelivered()
     shell.usable()
     const departure = mayLeave(shell.core)
     const { verdict, left } = departure
     if (verdict === 'stay') {
       // Other nodes began to leave, died or became full in the meantime.
-      const error = tooFew(shell, departure)
+      const error = tooFewReplicas(shell, departure)
       shell.dispatch({ type: 'stay' })
       throw await error
     }
@@ -85,7 +85,7 @@ async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs
 /** An empty inquiry is answered only by nodes that are not leaving. */
 async function othersStay(shell: DecommissionDeps): Promise<boolean> {
   const { silent } = await inquire(shell, [])
-  await shell.told()
+  await shell.summariesDelivered()
   return mayLeave(shell.core, silent).verdict === 'go'
 }
 
@@ -132,7 +132,7 @@ function stalled(blocks: number): CairnError {
 }
 
 /** The refusal to leave, with the replica counts that would remain. */
-async function tooFew(shell: DecommissionDeps, { short }: Departure): Promise<CairnError> {
+async function tooFewReplicas(shell: DecommissionDeps, { short }: Departure): Promise<CairnError> {
   const others = members(shell.core.membership).filter(({ id }) => id !== shell.id)
   const leaving = others.filter(({ state }) => state === 'leaving').map(({ id }) => shell.nameOf(id))
   const rivals = leaving.length === 0 ? '' : `; leaving already: ${leaving.join(', ')}`

@@ -7,7 +7,7 @@ import type { Shell } from '../shell/shell.ts'
 
 type ForgetDeps = Pick<
   Shell,
-  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'answerers' | 'dispatch' | 'nameOf' | 'log'
+  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'dispatch' | 'nameOf' | 'log'
 >
 
 const SUBJECT = 'forget-node'
@@ -45,7 +45,7 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
 
 export function serveForget(shell: ForgetDeps): void {
   if (!shell.claimer.shared) return
-  shell.answerers.set(SUBJECT, async (_from, content) => {
+  shell.rpcHandlers.set(SUBJECT, async (_from, content) => {
     const id = Buffer.from(content).toString()
     const member = allNodes(shell).find((one) => one.id === id)
     if (member !== undefined && member.state !== 'alive') await forgetHere(shell, member)

@@ -5,7 +5,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'told' | 'usable'>
+type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable'>
 
 /** Polling interval, ms. */
 const LOOK_MS = 200
@@ -24,7 +24,7 @@ export async function collectGarbage(
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
-  await shell.told() // otherwise claims that ended a moment ago would not be counted
+  await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
   const total = { ...found, collected: 0 }
   if (!now) return total

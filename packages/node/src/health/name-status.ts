@@ -28,7 +28,7 @@ import {
 import type { NameProblem } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'answerers' | 'nameOf'>
+type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'nameOf'>
 
 const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
@@ -57,7 +57,7 @@ const response = struct({
 
 export function serveNameStatus(shell: NameStatusDeps): void {
   if (!shell.claimer.shared) return
-  shell.answerers.set(SUBJECT, async (_from, content) => {
+  shell.rpcHandlers.set(SUBJECT, async (_from, content) => {
     const problems = localProblems(shell, decode(request, content).without)
     return encode(response, { problems: problems.slice(0, PROBLEMS_MAX) })
   })

@@ -9,7 +9,7 @@ import type { RpcResponder } from '../net/rpc.ts'
 import { mapPorts, type PortMappings } from '../net/upnp.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Outside } from '../shell/subsystems.ts'
+import type { ExternalAddresses } from '../shell/subsystems.ts'
 
 type ReachabilityDeps = Pick<Shell, 'network' | 'core' | 'transport' | 'during' | 'log'>
 
@@ -66,7 +66,7 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
  * External address discovery behind NAT. When peers cannot dial this node, it asks them for its observed
  * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping by UPnP.
  */
-export function createOutside(shell: () => ReachabilityDeps): Outside {
+export function createExternalAddresses(shell: () => ReachabilityDeps): ExternalAddresses {
   let isLooking = false
   let isOver = false
   let told = ''
@@ -113,7 +113,7 @@ export function createOutside(shell: () => ReachabilityDeps): Outside {
 }
 
 /** Serves dial-back requests, one per peer at a time. */
-export function answerOutlook(shell: Pick<Shell, 'answerers' | 'transport'>): void {
+export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): void {
   const under = new Set<PeerId>()
   const look: RpcResponder = async (from, content) => {
     const { ports } = decode(question, content)
@@ -127,5 +127,5 @@ export function answerOutlook(shell: Pick<Shell, 'answerers' | 'transport'>): vo
       under.delete(from)
     }
   }
-  shell.answerers.set(SUBJECT, look)
+  shell.rpcHandlers.set(SUBJECT, look)
 }

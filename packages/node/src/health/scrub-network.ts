@@ -22,21 +22,21 @@ const BEGIN_MS = 10_000
 /** Finished runs that are remembered, because peers poll until they get the result. */
 const RUNS_MAX = 8
 
-type Told = Extract<ScrubMessage, { type: 'tell-scrub' }>
+type ScrubReply = Extract<ScrubMessage, { type: 'tell-scrub' }>
 const NOTHING = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
 
 export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNode['scrub']): NetworkScrubs {
-  const served = new Map<string, Told>()
-  const asking = new Map<string, Map<PeerId, Told & { atMs: number }>>()
+  const served = new Map<string, ScrubReply>()
+  const asking = new Map<string, Map<PeerId, ScrubReply & { atMs: number }>>()
   let beganMs = Number.NEGATIVE_INFINITY
 
   const tell = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
 
-  const begin = (run: string): Told => {
-    const refused: Told = { type: 'tell-scrub', run, state: 'refused', ...NOTHING }
+  const begin = (run: string): ScrubReply => {
+    const refused: ScrubReply = { type: 'tell-scrub', run, state: 'refused', ...NOTHING }
     if (shell().network.open || performance.now() - beganMs < BEGIN_MS) return refused
     beganMs = performance.now()
-    const note = (state: Told['state'], progress: Partial<ScrubProgress>): void => {
+    const note = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
       served.set(run, { ...(served.get(run) ?? refused), state, ...progress })
     }
     note('running', {})
@@ -58,10 +58,10 @@ export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNod
     },
     async run({ onProgress, signal }) {
       const run = randomBytes(SCRUB_RUN_BYTES).toString('hex')
-      const told = new Map<PeerId, Told & { atMs: number }>()
+      const told = new Map<PeerId, ScrubReply & { atMs: number }>()
       asking.set(run, told)
       const startMs = performance.now()
-      const note = (state: Told['state'], progress: Partial<ScrubProgress>): void => {
+      const note = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
         const before = told.get(shell().id) ?? { type: 'tell-scrub', run, state, ...NOTHING }
         told.set(shell().id, { ...before, state, ...progress, atMs: performance.now() })
       }

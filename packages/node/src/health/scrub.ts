@@ -57,7 +57,7 @@ async function scrub(
     await wait(LOOK_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
     signal?.throwIfAborted()
     usable()
-    if (await takeThoseBack(disk, missing)) waitedMs = 0
+    if (await dropRepaired(disk, missing)) waitedMs = 0
     const waiting = missing.splice(0)
     missing.push(...waiting.filter((key) => !isBesides(key)))
     besides += waiting.length - missing.length
@@ -67,7 +67,7 @@ async function scrub(
 }
 
 /** Looks up the first blocks in `missing`, and removes those that are held again. False if none was. */
-async function takeThoseBack(disk: Scrubbed, missing: BlockKey[]): Promise<boolean> {
+async function dropRepaired(disk: Scrubbed, missing: BlockKey[]): Promise<boolean> {
   const some = missing.splice(0, LOOKED_UP)
   const held = await disk.heads(some)
   const absent = some.filter((_, i) => held[i] === undefined)

@@ -27,7 +27,7 @@ type StatusTextDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'damage'
   | 'events'
   | 'trusted'
@@ -63,11 +63,11 @@ export function reasonOf(
         ? `${placed.length} of ${wanted} nodes online: ${blocks} to copy once a node joins or comes back`
         : `${placed.length} of ${wanted} nodes have a seat: ${blocks} to copy once a new node gets one ` +
           `(${namesOf(shell, newcomers)})`
-    return `${wait}${awayText(shell)}${quiet}`
+    return `${wait}${offlineText(shell)}${quiet}`
   }
   if (verdict === 'healthy') {
     const zones = zonesText(placed, wanted)
-    return `every block has ${copiesText(wanted, fewer)}${zones}${awayText(shell)}${quiet}`
+    return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${quiet}`
   }
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
   const able = takersIn(shell.core.holders).length
@@ -76,7 +76,7 @@ export function reasonOf(
     return `${blocks} to copy once there is free space: ${full} of ${placed.length} nodes are full${quiet}`
   }
   const braked = repairPausedFor(shell.core)
-  if (braked !== undefined) return `${brakeText(braked, short, wanted)}${quiet}`
+  if (braked !== undefined) return `${circuitBreakerText(braked, short, wanted)}${quiet}`
   const { forgotten } = shell.home
   const all = members(shell.core.membership)
   const gone = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
@@ -144,7 +144,7 @@ export function whatIfReason(
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
-function awayText(shell: StatusTextDeps): string {
+function offlineText(shell: StatusTextDeps): string {
   const away = offlineNodes(shell)
   if (away.length === 0) return ''
   const text = `; offline: ${namesOf(shell, away)}`
@@ -191,7 +191,7 @@ function zonesText(placed: readonly Member[], wanted: number): string {
   return zones.size >= wanted ? '' : `, in ${zones.size === 1 ? 'one zone' : `${zones.size} zones`} only`
 }
 
-function brakeText(braked: { members: number; ms: number }, short: number, wanted: number): string {
+function circuitBreakerText(braked: { members: number; ms: number }, short: number, wanted: number): string {
   return (
     `${counted(short, 'block')} with fewer than ${wanted} copies. ${braked.members} nodes with over a ` +
     'third of the capacity went offline together, as in a partition. Full repair starts in ' +

@@ -9,7 +9,7 @@ import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
-import type { Answered, Shell } from '../shell/shell.ts'
+import type { CoreAnswer, Shell } from '../shell/shell.ts'
 import { nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
@@ -25,15 +25,15 @@ type StatusDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'reads'
   | 'damage'
   | 'events'
   | 'trusted'
-  | 'asked'
+  | 'coreRequests'
   | 'dispatch'
   | 'changed'
-  | 'hasten'
+  | 'expediteSummaries'
   | 'during'
   | 'usable'
   | 'nameOf'
@@ -61,7 +61,7 @@ export function createSafetyReporter(shell: StatusDeps): SafetyReporter {
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
-      const told = withNames(tell(shell, answer, without), names.problems)
+      const told = withNames(safetyFromSurvey(shell, answer, without), names.problems)
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return told
       if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
@@ -78,7 +78,7 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   return { ...blocks, verdict, reason: `${summaryOf(problems)}; ${blocks.reason}`, nameProblems: problems }
 }
 
-type Surveyed = Answered & { type: 'surveyed' }
+type Surveyed = CoreAnswer & { type: 'surveyed' }
 
 /** Time for anti-entropy to confirm new writes, ms. Longer than core's FRESH_MS. */
 const COMPARED_MS = 3_250
@@ -110,10 +110,10 @@ function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
       const nowMs = performance.now()
       if (short.length === 0) {
         isShort = false
-        if (unconfirmed.blocks === 0 || nowMs < writingUntilMs || lacks(shell, answer)) return answer
+        if (unconfirmed.blocks === 0 || nowMs < writingUntilMs || hasShortage(shell, answer)) return answer
         if (nowMs >= untilMs) writingUntilMs = nowMs + WRITING_MS
       } else {
-        if (isShort || lacks(shell, answer)) return answer
+        if (isShort || hasShortage(shell, answer)) return answer
         if (nowMs >= untilMs) isShort = true
       }
       if (nowMs >= untilMs) return answer
@@ -123,7 +123,7 @@ function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
 }
 
 /** Whether anything besides anti-entropy differences indicates a shortage. */
-function lacks({ core: { holders }, network }: StatusDeps, { tally, silent }: Surveyed): boolean {
+function hasShortage({ core: { holders }, network }: StatusDeps, { tally, silent }: Surveyed): boolean {
   const { wanted, waitMs } = tally
   return wanted > 0 || waitMs > 0 || silent.length > 0 || takersIn(holders).length < network.replicas
 }
@@ -132,7 +132,7 @@ function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
   return safeInMs(core.holders, core.config, tally)
 }
 
-function tell(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
+function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
   const { tally, silent } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)

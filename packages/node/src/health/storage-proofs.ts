@@ -26,7 +26,16 @@ import type { Shell } from '../shell/shell.ts'
 
 type StorageProofsDeps = Pick<
   Shell,
-  'id' | 'crypto' | 'core' | 'store' | 'reads' | 'asked' | 'dispatch' | 'hasten' | 'usable' | 'nameOf'
+  | 'id'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'reads'
+  | 'coreRequests'
+  | 'dispatch'
+  | 'expediteSummaries'
+  | 'usable'
+  | 'nameOf'
 >
 
 interface Batch {

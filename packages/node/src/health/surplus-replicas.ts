@@ -15,14 +15,17 @@ import {
 import { ask, INQUIRY_KEYS, inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type SurplusStatusDeps = Pick<Shell, 'id' | 'core' | 'asked' | 'dispatch' | 'hasten' | 'usable'>
+type SurplusStatusDeps = Pick<
+  Shell,
+  'id' | 'core' | 'coreRequests' | 'dispatch' | 'expediteSummaries' | 'usable'
+>
 
 /** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
 /** Limit on pages per node. With one key per placement group, that is `KEYS_MAX` keys. */
 const PAGES_MAX = 256
 
-interface Told {
+interface AtRiskReports {
   keys: Map<BlockKey, AtRiskKey>
   /** Includes duplicates: two nodes may report surplus replicas of the same block. */
   count: Count
@@ -35,7 +38,7 @@ export async function countSurplusReplicas(
   without: readonly PeerId[]
 ): Promise<Tally> {
   if (!tally.short.some(({ copies, blocks }) => copies === 0 && blocks > 0)) return tally
-  const told = await doomedKeys(shell, without)
+  const told = await atRiskKeys(shell, without)
   const gone = new Set(without)
   const left = new Map<BlockKey, number>()
   const keys = [...told.keys.keys()]
@@ -48,8 +51,8 @@ export async function countSurplusReplicas(
 }
 
 /** Blocks with no holder left, as reported by every online node, including those treated as lost. */
-async function doomedKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<Told> {
-  const told: Told = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
+async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<AtRiskReports> {
+  const told: AtRiskReports = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
   for (const { id, state } of members(shell.core.membership)) {
     let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
     for (let pages = 0; from !== undefined && pages < PAGES_MAX && told.keys.size < KEYS_MAX; pages++) {
@@ -66,7 +69,7 @@ async function doomedKeys(shell: SurplusStatusDeps, without: readonly PeerId[]):
 }
 
 /** Moves the looked-up blocks to their actual replica counts. */
-function counted(tally: Tally, { keys, count }: Told, left: ReadonlyMap<BlockKey, number>): Tally {
+function counted(tally: Tally, { keys, count }: AtRiskReports, left: ReadonlyMap<BlockKey, number>): Tally {
   const total = { blocks: tally.blocks - count.blocks, bytes: tally.bytes - count.bytes }
   const short = new Map(tally.short.map(({ copies, ...one }) => [copies, one]))
   const none = short.get(0) ?? { blocks: 0, bytes: 0 }

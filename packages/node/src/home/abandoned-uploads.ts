@@ -6,15 +6,15 @@ import { join } from 'node:path'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 
 /** Limit of the list. The oldest entry is evicted first. */
-const GIVEN_UP_MAX = 1_000
+const ABANDONED_MAX = 1_000
 
-export interface GivenUp {
+export interface AbandonedUploads {
   has(upload: string): Promise<boolean>
   /** Durable when it resolves. */
   add(upload: string): Promise<void>
 }
 
-export function openGivenUp(home: string): GivenUp {
+export function openAbandonedUploads(home: string): AbandonedUploads {
   const path = join(home, 'given-up')
   let read: Promise<Set<string>> | undefined
   const known = (): Promise<Set<string>> => {
@@ -26,7 +26,7 @@ export function openGivenUp(home: string): GivenUp {
     async add(upload) {
       const all = await known()
       all.add(upload)
-      if (all.size > GIVEN_UP_MAX) all.delete(all.values().next().value as string)
+      if (all.size > ABANDONED_MAX) all.delete(all.values().next().value as string)
       await writeAtomically(path, `${[...all].join('\n')}\n`)
     }
   }

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Access, AccessToken, Right } from '../api/access.ts'
-import { inTurn } from '../base/serial-queue.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 
 const TOKENS_MAX = 1_000
 const ORIGINS_MAX = 100
@@ -28,7 +28,7 @@ export function createAccess(
   now: () => number = Date.now
 ): Access {
   let record = kept
-  const inOrder = inTurn()
+  const inOrder = serialQueue()
   const change = <T>(plan: () => { to: AccessRecord; result: T }): Promise<T> =>
     inOrder(async () => {
       const { to, result } = plan()

@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid'
 /** Each takes some 300 bytes of memory. */
 const REFUSED_MAX = 100_000
 
-export interface Refused {
+export interface Blocklist {
   has(key: BlockKey): boolean
   /** The CIDs in the form in which they were added. */
   list(): CID[]
@@ -16,10 +16,10 @@ export interface Refused {
 }
 
 /** @param save persists the list; a change takes effect only after it is saved */
-export function createRefused(
+export function createBlocklist(
   kept: readonly string[],
   save: (cids: readonly string[]) => Promise<void>
-): Refused {
+): Blocklist {
   let refused: ReadonlyMap<BlockKey, CID> = mapOf(kept.map(parseCid))
   const change = async (next: ReadonlyMap<BlockKey, CID>): Promise<void> => {
     await save([...next.values()].map(String))

@@ -61,7 +61,7 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
 const SAVE_MS = 60_000
 
 /** Saves the counters periodically. Returns a function that stops and saves them once more. */
-export function keepLending(
+export function persistEgress(
   lending: Pick<Lending, 'hours'>,
   { save, failed }: { save(hours: LentHours): Promise<void>; failed(error: unknown): void }
 ): () => Promise<void> {

@@ -11,7 +11,7 @@ import * as z from 'zod'
 import type { Access } from '../api/access.ts'
 import { keepPrivate, makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
 import { type AccessRecord, createAccess } from './access.ts'
-import { createRefused, type Refused } from './blocklist.ts'
+import { type Blocklist, createBlocklist } from './blocklist.ts'
 import type { LendingLimits, LentHours } from './egress-limit.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
 import { decodeGenesis, encodeGenesis, type Genesis } from './genesis.ts'
@@ -146,7 +146,7 @@ export interface Home {
   /** Nodes that an operator has declared lost. */
   readonly forgotten: Forgotten
   /** Blocks that are served to no reader. */
-  readonly refused: Refused
+  readonly refused: Blocklist
   /** Bytes sent to other nodes, per hour. */
   readonly lent: LentHours
   saveLent(hours: LentHours): Promise<void>
@@ -211,7 +211,7 @@ export async function openHome(path: string): Promise<Home> {
       forgotten: createForgotten(gone as ForgottenMember[], (members) =>
         writeRecord(home, 'forgotten.json', { members })
       ),
-      refused: createRefused(refused, (cids) => writeRecord(home, 'refused.json', { cids })),
+      refused: createBlocklist(refused, (cids) => writeRecord(home, 'refused.json', { cids })),
       lent,
       saveLent: (hours) => writeRecord(home, 'lent.json', { hours }),
       isPrivate,

@@ -17,7 +17,7 @@ export interface MemoryHome {
 
 /** Creates a directory on tmpfs, or in the system's temporary directory if tmpfs lacks space. */
 export async function memoryHome(): Promise<MemoryHome> {
-  const path = await mkdtemp(join((await hasRoom(MEMORY_DISK)) ? MEMORY_DISK : tmpdir(), 'cairn-'))
+  const path = await mkdtemp(join((await hasFreeSpace(MEMORY_DISK)) ? MEMORY_DISK : tmpdir(), 'cairn-'))
   const removeNow = () => rmSync(path, { recursive: true, force: true })
   process.once('exit', removeNow) // also clean up if the program exits without `stop`
   return {
@@ -29,7 +29,7 @@ export async function memoryHome(): Promise<MemoryHome> {
   }
 }
 
-async function hasRoom(disk: string): Promise<boolean> {
+async function hasFreeSpace(disk: string): Promise<boolean> {
   try {
     await access(disk, constants.W_OK)
     const { bavail, bsize } = await statfs(disk)

@@ -17,7 +17,7 @@ import {
 } from '@cairn/core'
 import * as z from 'zod'
 import { makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
-import { inTurn } from '../base/serial-queue.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 
 const file = z.object({
   version: z.literal(1),
@@ -61,7 +61,7 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
     const one = bytes && readFile(bytes.toString(), join(directory, entry), reading)
     if (one !== undefined) found.push(one)
   }
-  const serial = inTurn()
+  const serial = serialQueue()
   return {
     found,
     /** Writes are serialized, so that an earlier state never replaces a later one. */

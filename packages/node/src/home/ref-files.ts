@@ -18,7 +18,7 @@ import {
   writeAtomically,
   writeSynced
 } from '../base/files.ts'
-import { inTurn } from '../base/serial-queue.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 import { createRefJournal, DROPPED, readJournals, removeJournals } from './ref-journal.ts'
 
 const NAME = /^([0-9a-f]{64})\.ref$/
@@ -71,7 +71,7 @@ export async function openRefFiles(
   let timer: NodeJS.Timeout | undefined
   let isClosed = false
   /** Serializes changes to the files. */
-  const serial = inTurn()
+  const serial = serialQueue()
 
   const writeFiles = async (isLast = false): Promise<void> => {
     const forget = isLast || journal.isLong() ? journal.turn() : undefined
@@ -187,13 +187,12 @@ async function readStates(directory: string, { network, crypto, log }: Reading) 
   }
   for (const name of await readdir(directory)) {
     const id = /^([0-9a-f]{64})\.ref\.damaged$/.exec(name)?.[1]
-    if (id !== undefined && !lost.includes(id) && !(await isThere(join(directory, `${id}.ref`))))
-      lost.push(id)
+    if (id !== undefined && !lost.includes(id) && !(await exists(join(directory, `${id}.ref`)))) lost.push(id)
   }
   return { states, lost }
 }
 
-async function isThere(path: string): Promise<boolean> {
+async function exists(path: string): Promise<boolean> {
   return (await readIfExists(path)) !== undefined
 }
 

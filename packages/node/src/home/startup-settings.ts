@@ -9,7 +9,7 @@ import { nameOf } from './node-names.ts'
 import { defaultCapacity, LISTEN_ALL, LISTEN_DEFAULT } from './options.ts'
 
 /** Merges the given options, the stored settings and the defaults, in that order. */
-export async function settle(
+export async function resolveSettings(
   options: NodeOptions,
   { home, notes, isPublic }: { home: Home; notes: string[]; isPublic: boolean }
 ): Promise<Settings> {

@@ -8,8 +8,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { type BlockKey, toHex } from '@cairn/core'
 import { withDiskReserve } from '../base/disk-reserve.ts'
 import { errnoOf, makeDirectory } from '../base/files.ts'
-import { inTurn } from '../base/serial-queue.ts'
-import { openGivenUp } from './abandoned-uploads.ts'
+import { serialQueue } from '../base/serial-queue.ts'
+import { openAbandonedUploads } from './abandoned-uploads.ts'
 
 /** Claims ended per batch. */
 const END_BLOCKS = 512
@@ -44,13 +44,13 @@ export type EndBatch = (
 
 export function openUploadJournal(home: string): UploadJournal {
   const directory = join(home, 'uploads')
-  const givenUp = openGivenUp(home)
+  const givenUp = openAbandonedUploads(home)
   const heads = new Map<string, { begun: number; notedMs: number }>()
   const pathOf = (upload: string) => join(directory, `${upload}.open`)
   let last = 0
   let sweeping: Promise<void> = Promise.resolve()
   /** Serializes journal operations, so that an append never races with a rename. */
-  const serial = inTurn()
+  const serial = serialQueue()
 
   const begin = async (upload: string, replicas: number): Promise<number> => {
     const path = pathOf(upload)

@@ -6,7 +6,10 @@ import type { PeerId } from '@cairn/core'
 import type { CairnNode, NodeEvent } from '../api/node.ts'
 import { inProcessRoutes } from './routes.ts'
 
-export function clientInside(node: Omit<CairnNode, 'client'>, secrets: readonly Uint8Array[] = []): Client {
+export function inProcessClient(
+  node: Omit<CairnNode, 'client'>,
+  secrets: readonly Uint8Array[] = []
+): Client {
   const at: NodeAt = { url: node.name, token: undefined, avoidUntilMs: 0, hasAnswered: true }
   const json: Nodes['anyJson'] = (call) => inProcessRoutes(node, call)
   const notServed = () => Promise.reject(new RangeError('an in-process node does not send HTTP bodies'))

@@ -49,7 +49,7 @@ export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> 
 const ref = ([owner, name]: readonly string[]) => ({ owner: owner as PeerId, name: name as string })
 const cid = ([text = '']: readonly string[]) => parseCid(text)
 const upload = (node: Node, { params: [id = ''] }: Asked) => node.upload(id)
-const heard = ({ signal }: Asked) => (signal === undefined ? {} : { signal })
+const signalOption = ({ signal }: Asked) => (signal === undefined ? {} : { signal })
 
 function losses({ query }: Asked): { without?: string[]; replicas?: number } {
   const replicas = query.has('replicas') ? Number(query.get('replicas')) : undefined
@@ -84,12 +84,13 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
     node.refused[undo === true ? 'remove' : 'add']((cids as string[]).map(parseCid)),
   'GET invite': (node) => ({ invite: node.invite() }),
   'GET status': (node, asked) => node.status(losses(asked)),
-  'GET status/:': (node, asked) => node.statusOf(cid(asked.params), { ...losses(asked), ...heard(asked) }),
-  'GET usage': (node, asked) => node.usage(heard(asked)),
-  'GET gc': (node, asked) => node.gc(heard(asked)),
-  'POST gc': (node, asked) => node.gc({ ...heard(asked), now: true }),
+  'GET status/:': (node, asked) =>
+    node.statusOf(cid(asked.params), { ...losses(asked), ...signalOption(asked) }),
+  'GET usage': (node, asked) => node.usage(signalOption(asked)),
+  'GET gc': (node, asked) => node.gc(signalOption(asked)),
+  'POST gc': (node, asked) => node.gc({ ...signalOption(asked), now: true }),
   'GET pins': async (node) => ({ pins: await node.pins(), all: true }),
-  'POST pins/:': (node, asked) => node.pin(cid(asked.params), asked.body, heard(asked)),
+  'POST pins/:': (node, asked) => node.pin(cid(asked.params), asked.body, signalOption(asked)),
   'DELETE pins/:': (node, { params, query }) => {
     const name = query.get('name')
     return node.unpin(cid(params), { all: query.has('all'), ...(name === null ? {} : { name }) })

@@ -38,7 +38,7 @@ type MirrorsDeps = Pick<
   | 'reads'
   | 'refs'
   | 'dispatch'
-  | 'taken'
+  | 'eventsProcessed'
   | 'changed'
   | 'during'
   | 'usable'
@@ -172,7 +172,7 @@ async function addMirror(state: State, ref: RefName, asked: MirrorAsked): Promis
   const kept: KeptMirror = { ref, lagMs, leaseMs, generation, whole: undefined }
   await files.keep({ id, kept: { ...kept, ...keptOf(mirrorOf(state, id)) }, removed: undefined })
   shell().dispatch({ type: 'mirror', id, kept })
-  await shell().taken()
+  await shell().eventsProcessed()
   return viewOf(state, mirrorOf(state, id) as Mirror)
 }
 
@@ -183,7 +183,7 @@ async function endMirror(state: State, id: string): Promise<void> {
   if (mirror === undefined) return
   generations.set(id, Math.max(mirror.generation, generations.get(id) ?? 0))
   state.shell().dispatch({ type: 'unmirror', id })
-  await state.shell().taken() // a busy node processes the event later
+  await state.shell().eventsProcessed() // a busy node processes the event later
   await state.dropping.get(id)
 }
 

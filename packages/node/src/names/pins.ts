@@ -20,7 +20,7 @@ import type { OnWork, Pin, PinAsked, PinMeant } from '../api/node.ts'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
-import { inTurnByKey } from '../base/serial-queue.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts'
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
@@ -60,7 +60,7 @@ interface State {
   shell: PinsDeps
   places: ReturnType<typeof pinPlaces>
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
-  serial: ReturnType<typeof inTurnByKey>
+  serial: ReturnType<typeof serialQueueByKey>
 }
 
 /** A pin's next state, with the metadata that identifies its claims. */
@@ -71,7 +71,7 @@ interface Next {
 }
 
 export function createPins(shell: PinsDeps): Pins {
-  const state: State = { shell, places: pinPlaces(shell), serial: inTurnByKey() }
+  const state: State = { shell, places: pinPlaces(shell), serial: serialQueueByKey() }
   let timer: NodeJS.Timeout | undefined
   return {
     list: async () => (await shell.refs.list()).flatMap((ref) => pinOf(ref) ?? []),

@@ -17,7 +17,7 @@ import {
 import { CID } from 'multiformats/cid'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
-import { inTurnByKey } from '../base/serial-queue.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
 import { openClaimNotes } from './claim-log.ts'
@@ -55,7 +55,7 @@ export function createRefClaims(
   const due = new Set<string>()
   let opened = false
   /** Serializes the work per ref, because each step relies on the one before. */
-  const serial = inTurnByKey()
+  const serial = serialQueueByKey()
   return {
     hold: (record, last, given) =>
       serial(record.id, async () => {

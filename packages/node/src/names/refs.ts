@@ -34,7 +34,7 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NodeRefs, RefMeans, RefName } from '../shell/subsystems.ts'
+import type { NodeRefs, RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims, type RefClaims } from './ref-claims.ts'
 import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewOf } from './ref-views.ts'
@@ -50,7 +50,7 @@ type RefsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'uploads'
   | 'reads'
   | 'damage'
@@ -217,7 +217,7 @@ async function listRefs(state: State, owner: PeerId | undefined): Promise<RefRec
 interface Change {
   asked: RefAsked
   by: Pick<Claimer, 'id' | 'crypto'>
-  means: RefMeans
+  means: RefUpdateOptions
 }
 
 async function setRef(state: State, name: string, { asked, by, means }: Change): Promise<RefUpdate> {
@@ -233,7 +233,7 @@ async function setRef(state: State, name: string, { asked, by, means }: Change):
 async function proposeRef(
   state: State,
   bytes: Uint8Array,
-  { name, means }: { name: string | undefined; means: RefMeans }
+  { name, means }: { name: string | undefined; means: RefUpdateOptions }
 ): Promise<RefOutcome> {
   const shell = state.shell()
   const record = readRef(bytes, shell.network.id, shell.crypto)
@@ -250,7 +250,7 @@ async function proposeRef(
 async function update(
   state: State,
   want: RefWant,
-  { crypto, ...means }: Pick<Claimer, 'crypto'> & RefMeans
+  { crypto, ...means }: Pick<Claimer, 'crypto'> & RefUpdateOptions
 ): Promise<RefResult> {
   const { writer, step } = newRefWriter(want, Math.random)
   let next: RefStep = step
@@ -276,7 +276,7 @@ async function draftOf(state: State, want: RefWant): Promise<Told<'ref-drafted'>
 async function vote(
   state: State,
   record: RefRecord,
-  { added, onProgress }: RefMeans
+  { added, onProgress }: RefUpdateOptions
 ): Promise<Told<'ref-updated'>['outcome']> {
   const shell = state.shell()
   await state.claims.hold(record, bestRef(shell.core.refs, record.id), added)
@@ -317,7 +317,7 @@ async function keep({ shell, files }: State, { token, id, bytes }: Told<'keep-re
 async function letGo(
   { shell, ending }: State,
   record: RefRecord,
-  { expired, onProgress }: { expired: boolean; onProgress?: RefMeans['onProgress'] }
+  { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
 ): Promise<void> {
   const forks = shell()
     .core.refs.table.carried.get(record.id)

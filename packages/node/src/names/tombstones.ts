@@ -25,7 +25,7 @@ type TombstonesDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'answerers'
+  | 'rpcHandlers'
   | 'uploads'
   | 'reads'
   | 'damage'

@@ -110,7 +110,7 @@ export interface HelloFacts {
   version?: number
 }
 
-interface Line {
+interface HelloStream {
   say(hello: Hello, version?: number): Promise<void>
   hear<T extends Hello['type']>(type: T): Promise<Extract<Hello, { type: T }>>
 }
@@ -119,8 +119,8 @@ interface Line {
  * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
-export async function sayHello(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
-  const line = lineOf(stream, facts)
+export async function initiateHandshake(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
+  const line = helloStreamOf(stream, facts)
   const { credentials: own } = facts
   const nonce = randomBytes(NONCE_BYTES)
   await line.say({ type: 'opening', role, network: own.id, nonce })
@@ -143,7 +143,7 @@ export async function sayHello(stream: Stream, role: Role, facts: HelloFacts): P
   }
   const mine = own.secret === undefined ? undefined : prove(own.secret, 'dialler', bound)
   const askedMs = performance.now()
-  await line.say({ type: 'answer', proof: mine, addresses: said(facts.addresses) })
+  await line.say({ type: 'answer', proof: mine, addresses: advertisedIn(facts.addresses) })
   const welcome = await line.hear('welcome')
   const rttMs = performance.now() - askedMs
   const { network: id, open } = challenge
@@ -161,12 +161,12 @@ export async function sayHello(stream: Stream, role: Role, facts: HelloFacts): P
  * next stream is not refused.
  * @throws CairnError as `sayHello`, after sending the reason to the peer
  */
-export async function hearHello(
+export async function acceptHandshake(
   stream: Stream,
   facts: HelloFacts,
   admit: (admitted: Admitted) => void
 ): Promise<void> {
-  const line = lineOf(stream, facts)
+  const line = helloStreamOf(stream, facts)
   const { id, open, replicas, secret } = facts.credentials
   const opening = await line.hear('opening')
   const refuse = async (reason: Reason, error: CairnError): Promise<never> => {
@@ -203,10 +203,10 @@ export async function hearHello(
   }
   const network = { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
   admit({ role, network, addresses: answer.addresses, rttMs })
-  await line.say({ type: 'welcome', replicas, addresses: said(facts.addresses) })
+  await line.say({ type: 'welcome', replicas, addresses: advertisedIn(facts.addresses) })
 }
 
-export function said(own: readonly string[]): string[] {
+export function advertisedIn(own: readonly string[]): string[] {
   return own.filter((address) => address.length <= ADDRESS_BYTES_MAX).slice(0, ADDRESSES_MAX)
 }
 
@@ -246,7 +246,7 @@ function proves(
 }
 
 /** Message framing. Each message starts with the version, so that any version can report a mismatch. */
-function lineOf(stream: Stream, facts: HelloFacts): Line {
+function helloStreamOf(stream: Stream, facts: HelloFacts): HelloStream {
   const { peer, signal, version = PROTOCOL_VERSION } = facts
   const frames = lpStream(stream, { maxDataLength: HELLO_BYTES_MAX, maxBufferSize: 4 * HELLO_BYTES_MAX })
   const say = async (hello: Hello, spoken = version): Promise<void> => {

@@ -243,7 +243,7 @@ async function serveWant(session: Session, want: Want): Promise<void> {
         : (await server.sizes(from, want.keys)).map((size) => size ?? 0)
     while (!want.cancelled && (want.asked < want.keys.length || want.reads.length > 0)) {
       if (type === 'pull') await budgets.courtesy.giveWay()
-      while (hasRoom(want)) startRead(session, want)
+      while (canStartRead(want)) startRead(session, want)
       if (want.reads.length > 0) await takeRead(session, want)
       else if (want.frame.length > 0) await flush(session, want)
       else await changed(session, want)
@@ -259,7 +259,7 @@ async function serveWant(session: Session, want: Want): Promise<void> {
   }
 }
 
-function hasRoom(want: Want): boolean {
+function canStartRead(want: Want): boolean {
   if (want.asked === want.keys.length || want.reads.length === READS_AT_ONCE) return false
   const under = want.outstanding + want.frameBytes + want.reading
   return under === 0 || under + (want.sizes[want.asked] as number) <= WANT_CREDIT_BYTES

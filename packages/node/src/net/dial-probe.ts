@@ -23,7 +23,10 @@ async function answersAt(address: Multiaddr, patience: number): Promise<Multiadd
 }
 
 /** Like `dialAnew`, but an accepted TCP connection is enough, because a busy peer may answer late. */
-export async function isThere(addresses: readonly Multiaddr[], patience: number): Promise<boolean> {
+export async function acceptsConnections(
+  addresses: readonly Multiaddr[],
+  patience: number
+): Promise<boolean> {
   const tries = addresses.map((address) =>
     answersAt(address, patience).catch((cause) => {
       if (!CairnError.is(cause, 'TIMEOUT')) throw cause

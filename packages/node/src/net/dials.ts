@@ -2,11 +2,11 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { believable, dialError, peerOf, readAddress, withoutPeer } from '../channels/address.ts'
+import { dialError, peerOf, readAddress, usableAddresses, withoutPeer } from '../channels/address.ts'
 import type { Role } from './admission.ts'
-import { dialAnew, isThere } from './dial-probe.ts'
+import { acceptsConnections, dialAnew } from './dial-probe.ts'
 import { greet } from './handshake.ts'
-import { idOf, isOpen, notOutside, type Peer, peerAt, refusedBy, type State } from './peers.ts'
+import { idOf, isOpen, notPublicError, type Peer, peerAt, refusedBy, type State } from './peers.ts'
 
 /** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
 const DIAL_MS = 10_000
@@ -19,7 +19,7 @@ const DIAL_TRIES_MAX = 3
 
 async function connect(state: State, known: Multiaddr[], role: Role): Promise<Connection> {
   const addresses = known.filter((address) => state.gate.mayDial(address))
-  if (addresses.length === 0) throw notOutside(known)
+  if (addresses.length === 0) throw notPublicError(known)
   for (let tries = 0; tries < DIAL_TRIES_MAX; tries++) {
     const signal = AbortSignal.timeout(state.patience * DIAL_MS)
     try {
@@ -85,7 +85,7 @@ async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connecti
   const addresses = peer.addresses
     .map((text) => readAddress(`${text}/p2p/${id}`))
     .filter((one) => one !== undefined)
-  if (peer.isHidden && role === 'control') return called(state, id, peer)
+  if (peer.isHidden && role === 'control') return awaitDialBack(state, id, peer)
   if (addresses.length === 0) throw new CairnError('UNREACHABLE', `no address of ${id} is known`)
   if (performance.now() < peer.notBeforeMs) {
     throw new CairnError('UNREACHABLE', `${id} did not answer a moment ago`)
@@ -126,7 +126,7 @@ export async function reachAnew(
 }
 
 /** Requests a dial-back from a peer. @throws CairnError UNREACHABLE if it does not connect */
-function called(state: State, id: PeerId, peer: Peer): Promise<Connection> {
+function awaitDialBack(state: State, id: PeerId, peer: Peer): Promise<Connection> {
   return new Promise<Connection>((resolve, reject) => {
     const late = () =>
       reject(new CairnError('UNREACHABLE', `${id} is behind a router, and did not call back`))
@@ -145,11 +145,11 @@ export async function canDial(state: State, id: PeerId): Promise<boolean> {
   const { connections, addresses: told } = peerAt(state, id)
   const open = connections.control.filter(isOpen)
   if (open.some(({ direction }) => direction === 'outbound')) return true
-  const texts = open[0] === undefined ? told : believable(told, open[0].remoteAddr)
+  const texts = open[0] === undefined ? told : usableAddresses(told, open[0].remoteAddr)
   const addresses = texts
     .map((text) => readAddress(`${text}/p2p/${id}`))
     .filter((one) => one !== undefined && state.gate.mayDial(one)) as Multiaddr[]
-  return addresses.length > 0 && isThere(addresses, state.patience)
+  return addresses.length > 0 && acceptsConnections(addresses, state.patience)
 }
 
 /** Groups addresses by peer. Those of one peer are tried together, and peers one after another. */

@@ -29,14 +29,14 @@ export function watchForDuplicate(crypto: Pick<Crypto, 'verify'>): DuplicateWatc
         if (!hasSigned(rumour.member, crypto)) return undefined
         seen = incarnation
         times = [...times.filter((atMs) => atMs > nowMs - WITHIN_MS), nowMs]
-        if (times.length > CONTRADICTIONS_MAX) return twin(own, addresses)
+        if (times.length > CONTRADICTIONS_MAX) return duplicateError(own, addresses)
       }
       return undefined
     }
   }
 }
 
-function twin({ id }: Member, addresses: readonly string[]): CairnError {
+function duplicateError({ id }: Member, addresses: readonly string[]): CairnError {
   return new CairnError('LOCKED', `another process uses this node's identity, at ${addresses.join(', ')}`, {
     hint: `a data directory is one node (${id}): run it in one place, and start others with an empty one`
   })

@@ -1,17 +1,17 @@
 /** Handshake enforcement: no protocol runs on a connection, in either direction, until it is admitted. */
 import { CairnError, isError } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
-import { believable, withoutPeer } from '../channels/address.ts'
+import { usableAddresses, withoutPeer } from '../channels/address.ts'
 import {
   type Admitted,
+  acceptHandshake,
   type Credentials,
   HELLO_PROTOCOL,
-  hearHello,
-  type Role,
-  sayHello
+  initiateHandshake,
+  type Role
 } from './admission.ts'
-import { countOf, idOf, lost, notOutside, peerAt, refuse, type State } from './peers.ts'
-import { answerStranger, greetStranger, PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
+import { countOf, idOf, lost, notPublicError, peerAt, refuse, type State } from './peers.ts'
+import { acceptPublicHandshake, initiatePublicHandshake, PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
 const CONNECTIONS_A_PEER_MAX = 8
@@ -68,7 +68,7 @@ function admit(state: State, connection: Connection, hello: Admitted): void {
   const peer = peerAt(state, id)
   const before = countOf(peer)
   if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
-  const said = believable(hello.addresses, connection.remoteAddr)
+  const said = usableAddresses(hello.addresses, connection.remoteAddr)
   const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
   peer.addresses = [...new Set([...dialled, ...said])]
   peer.rttMs = hello.rttMs
@@ -103,7 +103,7 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
   const { credentials } = state
   const facts = helloFacts(state, connection)
   const stream = await openHello(connection, credentials, facts.signal)
-  const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? greetStranger : sayHello
+  const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? initiatePublicHandshake : initiateHandshake
   const result = await greetBy(stream, role, facts)
   if (credentials.id !== undefined && credentials.id !== result.network.id) {
     // this node joined another network meanwhile
@@ -116,7 +116,7 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
     // The invite may come from a node with a private address, which a public network must not dial.
     if (!state.gate.mayDial(connection.remoteAddr)) {
       forgetNetwork(credentials, before)
-      throw notOutside([connection.remoteAddr])
+      throw notPublicError([connection.remoteAddr])
     }
     await state.joinedPublic?.()
   }
@@ -138,7 +138,7 @@ export async function answerHello(state: State, stream: Stream, connection: Conn
     if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
     greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
     greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
-    const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? answerStranger : hearHello
+    const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? acceptPublicHandshake : acceptHandshake
     await hear(stream, helloFacts(state, connection), (result) => admit(state, connection, result))
     await stream.close()
   } catch (cause) {

@@ -102,7 +102,7 @@ export const joinNetwork = {
       if (network !== undefined) return network
       await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
     }
-    throw nobody(addresses, failure)
+    throw noMemberAnswered(addresses, failure)
   }
 }
 
@@ -192,7 +192,7 @@ export function announceAddressChanges(
   return () => clearInterval(timer)
 }
 
-function nobody(addresses: readonly string[], failure: CairnError | undefined): CairnError {
+function noMemberAnswered(addresses: readonly string[], failure: CairnError | undefined): CairnError {
   const because = failure === undefined ? '' : `: ${failure.message}`
   if (addresses.length === 0) {
     return new CairnError('UNREACHABLE', `no open network was found on the local network${because}`, {

@@ -119,7 +119,7 @@ export const countOf = ({ connections }: Peer) => connections.control.length + c
 
 export const lost = (id: PeerId) => new CairnError('UNREACHABLE', `lost the connection to ${id}`)
 
-export function notOutside(addresses: readonly Multiaddr[]): CairnError {
+export function notPublicError(addresses: readonly Multiaddr[]): CairnError {
   const where = addresses.map(String).join(', ')
   return new CairnError(
     'FORBIDDEN',

@@ -27,10 +27,10 @@ import { networkOf } from '../home/network.ts'
 import {
   type Admitted,
   addresses,
+  advertisedIn,
   type HelloFacts,
   PUBLIC_VERSION,
   type Role,
-  said,
   transfer,
   wrongNetwork
 } from './admission.ts'
@@ -58,16 +58,20 @@ const codec = struct({ version: u16, hello: message })
  * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
-export async function greetStranger(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
+export async function initiatePublicHandshake(
+  stream: Stream,
+  role: Role,
+  facts: HelloFacts
+): Promise<Admitted> {
   const line = lineOf(stream, facts)
   const { id } = facts.credentials
   const askedMs = performance.now()
-  await line.say({ type: 'opening', role, network: id, addresses: said(facts.addresses) })
+  await line.say({ type: 'opening', role, network: id, addresses: advertisedIn(facts.addresses) })
   const welcome = await line.hear()
   const rttMs = performance.now() - askedMs
   if (welcome.type === 'refusal') {
     if (welcome.reason === 'network') throw wrongNetwork(id, welcome.network)
-    throw notYet(facts.peer)
+    throw notJoinedError(facts.peer)
   }
   if (welcome.type !== 'welcome') throw unexpected(facts.peer, welcome)
   const genesis = decodeGenesis(welcome.genesis, id ?? genesisId(welcome.genesis))
@@ -75,7 +79,7 @@ export async function greetStranger(stream: Stream, role: Role, facts: HelloFact
 }
 
 /** Runs the listener's side. `admit` is called before the welcome is sent. @throws CairnError as above */
-export async function answerStranger(
+export async function acceptPublicHandshake(
   stream: Stream,
   facts: HelloFacts,
   admit: (admitted: Admitted) => void
@@ -86,7 +90,7 @@ export async function answerStranger(
   const { genesis, id } = facts.credentials
   if (genesis === undefined || id === undefined) {
     await line.say({ type: 'refusal', reason: 'unready', network: undefined })
-    throw notYet(facts.self)
+    throw notJoinedError(facts.self)
   }
   if (opening.network !== undefined && opening.network !== id) {
     await line.say({ type: 'refusal', reason: 'network', network: id })
@@ -94,7 +98,11 @@ export async function answerStranger(
   }
   const { role, addresses } = opening
   admit({ role, network: networkOf(genesis), addresses, rttMs: undefined })
-  await line.say({ type: 'welcome', genesis: encodeGenesis(genesis), addresses: said(facts.addresses) })
+  await line.say({
+    type: 'welcome',
+    genesis: encodeGenesis(genesis),
+    addresses: advertisedIn(facts.addresses)
+  })
 }
 
 function lineOf(stream: Stream, { peer, signal }: HelloFacts) {
@@ -115,7 +123,7 @@ function lineOf(stream: Stream, { peer, signal }: HelloFacts) {
   }
 }
 
-function notYet(peer: PeerId): CairnError {
+function notJoinedError(peer: PeerId): CairnError {
   return new CairnError('BUSY', `${peer} has not joined a network itself yet`, { hint: 'try again shortly' })
 }
 

@@ -39,7 +39,7 @@ export interface Rpc {
 }
 
 /** A stream with its message framing. */
-interface Line {
+interface RpcStream {
   readonly stream: Stream
   readonly frames: ReturnType<typeof lpStream>
   unused?: NodeJS.Timeout
@@ -52,10 +52,10 @@ export function createRpc(options: {
   answererOf(subject: string): RpcResponder | undefined
 }): Rpc {
   /** Idle streams per connection. */
-  const unused = new WeakMap<Connection, Line[]>()
+  const unused = new WeakMap<Connection, RpcStream[]>()
   let answering = 0
 
-  const answerOne = async (peer: PeerId, { frames }: Line, message: Uint8Array): Promise<void> => {
+  const answerOne = async (peer: PeerId, { frames }: RpcStream, message: Uint8Array): Promise<void> => {
     const { subject, content } = decode(question, message)
     // An empty response means that the subject is unsupported.
     const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
@@ -66,14 +66,14 @@ export function createRpc(options: {
       const connection = await options.connection(peer)
       const lines = unused.get(connection) ?? []
       unused.set(connection, lines)
-      const line = takeLine(lines) ?? (await openLine(connection, peer))
+      const line = takeIdleStream(lines) ?? (await openRpcStream(connection, peer))
       if (line === undefined) return undefined
       const { stream, frames } = line
       try {
         await frames.write(encode(question, { subject, content }), { signal: AbortSignal.timeout(SEND_MS) })
         const answer = (await frames.read({ signal: AbortSignal.timeout(ANSWER_MS) })).subarray()
-        if (stream.protocol === MANY) keepLine(lines, line)
-        else closeLine(line)
+        if (stream.protocol === MANY) keepIdleStream(lines, line)
+        else closeRpcStream(line)
         return answer.length === 0 ? undefined : answer
       } catch (cause) {
         stream.abort(cause as Error)
@@ -83,13 +83,13 @@ export function createRpc(options: {
     async answer(peer, stream) {
       const line = lineOn(stream)
       try {
-        let asked: Uint8Array | undefined = await nextQuestion(line, AbortSignal.timeout(SEND_MS))
+        let asked: Uint8Array | undefined = await nextRequest(line, AbortSignal.timeout(SEND_MS))
         while (asked !== undefined) {
           if (answering >= ANSWERING_MAX) throw new Error('too many concurrent requests')
           answering++
           await answerOne(peer, line, asked).finally(() => answering--)
           // No timeout: streams are few, and an idle one holds no memory.
-          asked = stream.protocol === MANY ? await nextQuestion(line) : undefined
+          asked = stream.protocol === MANY ? await nextRequest(line) : undefined
         }
         await stream.close()
       } catch (cause) {
@@ -99,13 +99,13 @@ export function createRpc(options: {
   }
 }
 
-const lineOn = (stream: Stream): Line => ({
+const lineOn = (stream: Stream): RpcStream => ({
   stream,
   frames: lpStream(stream, { maxDataLength: FRAME_BYTES_MAX })
 })
 
 /** Returns undefined if the peer does not support the protocol. */
-async function openLine(connection: Connection, peer: PeerId): Promise<Line | undefined> {
+async function openRpcStream(connection: Connection, peer: PeerId): Promise<RpcStream | undefined> {
   try {
     const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: QUESTIONS_A_PEER_MAX }
     return lineOn(await connection.newStream([...QUESTION_PROTOCOLS], how))
@@ -115,7 +115,7 @@ async function openLine(connection: Connection, peer: PeerId): Promise<Line | un
   }
 }
 
-function takeLine(lines: Line[]): Line | undefined {
+function takeIdleStream(lines: RpcStream[]): RpcStream | undefined {
   for (let line = lines.pop(); line !== undefined; line = lines.pop()) {
     clearTimeout(line.unused)
     if (line.stream.status === 'open') return line
@@ -124,21 +124,24 @@ function takeLine(lines: Line[]): Line | undefined {
 }
 
 /** Keeps a stream for reuse. */
-function keepLine(lines: Line[], line: Line): void {
+function keepIdleStream(lines: RpcStream[], line: RpcStream): void {
   lines.push(line)
   line.unused = setTimeout(() => {
     lines.splice(lines.indexOf(line), 1)
-    closeLine(line)
+    closeRpcStream(line)
   }, UNUSED_MS)
   line.unused.unref()
 }
 
-function closeLine({ stream }: Line): void {
+function closeRpcStream({ stream }: RpcStream): void {
   stream.close().catch((cause) => stream.abort(cause))
 }
 
 /** Undefined once the other side has closed the stream. */
-async function nextQuestion({ stream, frames }: Line, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+async function nextRequest(
+  { stream, frames }: RpcStream,
+  signal?: AbortSignal
+): Promise<Uint8Array | undefined> {
   try {
     return (await frames.read(signal && { signal })).subarray()
   } catch (cause) {

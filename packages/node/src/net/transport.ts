@@ -367,7 +367,7 @@ function closeWhenUnused(connection: Connection, channel: ByteChannel): void {
   })
 }
 
-interface Answering {
+interface InboundContext {
   role: Role
   links: Links
   on: TransportEvents
@@ -376,7 +376,7 @@ interface Answering {
 }
 
 /** Serves a stream that a peer opened, if its connection was admitted for that role. */
-async function answer(stream: Stream, connection: Connection, how: Answering): Promise<void> {
+async function answer(stream: Stream, connection: Connection, how: InboundContext): Promise<void> {
   const role = await how.links.roleOf(connection)
   if (role !== how.role) return stream.abort(new Error('not admitted'))
   const peer = connection.remotePeer.toString() as PeerId

@@ -1,8 +1,8 @@
 /** Promise-based requests to the core, and through it to other nodes, matched to results by request id. */
 import type { AuditEvent, BlockKey, CoreEvent, PeerId } from '@cairn/core'
-import type { Answered, Shell } from './shell.ts'
+import type { CoreAnswer, Shell } from './shell.ts'
 
-type CoreRequestsDeps = Pick<Shell, 'asked' | 'dispatch' | 'hasten' | 'usable'>
+type CoreRequestsDeps = Pick<Shell, 'coreRequests' | 'dispatch' | 'expediteSummaries' | 'usable'>
 
 /** The core's limit on keys per inquiry. */
 export const INQUIRY_KEYS = 512
@@ -18,11 +18,11 @@ type Question =
   | Omit<Extract<AuditEvent, { type: 'challenge' }>, 'request'>
 
 /** Dispatches a request and resolves with the core's result. */
-export function ask(shell: CoreRequestsDeps, event: Question): Promise<Answered> {
+export function ask(shell: CoreRequestsDeps, event: Question): Promise<CoreAnswer> {
   const request = nextRequest++
   return new Promise((resolve, reject) => {
     shell.usable()
-    shell.asked.set(request, { resolve, reject })
+    shell.coreRequests.set(request, { resolve, reject })
     shell.dispatch({ ...event, request })
   })
 }
@@ -31,7 +31,7 @@ export function ask(shell: CoreRequestsDeps, event: Question): Promise<Answered>
 export async function inquire(
   shell: CoreRequestsDeps,
   keys: BlockKey[]
-): Promise<Answered & { type: 'inquired' }> {
+): Promise<CoreAnswer & { type: 'inquired' }> {
   const answer = await askAgain(shell, { type: 'inquire', keys })
   if (answer.type !== 'inquired') throw new TypeError('unexpected result type for an inquiry')
   return answer
@@ -41,14 +41,14 @@ export async function inquire(
 export async function survey(
   shell: CoreRequestsDeps,
   without?: readonly PeerId[]
-): Promise<Answered & { type: 'surveyed' }> {
-  shell.hasten()
+): Promise<CoreAnswer & { type: 'surveyed' }> {
+  shell.expediteSummaries()
   const answer = await askAgain(shell, { type: 'survey', ...(without === undefined ? {} : { without }) })
   if (answer.type !== 'surveyed') throw new TypeError('unexpected result type for a survey')
   return answer
 }
 
-async function askAgain(shell: CoreRequestsDeps, question: Question): Promise<Answered> {
+async function askAgain(shell: CoreRequestsDeps, question: Question): Promise<CoreAnswer> {
   for (let tries = 1; ; tries++) {
     const answer = await ask(shell, question)
     if (!('silent' in answer) || answer.silent.length === 0 || tries === TRIES_MAX) return answer

@@ -17,10 +17,10 @@ import type { Transport } from '../net/transport.ts'
 import type {
   Clocks,
   Damage,
+  ExternalAddresses,
   NetworkScrubs,
   NodeMirrors,
   NodeRefs,
-  Outside,
   Reads,
   Uploads
 } from './subsystems.ts'
@@ -42,12 +42,12 @@ export interface Shell {
   /** Sends a control message to another node. */
   readonly send: Send
   /** RPC handlers by subject. */
-  readonly answerers: Map<string, RpcResponder>
+  readonly rpcHandlers: Map<string, RpcResponder>
   readonly uploads: Uploads
   readonly reads: Reads
   readonly damage: Damage
   readonly clocks: Clocks
-  readonly outside: Outside
+  readonly outside: ExternalAddresses
   readonly scrubs: NetworkScrubs
   readonly refs: NodeRefs
   readonly mirrors: NodeMirrors
@@ -56,24 +56,24 @@ export interface Shell {
   /** Headers of claims whose signature was verified. */
   readonly trusted: TrustedHeaders
   /** Pending requests to the core, by request id. */
-  readonly asked: Map<number, Asking>
+  readonly coreRequests: Map<number, PendingRequest>
   dispatch(event: CoreEvent): void
   /** Resolves once the core has processed all events dispatched so far. */
-  taken(): Promise<void>
+  eventsProcessed(): Promise<void>
   /** Reports foreground traffic, so that repair is throttled. */
-  served(): void
+  noteForeground(): void
   /** Reports a change of the store. The core receives the new slot summaries soon. */
   changed(): void
   /** Speeds up the delivery of slot summaries, because a status request needs them. */
-  hasten(): void
+  expediteSummaries(): void
   /** A peer has started anti-entropy with the hash `root`. Its message waits for the returned promise. */
-  compared(by: PeerId, root: string): Promise<void> | undefined
+  beforeCompare(by: PeerId, root: string): Promise<void> | undefined
   /** Resolves once the core knows of all store changes made before the call. */
-  told(): Promise<void>
+  summariesDelivered(): Promise<void>
   /** Tracks work that uses the disk, so that shutdown waits for it. */
   during<T>(work: Promise<T>): Promise<T>
   /** Resolves once the currently tracked work has ended. */
-  settled(): Promise<void>
+  drained(): Promise<void>
   /** @throws CairnError UNREACHABLE once shutdown has begun */
   usable(): void
   /** A node's display name. */
@@ -83,12 +83,12 @@ export interface Shell {
   fail(error: CairnError): void
 }
 
-export interface Asking {
-  resolve(answer: Answered): void
+export interface PendingRequest {
+  resolve(answer: CoreAnswer): void
   reject(error: CairnError): void
 }
 
-export type Answered = Extract<
+export type CoreAnswer = Extract<
   import('@cairn/core').CoreAction,
   { type: 'surveyed' } | { type: 'inquired' } | { type: 'doomed' } | { type: 'challenged' }
 >

@@ -102,7 +102,7 @@ export interface Added extends WriteMode {
 }
 
 /** Additional options of a ref update. */
-export interface RefMeans {
+export interface RefUpdateOptions {
   /** The blocks that the new root adds, if known. */
   added?: Added | undefined
   /** Reports the progress of removing a name. */
@@ -119,10 +119,10 @@ export interface NodeRefs {
     name: string,
     asked: RefAsked,
     by?: Pick<Claimer, 'id' | 'crypto'>,
-    means?: RefMeans
+    means?: RefUpdateOptions
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
-  propose(record: Uint8Array, name?: string, means?: RefMeans): Promise<RefOutcome>
+  propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
   list(owner?: PeerId): Promise<RefRecordView[]>
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
@@ -171,7 +171,7 @@ export interface NetworkScrubs {
 }
 
 /** Discovery of the external address of a node behind NAT. */
-export interface Outside {
+export interface ExternalAddresses {
   /**
    * Has peers probe this node, maps a port on the router if they fail, and advertises the working address.
    */

@@ -1,11 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inTurn, inTurnByKey } from '../../src/base/serial-queue.ts'
+import { serialQueue, serialQueueByKey } from '../../src/base/serial-queue.ts'
 
 const turns = suite('inTurn')
 
 turns('tasks run one at a time, and a failure does not block the queue', async () => {
-  const serial = inTurn()
+  const serial = serialQueue()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
   const first = serial(async () => {
@@ -22,7 +22,7 @@ turns('tasks run one at a time, and a failure does not block the queue', async (
 })
 
 turns('keyed tasks wait only for tasks with the same key', async () => {
-  const serial = inTurnByKey()
+  const serial = serialQueueByKey()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
   const first = serial('a', async () => {

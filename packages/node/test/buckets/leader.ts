@@ -35,7 +35,7 @@ function cluster() {
   const blocks = new Map([[`${empty.cid}`, empty.bytes]])
   const get = async (cid: CID) => blocks.get(`${cid}`) as Uint8Array
   let ref = { name: 'b', root: empty.cid, epoch: 0, sequence: 1, metadata: {} }
-  const answerers = ids.map((): Shell['answerers'] => new Map())
+  const rpcHandlers = ids.map((): Shell['rpcHandlers'] => new Map())
   const world = {
     committers: new Set<number>(),
     isFull: false,
@@ -59,11 +59,11 @@ function cluster() {
     }
     const ask = (peer: PeerId, subject: string, content: Uint8Array) => {
       const to = ids.indexOf(peer)
-      return world.link(i, to, async () => answerers[to]?.get(subject)?.(id, content))
+      return world.link(i, to, async () => rpcHandlers[to]?.get(subject)?.(id, content))
     }
     const shell = {
       ...{ id, claimer: { id: 'shared' }, core: { refs: { table }, holders }, crypto: { sha256 } },
-      ...{ answerers: answerers[i], usable() {}, reads: { get }, secrets: async () => [] },
+      ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
       ...{ refs: { get: async () => ref, set }, transport: { ask } }
     } as unknown as Shell
     return createBucketLeader(shell, createCommitter(shell, createBucketTrees(shell)))

@@ -5,11 +5,11 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { frugalNoise, signingOnce } from '../../src/channels/noise.ts'
+import { lowCopyNoise, signingOnce } from '../../src/channels/noise.ts'
 
-type Components = Parameters<ReturnType<typeof frugalNoise>>[0]
+type Components = Parameters<ReturnType<typeof lowCopyNoise>>[0]
 
-async function encrypter(make = frugalNoise()) {
+async function encrypter(make = lowCopyNoise()) {
   const privateKey = await generateKeyPair('Ed25519')
   const silent = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => silent })
   const components = {
@@ -19,7 +19,7 @@ async function encrypter(make = frugalNoise()) {
   return make(components as unknown as Components)
 }
 
-async function pair(make = frugalNoise()): Promise<SecuredConnection[]> {
+async function pair(make = lowCopyNoise()): Promise<SecuredConnection[]> {
   const [here, there] = multiaddrConnectionPair()
   const [one, other] = await Promise.all([encrypter(), encrypter(make)])
   return await Promise.all([one.secureOutbound(here), other.secureInbound(there)])

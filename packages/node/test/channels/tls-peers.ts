@@ -15,7 +15,7 @@ import { streamChannel } from '../../src/channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL, ticketCodec } from '../../src/channels/ticket.ts'
 import { connectChannel } from '../../src/channels/tls.ts'
 import { type Network, newNetwork } from '../../src/home/network.ts'
-import { HELLO_PROTOCOL, hearHello } from '../../src/net/admission.ts'
+import { acceptHandshake, HELLO_PROTOCOL } from '../../src/net/admission.ts'
 import { serveBulk, serverBudgets } from '../../src/net/bulk-server.ts'
 import { BULK_PROTOCOL } from '../../src/net/transport.ts'
 import { codeOf, keyOf, openPair, openPeer, until } from '../support/peers.ts'
@@ -63,7 +63,7 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
   await node.handle(HELLO_PROTOCOL, (stream, connection) => {
     const peer = connection.remotePeer.toString() as PeerId
     const signal = AbortSignal.timeout(30_000)
-    return hearHello(stream, { self, peer, credentials: network, addresses: [], signal }, () => {})
+    return acceptHandshake(stream, { self, peer, credentials: network, addresses: [], signal }, () => {})
   })
   if (called !== undefined)
     await node.handle(CALL_PROTOCOL, (stream) => {

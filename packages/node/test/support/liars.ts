@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { type BlockKey, blockKey, type CoreAction, fromHex } from '@cairn/core'
 import { type ByteChannel, partsOf } from '../../src/channels/channel.ts'
 import { encodeEntries } from '../../src/channels/frame.ts'
-import type { Ways } from '../../src/node.ts'
+import type { FaultHooks } from '../../src/node.ts'
 import { perform } from '../../src/perform.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
@@ -13,7 +13,7 @@ export interface Deeds {
 }
 
 /** Sends wrong bytes for a block. */
-export function swaps(deeds: Deeds): Ways {
+export function swaps(deeds: Deeds): FaultHooks {
   return {
     serve: (honest) => ({
       ...honest,
@@ -28,7 +28,7 @@ export function swaps(deeds: Deeds): Ways {
 }
 
 /** Acknowledges every block, discards the chosen ones, and answers storage proofs with junk. */
-export function drops(deeds: Deeds, isDropped: (key: BlockKey) => boolean): Ways {
+export function drops(deeds: Deeds, isDropped: (key: BlockKey) => boolean): FaultHooks {
   return {
     serve: (honest) => ({
       ...honest,
@@ -56,7 +56,7 @@ async function proveAnything(
 }
 
 /** Takes part normally, but reports none of its blocks while it is mute. */
-export function mute(deeds: Deeds, isMute: () => boolean): Ways {
+export function mute(deeds: Deeds, isMute: () => boolean): FaultHooks {
   return {
     perform(shell, action) {
       const isAnswer = action.type === 'send' && ['tally', 'inquired'].includes(action.message.type)
@@ -67,12 +67,12 @@ export function mute(deeds: Deeds, isMute: () => boolean): Ways {
 }
 
 /** Sends this many bytes, then stalls with the stream open. */
-export function stalls(deeds: Deeds, atBytes: number): Ways {
+export function stalls(deeds: Deeds, atBytes: number): FaultHooks {
   return { servedOn: (channel) => sending(channel, deeds, stallAt(atBytes)) }
 }
 
 /** Answers, then sends unrequested blocks without end. */
-export function neverEnds(deeds: Deeds): Ways {
+export function neverEnds(deeds: Deeds): FaultHooks {
   return { servedOn: (channel) => sending(channel, deeds, goOn) }
 }
 

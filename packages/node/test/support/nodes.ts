@@ -7,7 +7,7 @@ import { type Block, cidOf, keyOf } from '@cairn/blocks'
 import { type BlockStat, openStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
 import type { NodeOptions } from '../../src/api/options.ts'
-import { createNodeWith, type Ways } from '../../src/node.ts'
+import { createNodeWith, type FaultHooks } from '../../src/node.ts'
 import { until } from './peers.ts'
 
 /** Shortened timeouts, still above the response time of a loaded machine. */
@@ -27,7 +27,7 @@ export interface Nodes extends AsyncDisposable {
   /** Adds a node that joins through the first one, or creates the network. Does not wait for membership. */
   add(options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Adds a Byzantine node. */
-  addLiar(ways: Ways, options?: Partial<NodeOptions>): Promise<CairnNode>
+  addLiar(ways: FaultHooks, options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Restarts node i with the same data directory. */
   restart(i: number, options?: Partial<NodeOptions>): Promise<CairnNode>
   /** Waits until all running nodes see each other. */
@@ -42,7 +42,11 @@ export async function openNodes(count: number, first: Partial<NodeOptions> = {})
   const running = new Set<CairnNode>()
   const home = (i: number) => join(directory, `n${i}`)
   const at = (i: number) => nodes[i] as CairnNode
-  const start = async (i: number, options: Partial<NodeOptions>, ways: Ways = {}): Promise<CairnNode> => {
+  const start = async (
+    i: number,
+    options: Partial<NodeOptions>,
+    ways: FaultHooks = {}
+  ): Promise<CairnNode> => {
     const { config, ...rest } = options
     const node = await createNodeWith(
       {

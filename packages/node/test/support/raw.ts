@@ -7,7 +7,7 @@ import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Network } from '../../src/home/network.ts'
-import { HELLO_PROTOCOL, type Role, sayHello } from '../../src/net/admission.ts'
+import { HELLO_PROTOCOL, initiateHandshake, type Role } from '../../src/net/admission.ts'
 import type { TestPeer } from './peers.ts'
 
 export async function openRaw() {
@@ -29,7 +29,13 @@ export async function openRaw() {
       const connection = await node.dial(address, { force: true })
       const hello = await connection.newStream(HELLO_PROTOCOL)
       const signal = AbortSignal.timeout(30_000)
-      await sayHello(hello, role, { self, peer: peer.id, credentials: network, addresses: [], signal })
+      await initiateHandshake(hello, role, {
+        self,
+        peer: peer.id,
+        credentials: network,
+        addresses: [],
+        signal
+      })
       return connection
     },
     [Symbol.asyncDispose]: async () => node.stop()

@@ -119,7 +119,7 @@ export function simulatePublicNetwork(setting: Setting): World {
     setting.attack.step?.(world)
     vacatePlaces(world.holders, world.nowMs)
     if (world.nowMs % rounds === 0) round(world, setting)
-    if (world.nowMs < world.holders.brake.untilMs) world.told.braked++
+    if (world.nowMs < world.holders.circuitBreaker.untilMs) world.told.braked++
     repair(world)
   }
   return world

@@ -126,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a dead member keeps its places for ever',
     seed: 4,
     file: 'core/src/placement/holders.ts',
-    find: 'if (nowMs < holders.brake.untilMs) return',
+    find: 'if (nowMs < holders.circuitBreaker.untilMs) return',
     put: 'if (nowMs >= 0) return'
   },
   {

@@ -5,9 +5,9 @@
 import type { Core } from '@cairn/core'
 
 /** Counts a core's unfinished operations. In a quiescent network each count is 0. */
-export function pendingOf({ fetches, writes, reconciler, surveys, freeing }: Core): Record<string, number> {
-  const { strays, claiming, collecting } = freeing
-  const { releases } = strays
+export function pendingOf({ fetches, writes, reconciler, surveys, gc }: Core): Record<string, number> {
+  const { surplus, claiming, collecting } = gc
+  const { releases } = surplus
   const asked = [...fetches.loads.values()].map((load) => load.pending + load.told)
   return {
     wants: fetches.wants.byKey.size,

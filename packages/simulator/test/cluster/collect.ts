@@ -237,8 +237,8 @@ function endsKnown({ disks, nodes }: Cluster): number {
 function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[]; cluster: Cluster } {
   const cluster = start(seed, 7, 5, KEEP_MS)
   const early = bug && { keepEndedMs: 1 }
-  for (const { freeing } of cluster.cores) {
-    Object.assign(freeing.collecting, { config: { ...freeing.collecting.config, ...early } })
+  for (const { gc } of cluster.cores) {
+    Object.assign(gc.collecting, { config: { ...gc.collecting.config, ...early } })
   }
   const [live, over] = [keep(cluster, 0), keep(cluster, 1)]
   for (let again = 0; again < 3; again++) {

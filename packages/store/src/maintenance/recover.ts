@@ -81,7 +81,7 @@ export function inUseMark(directory: string): string {
 export async function recover(recovery: Recovery): Promise<Recovered> {
   const { files, writeBufferBytes } = recovery
   const [mark, inUse] = [rebuildMark(files.directory), inUseMark(files.directory)]
-  const [marked, crashed] = await Promise.all([isThere(mark), isThere(inUse)])
+  const [marked, crashed] = await Promise.all([exists(mark), exists(inUse)])
   const directory = indexDirectory(files.directory)
   // A corrupt index may have caused the crash: LevelDB aborts on some kinds of corruption.
   if (recovery.rebuild || marked || (crashed && !(await areTablesWhole(directory)))) {
@@ -96,7 +96,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
     await catalog.close()
     await Catalog.destroy(directory)
     catalog = await Catalog.open(directory, writeBufferBytes)
-    const anew = await takeInAll(recovery, catalog, sizes)
+    const anew = await replayAllSegments(recovery, catalog, sizes)
     if (marked) await rm(mark)
     return anew
   } catch (cause) {
@@ -117,14 +117,14 @@ async function catchUp(
     if (state === undefined || !agrees(state, segments, sizes, recovery.nonce)) return undefined
     const losses = lossesOf(segments, sizes)
     for (const { segment } of losses) sizes.delete(segment) // nothing in them is newer than the index
-    return { ...(await takeIn(recovery, catalog, sizes, { state, segments })), losses }
+    return { ...(await replaySegments(recovery, catalog, sizes, { state, segments })), losses }
   } catch (cause) {
     if (CairnError.is(cause, 'STORE_DAMAGED')) return undefined
     throw cause
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return stat(path).then(
     () => true,
     () => false
@@ -193,17 +193,17 @@ function agrees(
   return applied.segment === 0 || segments.has(applied.segment)
 }
 
-async function takeInAll(
+async function replayAllSegments(
   recovery: Recovery,
   catalog: Catalog,
   sizes: Map<number, number>
 ): Promise<Recovered> {
   const nonce = recovery.nonce.toString('hex')
   const state = { nonce, applied: { segment: 0, offset: 0 }, blocks: 0, bytes: 0 }
-  return takeIn(recovery, catalog, sizes, { state, segments: new Map() })
+  return replaySegments(recovery, catalog, sizes, { state, segments: new Map() })
 }
 
-async function takeIn(
+async function replaySegments(
   recovery: Recovery,
   catalog: Catalog,
   sizes: ReadonlyMap<number, number>,
@@ -221,7 +221,8 @@ async function takeIn(
   for (const [segment, found] of todo) {
     const from = segment === applied.segment ? Math.max(applied.offset, ALIGN_BYTES) : ALIGN_BYTES
     const durable = await durableEnd(recovery, { segment, from, size: found })
-    const size = segment === last ? await secure(recovery, { segment, from: durable, size: found }) : found
+    const size =
+      segment === last ? await repairTail(recovery, { segment, from: durable, size: found }) : found
     const known = segments.get(segment) ?? { size, live: 0, sealed: segment !== last, scrubbedAtMs: 0 }
     segments.set(segment, known)
     for await (const group of scanSegment({ ...recovery, segment, from, size })) {
@@ -257,7 +258,7 @@ async function durableEnd(recovery: Recovery, span: Span): Promise<number> {
  * Makes the intact groups at a segment's tail durable, truncates the rest, and returns the new size. The
  * groups are rewritten in place with the same bytes, so each step is crash-safe and needs no free space.
  */
-async function secure(recovery: Recovery, span: Span): Promise<number> {
+async function repairTail(recovery: Recovery, span: Span): Promise<number> {
   const { files } = recovery
   const { segment, from, size } = span
   if (from === size) return size

@@ -67,11 +67,11 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
     rows.push([key, row])
     bytes += row.block?.size ?? 0
     if (rows.length < MEND_ROWS && bytes < MEND_BYTES) continue
-    await mendRows(context, rows, { isLost, mended })
+    await repairRows(context, rows, { isLost, mended })
     rows = []
     bytes = 0
   }
-  await mendRows(context, rows, { isLost, mended })
+  await repairRows(context, rows, { isLost, mended })
   for (const { segment, change, from } of losses) {
     const row = segments.get(segment)
     if (row === undefined) continue
@@ -84,7 +84,7 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
   return mended
 }
 
-async function mendRows(
+async function repairRows(
   { reader, writer, catalog, onSaved }: SalvageContext,
   rows: readonly [BlockKey, Row][],
   { isLost, mended }: { isLost: (at: Position) => boolean; mended: Salvaged }

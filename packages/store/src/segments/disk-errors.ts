@@ -36,7 +36,7 @@ const HINTS: Partial<Record<ErrorCode, string>> = {
 /** Converts a file system or index error to a CairnError. A CairnError is returned unchanged. */
 export function storeError(cause: unknown, doing: string): CairnError {
   if (CairnError.is(cause)) return cause
-  const { code, said } = meaning(cause)
+  const { code, said } = classifyError(cause)
   const hint = HINTS[code] ?? ''
   return new CairnError(code, `${doing}: ${said}`, {
     cause,
@@ -45,7 +45,7 @@ export function storeError(cause: unknown, doing: string): CairnError {
 }
 
 /** Searches the cause chain, because LevelDB wraps the real reason in a generic open error. */
-function meaning(cause: unknown): { code: ErrorCode; said: string } {
+function classifyError(cause: unknown): { code: ErrorCode; said: string } {
   const said = isError(cause) ? systemWords(cause) : String(cause)
   for (let error = cause; isError(error); error = error.cause) {
     const code = MEANINGS[systemCode(error) ?? '']

@@ -157,7 +157,7 @@ export class FreeSpace {
 
   async #hasBallast(): Promise<boolean> {
     const size = this.#ballastBytes / BALLAST_FILES
-    const held = await Promise.all(this.#ballastPaths().map((path) => holdsRoom(path, size)))
+    const held = await Promise.all(this.#ballastPaths().map((path) => isBallastIntact(path, size)))
     return held.every((holds) => holds)
   }
 
@@ -191,7 +191,7 @@ export class FreeSpace {
 }
 
 /** Whether a ballast file has its full size and bytes that do not compress. */
-async function holdsRoom(path: string, size: number): Promise<boolean> {
+async function isBallastIntact(path: string, size: number): Promise<boolean> {
   try {
     const file = await open(path, 'r')
     try {
