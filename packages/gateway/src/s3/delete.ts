@@ -2,6 +2,7 @@
 import type { StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
 import { KEY_BYTES_MAX } from './address.ts'
+import { authorize } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { changeOne } from './conditions.ts'
 import { S3Error } from './errors.ts'
@@ -66,6 +67,7 @@ function isMeant(object: StoredObject, { etag, size, modified }: Doomed): boolea
 export async function deleteObjects(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   const { doomed, quiet } = readDoomed(readXml(await readWhole(openBody(req, res, signed))))
+  for (const { key } of doomed) await authorize(asked, 'delete', { key })
   const plain = doomed.filter((each) => !isConditional(each)).map(({ key }) => ({ key }))
   if (plain.length > 0) await s3.buckets.change(bucket, plain)
   const told: Xml[] = []

@@ -5,7 +5,7 @@ import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
 import { decode, unescapeBucketName } from './address.ts'
-import { checkEncrypted, mayOpen } from './authorization.ts'
+import { authorize } from './authorization.ts'
 import { type Body, openBody, openChecksums } from './body.ts'
 import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
@@ -236,8 +236,7 @@ export async function copySource(asked: S3Request): Promise<{ bucket: string; ob
   if (version !== undefined && version !== 'null')
     throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
   const bucket = unescapeBucketName(shown)
-  mayOpen(asked.signed.access, bucket)
-  await checkEncrypted(asked.signed.access, asked.s3.buckets, bucket)
+  await authorize(asked, 'read', { bucket, key })
   const object = await objectAt(asked.s3, bucket, key)
   if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
   throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')

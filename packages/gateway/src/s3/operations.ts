@@ -3,6 +3,7 @@
  * operation of the AWS SDK is either here or in `refused-operations.ts`; `routing.ts` matches requests.
  */
 import { getObjectAttributes } from './attributes.ts'
+import type { Action } from './authorization.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
 import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'
@@ -21,6 +22,10 @@ import { getBucketSetting, getObjectAcl, getObjectTagging, putAcl } from './sett
 export interface S3Operation {
   /** The name in AWS's API reference. */
   name: string
+  /** What the principal must be allowed to do. It is checked before `run`. */
+  action: Action
+  /** The signature is in the body, so `run` authenticates and calls `admit` itself. */
+  signedInBody?: boolean
   /** Method, path and selecting query parameter, such as `PUT /bucket/key?uploadId`. */
   route: string
   /** A header that must be present for this row to match. */
@@ -77,37 +82,54 @@ const FIXED_SETTINGS = {
 export const S3_OPERATIONS: readonly S3Operation[] = [
   {
     name: 'ListBuckets',
+    action: 'list-buckets',
     route: 'GET /',
     query: ['prefix', 'max-buckets', 'continuation-token'],
     run: listBuckets
   },
-  { name: 'CreateBucket', route: 'PUT /bucket', headers: ['acl', 'object-ownership'], run: createBucket },
-  { name: 'HeadBucket', route: 'HEAD /bucket', run: headBucket },
-  { name: 'DeleteBucket', route: 'DELETE /bucket', run: deleteBucket },
-  { name: 'GetBucketLocation', route: 'GET /bucket?location', run: getBucketLocation },
-  { name: 'PutBucketAcl', route: 'PUT /bucket?acl', headers: ['acl'], run: putAcl },
+  {
+    name: 'CreateBucket',
+    action: 'create-bucket',
+    route: 'PUT /bucket',
+    headers: ['acl', 'object-ownership'],
+    run: createBucket
+  },
+  { name: 'HeadBucket', action: 'locate', route: 'HEAD /bucket', run: headBucket },
+  { name: 'DeleteBucket', action: 'write-settings', route: 'DELETE /bucket', run: deleteBucket },
+  { name: 'GetBucketLocation', action: 'locate', route: 'GET /bucket?location', run: getBucketLocation },
+  { name: 'PutBucketAcl', action: 'write-settings', route: 'PUT /bucket?acl', headers: ['acl'], run: putAcl },
   ...Object.entries(FIXED_SETTINGS).map(([name, setting]) => ({
     name,
+    action: 'read-settings' as const,
     route: `GET /bucket?${setting}`,
     run: (request: S3Request) => getBucketSetting(request, setting)
   })),
-  { name: 'ListObjects', route: 'GET /bucket', query: [...LIST, 'marker', 'max-keys'], run: listObjects },
+  {
+    name: 'ListObjects',
+    action: 'list',
+    route: 'GET /bucket',
+    query: [...LIST, 'marker', 'max-keys'],
+    run: listObjects
+  },
   {
     name: 'ListObjectsV2',
+    action: 'list',
     route: 'GET /bucket?list-type',
     query: [...LIST, 'max-keys', 'continuation-token', 'fetch-owner', 'start-after'],
     run: listObjectsV2
   },
   {
     name: 'ListObjectVersions',
+    action: 'list',
     route: 'GET /bucket?versions',
     query: [...LIST, 'max-keys', 'key-marker', 'version-id-marker'],
     run: listObjectVersions
   },
-  { name: 'GetObject', route: 'GET /bucket/key', ...READ, run: getObject },
-  { name: 'HeadObject', route: 'HEAD /bucket/key', ...READ, run: getObject },
+  { name: 'GetObject', action: 'read', route: 'GET /bucket/key', ...READ, run: getObject },
+  { name: 'HeadObject', action: 'read', route: 'HEAD /bucket/key', ...READ, run: getObject },
   {
     name: 'GetObjectAttributes',
+    action: 'read',
     route: 'GET /bucket/key?attributes',
     query: VERSION,
     headers: ['object-attributes', 'max-parts', 'part-number-marker'],
@@ -115,31 +137,48 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'CopyObject',
+    action: 'write',
     route: 'PUT /bucket/key',
     selector: COPY,
     headers: [...NEW_OBJECT, ...SOURCE, 'metadata-directive', 'tagging-directive'],
     run: copyObject
   },
-  { name: 'PutObject', route: 'PUT /bucket/key', headers: NEW_OBJECT, run: putObject },
+  { name: 'PutObject', action: 'write', route: 'PUT /bucket/key', headers: NEW_OBJECT, run: putObject },
   {
     name: 'DeleteObject',
+    action: 'delete',
     route: 'DELETE /bucket/key',
     query: VERSION,
     headers: ['if-match-size', 'if-match-last-modified-time'],
     run: deleteObject
   },
-  { name: 'DeleteObjects', route: 'POST /bucket?delete', run: deleteObjects },
-  { name: 'GetObjectAcl', route: 'GET /bucket/key?acl', query: VERSION, run: getObjectAcl },
-  { name: 'PutObjectAcl', route: 'PUT /bucket/key?acl', query: VERSION, headers: ['acl'], run: putAcl },
-  { name: 'GetObjectTagging', route: 'GET /bucket/key?tagging', query: VERSION, run: getObjectTagging },
+  { name: 'DeleteObjects', action: 'delete', route: 'POST /bucket?delete', run: deleteObjects },
+  { name: 'GetObjectAcl', action: 'read', route: 'GET /bucket/key?acl', query: VERSION, run: getObjectAcl },
+  {
+    name: 'PutObjectAcl',
+    action: 'modify',
+    route: 'PUT /bucket/key?acl',
+    query: VERSION,
+    headers: ['acl'],
+    run: putAcl
+  },
+  {
+    name: 'GetObjectTagging',
+    action: 'read',
+    route: 'GET /bucket/key?tagging',
+    query: VERSION,
+    run: getObjectTagging
+  },
   {
     name: 'CreateMultipartUpload',
+    action: 'write',
     route: 'POST /bucket/key?uploads',
     headers: NEW_OBJECT,
     run: createMultipartUpload
   },
   {
     name: 'UploadPartCopy',
+    action: 'write',
     route: 'PUT /bucket/key?uploadId',
     selector: COPY,
     query: ['partNumber'],
@@ -148,6 +187,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'UploadPart',
+    action: 'write',
     route: 'PUT /bucket/key?uploadId',
     query: ['partNumber'],
     headers: ['checksum-*'],
@@ -155,19 +195,27 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'CompleteMultipartUpload',
+    action: 'write',
     route: 'POST /bucket/key?uploadId',
     headers: ['checksum-*', 'mp-object-size'],
     run: completeMultipartUpload
   },
-  { name: 'AbortMultipartUpload', route: 'DELETE /bucket/key?uploadId', run: abortMultipartUpload },
+  {
+    name: 'AbortMultipartUpload',
+    action: 'write',
+    route: 'DELETE /bucket/key?uploadId',
+    run: abortMultipartUpload
+  },
   {
     name: 'ListParts',
+    action: 'read',
     route: 'GET /bucket/key?uploadId',
     query: ['max-parts', 'part-number-marker'],
     run: listParts
   },
   {
     name: 'ListMultipartUploads',
+    action: 'list',
     route: 'GET /bucket?uploads',
     query: [...LIST, 'max-uploads', 'key-marker', 'upload-id-marker'],
     run: listMultipartUploads

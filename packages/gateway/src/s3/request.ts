@@ -2,13 +2,17 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, StoredFile, StoredObject } from '@cairn/node'
 import { type Address, queryValue } from './address.ts'
+import type { Action, Attempt } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
-import { headerText, type Signed } from './signature-v4.ts'
+import { headerText, type Keys, type Signed } from './signature-v4.ts'
 import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
 
 export interface S3Backend {
   files: Files
   buckets: Buckets
+  keys: Keys
+  /** Whether the bucket allows this to requests without a key. */
+  isPublic(attempt: Attempt): Promise<boolean>
   region: string
   now: () => number
   /** Whether new buckets are encrypted. */
@@ -27,6 +31,7 @@ export interface S3Request extends Address {
   req: IncomingMessage
   res: ServerResponse
   signed: Signed
+  operation: { name: string; action: Action }
   /** Aborted when the client disconnects. */
   signal: AbortSignal
 }

@@ -10,13 +10,13 @@ import { hostName } from '../http/host.ts'
 import { createHttpServer, listen } from '../http/listen.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { checkEncrypted, checkOwner, mayOpen } from './authorization.ts'
+import { authenticate } from './authentication.ts'
+import { admit } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import type { S3Backend, S3Request } from './request.ts'
-import { isWrite, operationOf } from './routing.ts'
-import { isOldUrl, verifyV2 } from './signature-v2.ts'
-import { type Keys, verifyV4 } from './signature-v4.ts'
+import { operationOf } from './routing.ts'
+import { ANONYMOUS, type Keys } from './signature-v4.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
@@ -66,7 +66,6 @@ export interface ServingS3 {
 
 interface Parts {
   s3: S3Backend
-  keys: Keys
   hosts: Hosts
   copies: ReturnType<typeof createSemaphore>
 }
@@ -78,8 +77,11 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const releases = createReleases(onBug)
   const parts: Parts = {
-    s3: { files, buckets, region, now, encrypt, onBug, heartbeatMs, release: releases.release },
-    keys,
+    s3: {
+      ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
+      release: releases.release,
+      isPublic: async () => false
+    },
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
@@ -121,26 +123,21 @@ function nextRequestId(): string {
 }
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  const { s3, keys, hosts, copies } = parts
+  const { s3, hosts, copies } = parts
   const { method = 'GET', headers } = req
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   if (method === 'OPTIONS') throw noCors(headers.origin)
   const request = { ...address, method, headers, lines: req.headersDistinct }
-  const signed = await (isOldUrl(request) ? verifyV2 : verifyV4)(request, keys, s3.now())
-  if (address.hostBucket === undefined) await refuseAmbiguous(headers.host, address, hosts)
+  const signed = await authenticate(request, s3.keys, s3.now())
+  const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
+  // That refusal names a bucket, which an anonymous client may learn only of public ones.
+  if (signed.access !== ANONYMOUS) await checkHost()
   takeHeadersOfUrl(req, address)
-  const asked: S3Request = { ...address, s3, req, res, signed, signal }
   const operation = operationOf(request)
-  if (asked.bucket !== '') mayOpen(signed.access, asked.bucket)
-  if (asked.bucket !== '') await checkEncrypted(signed.access, s3.buckets, asked.bucket)
-  checkOwner(headers)
-  if (isWrite(method) && signed.access.readOnly)
-    throw new S3Error('AccessDenied', 'This access key is read-only.')
-  if (isWrite(method) && asked.bucket !== '') {
-    const files = await s3.buckets.encrypted(asked.bucket)
-    if (files !== undefined) asked.s3 = { ...s3, files }
-  }
+  const received: S3Request = { ...address, s3, req, res, signed, operation, signal }
+  const asked = operation.signedInBody ? received : await admit(received)
+  if (signed.access === ANONYMOUS) await checkHost()
   if (operation.name !== 'UploadPartCopy') return operation.run(asked)
   const leave = await copies.acquire(1, signal)
   try {

@@ -54,11 +54,11 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
       AWSAccessKeyId: accessKeyId,
       StringToSign: signed
     })
-  return { access, payload: UNSIGNED, chain: { next: noPieces } }
+  return { accessKeyId, access, payload: UNSIGNED, chain: { next: noSignedChunks } }
 }
 
-function noPieces(): never {
-  throw new S3Error('InvalidRequest', 'A presigned URL cannot be used with signed chunks.')
+export function noSignedChunks(): never {
+  throw new S3Error('InvalidRequest', 'Signed chunks need Signature Version 4.')
 }
 
 /** Clients move signed headers into the query. The first value of a name counts. */

@@ -18,9 +18,16 @@ export interface Access {
   /** The allowed buckets. Absent means all. */
   buckets?: readonly string[]
   readOnly: boolean
+  /** Adds objects, but neither deletes nor overwrites them, and changes no settings. */
+  noDelete?: boolean
+  /** Reaches only the objects whose keys begin with this. */
+  prefix?: string
   /** Other nodes can read or create this key, so it opens no encrypted bucket. */
   exposed?: boolean
 }
+
+/** The principal of unsigned requests. It has no rights but those that a bucket grants to everybody. */
+export const ANONYMOUS: Access = Object.freeze({ secret: '', readOnly: true, buckets: [] })
 
 export interface Keys {
   /** Undefined if the key does not exist. */
@@ -34,8 +41,10 @@ export interface Signable extends Address {
   lines?: Readonly<Record<string, readonly string[] | undefined>>
 }
 
-/** A request whose signature has been verified. */
+/** A request whose signature has been verified, or an anonymous one. */
 export interface Signed {
+  /** Absent in an unsigned request. */
+  accessKeyId?: string
   access: Access
   /** The signed payload hash: a SHA-256, `UNSIGNED-PAYLOAD`, or `STREAMING-…`. */
   payload: string
@@ -86,7 +95,7 @@ export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Pr
     before = sign([`${ALGORITHM}-${kind}`, claim.date, claim.scope, before, ...hashes].join('\n'))
     return before
   }
-  return { access, payload: claim.payload, chain: { next } }
+  return { accessKeyId: claim.accessKeyId, access, payload: claim.payload, chain: { next } }
 }
 
 /** @throws S3Error InvalidAccessKeyId */
@@ -111,8 +120,7 @@ function claimOf(request: Signable): Claim {
       throw new S3Error('InvalidArgument', 'Sign the request in the header or in the query, not in both.')
     return claimOfQuery(request)
   }
-  if (authorization === undefined)
-    throw new S3Error('AccessDenied', 'The request is not signed. Anonymous access is not supported.')
+  if (authorization === undefined) throw new S3Error('AccessDenied', 'The request is not signed.')
   if (!authorization.startsWith(`${ALGORITHM} `)) throw oldSignature()
   const fields = new Map(
     authorization
