@@ -168,6 +168,8 @@ export function loneNode({
       remove: noBucket,
       get: noBucket,
       page: noBucket,
+      snapshot: noBucket,
+      updateSettings: noBucket,
       change: noBucket,
       replace: noBucket
     },

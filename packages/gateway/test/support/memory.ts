@@ -1,5 +1,6 @@
 /** In-memory files and buckets with a node's interfaces, for fast S3 tests. */
 import { createHash } from 'node:crypto'
+import { cidOf, decodeSettings, encodeSettings, SETTINGS_KEY } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, Files, Page, StoredObject } from '@cairn/node'
 import { CID } from 'multiformats/cid'
@@ -66,7 +67,7 @@ export function createMemoryBuckets(): Buckets {
     if (bucket !== undefined) return bucket
     throw new CairnError('NOT_FOUND', `there is no bucket ${name}`)
   }
-  return {
+  const api: Buckets = {
     list: async () => [...buckets].map(([name, { createdMs }]) => ({ name, createdMs })),
     async create(name) {
       if (buckets.has(name)) return false
@@ -81,6 +82,22 @@ export function createMemoryBuckets(): Buckets {
     },
     get: async (name, key) => at(name).objects.get(key),
     page: async (name, options) => pageOf(at(name), options),
+    async snapshot(name) {
+      const copy = { ...at(name), objects: new Map(at(name).objects) }
+      return {
+        encrypted: undefined,
+        settings: async () => decodeSettings(copy.objects.get(SETTINGS_KEY)),
+        get: async (key) => copy.objects.get(key),
+        page: async (options) => pageOf(copy, options)
+      }
+    },
+    async updateSettings(name, update) {
+      const facts = encodeSettings(update(decodeSettings(at(name).objects.get(SETTINGS_KEY))), Date.now())
+      await api.change(name, [
+        { key: SETTINGS_KEY, object: { ...facts, cid: cidOf(new Uint8Array(0)), size: 0 } }
+      ])
+      return decodeSettings(facts)
+    },
     async change(name, changes) {
       const bucket = at(name)
       for (const change of changes) check(change, bucket.objects.get(change.key))
@@ -91,6 +108,7 @@ export function createMemoryBuckets(): Buckets {
       bucket.sorted = undefined
     }
   }
+  return api
 }
 
 function check({ key, ifMatch, ifNoneMatch }: Change, object: StoredObject | undefined): void {

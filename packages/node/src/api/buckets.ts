@@ -2,11 +2,11 @@
  * Bucket API types. A bucket is a network-owned name viewed as objects under keys: files put under the name
  * are its objects, and the reverse.
  */
-import type { Condition, Page, PageOptions as PageAsked, StoredObject } from '@cairn/blocks'
+import type { BucketSettings, Condition, Page, PageOptions as PageAsked, StoredObject } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Files } from './files.ts'
 
-export type { Condition, ObjectFacts, Page, StoredObject } from '@cairn/blocks'
+export type { BucketSettings, Condition, ObjectFacts, Page, StoredObject } from '@cairn/blocks'
 
 export interface Change extends Condition {
   key: string
@@ -38,6 +38,15 @@ export interface Bucket {
   createdMs: number
 }
 
+/** One version of a bucket, read without further quorums. Use it briefly: old versions are collected. */
+export interface OpenBucket {
+  /** The file API for an encrypted bucket. Undefined for a plain one. */
+  readonly encrypted: Files | undefined
+  settings(): Promise<BucketSettings>
+  get(key: string): Promise<StoredObject | undefined>
+  page(options: PageOptions): Promise<Page>
+}
+
 /**
  * Keys that begin with U+0000 are reserved for internal state, such as the parts of multipart uploads. They
  * are listed only if the requested prefix also begins with U+0000.
@@ -63,6 +72,13 @@ export interface Buckets {
   get(name: string, key: string, options?: GetOptions): Promise<StoredObject | undefined>
   /** @throws NOT_FOUND when there is no bucket */
   page(name: string, options: PageOptions): Promise<Page>
+  /** The latest version, by one quorum read. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
+  snapshot(name: string, options?: GetOptions): Promise<OpenBucket>
+  /**
+   * Replaces the settings atomically, and returns the new ones. `update` is called again if another update
+   * intervenes, and may throw to refuse. @throws TOO_LARGE, BUSY, and as `change` does
+   */
+  updateSettings(name: string, update: (current: BucketSettings) => BucketSettings): Promise<BucketSettings>
   /**
    * Applies all changes atomically, or none if a precondition fails. Resolves once a quorum has them on disk.
    * Concurrent callers on any node share a commit and are applied in order. @throws PRECONDITION_FAILED,

@@ -2,7 +2,7 @@
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
  * quorum for the ref, so they are linearizable; writes go through the leader (`leader.ts`).
  */
-import { type Block, emptyBucket, emptySealedBucket } from '@cairn/blocks'
+import { type Block, decodeSettings, emptyBucket, emptySealedBucket, SETTINGS_KEY } from '@cairn/blocks'
 import {
   BUCKET_CREATED,
   CairnError,
@@ -13,7 +13,7 @@ import {
   writeDedup
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Bucket, NodeBuckets } from '../api/buckets.ts'
+import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
@@ -22,6 +22,7 @@ import { replaceBucket } from './client-commit.ts'
 import { type Committer, createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
 import { createBucketLeader } from './leader.ts'
+import { updateSettings } from './settings.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
 
 type BucketsDeps = Pick<
@@ -52,7 +53,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const folding = createFlattener(shell, contents, votes)
   const orders = createBucketLeader(shell, votes)
 
-  return {
+  const buckets: NodeBuckets = {
     async list() {
       return (await refs.list(claimer.id)).flatMap((ref) => bucketOf(ref) ?? [])
     },
@@ -98,11 +99,24 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       const tree = await contents.open(await votes.latest(toRefName(name)), signal)
       return await tree.page(options)
     },
+    async snapshot(name, { known = false } = {}) {
+      const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
+      const tree = await contents.open(ref)
+      let settings: Promise<BucketSettings> | undefined
+      return {
+        encrypted: tree.secret && createFiles(shell, tree.secret),
+        settings: () => (settings ??= tree.get(SETTINGS_KEY).then(decodeSettings)),
+        get: (key) => tree.get(key),
+        page: async ({ signal, ...options }) => (await contents.open(ref, signal)).page(options)
+      }
+    },
+    updateSettings: (name, update) => updateSettings(buckets, createFiles(shell), name, update),
     async change(name, changes) {
       await orders.change(toRefName(name), changes)
     },
     replace: (name, changed) => replaceBucket(shell, votes, { ...changed, name: toRefName(name) })
   }
+  return buckets
 }
 
 /** The root and blocks of an empty bucket. @throws CairnError WRONG_SECRET */

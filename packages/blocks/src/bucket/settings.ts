@@ -1,0 +1,135 @@
+/**
+ * Bucket settings: one JSON document in the attributes of an internal entry. It is read from the same root as
+ * the objects and changed by a conditional write, so it needs no consensus or encryption of its own.
+ */
+import { CairnError, createLru, toHex, toUtf8 } from '@cairn/core'
+import { cidOf } from '../dag/cid.ts'
+import { badDag } from '../dag/dag-pb.ts'
+import { HIDDEN } from './keys.ts'
+import type { ObjectFacts } from './object.ts'
+
+/** An absent field means that the feature is off. */
+export interface BucketSettings {
+  /** Once set, it can only change between these two. */
+  readonly versioning?: 'enabled' | 'suspended'
+  readonly objectLock?: ObjectLockSetting
+  readonly quota?: BucketQuota
+  /** The first rule that matches a request applies. */
+  readonly cors?: readonly CorsRule[]
+  /** An S3 bucket policy, as the JSON text that was given. */
+  readonly policy?: string
+  /** As in S3, it lets anyone list the bucket. Objects are made readable by their own ACL or by `policy`. */
+  readonly acl?: 'public-read'
+  readonly publicAccessBlock?: PublicAccessBlock
+  readonly tags?: Readonly<Record<string, string>>
+  readonly lifecycle?: readonly LifecycleRule[]
+}
+
+export interface ObjectLockSetting {
+  /** Applies to new versions that name no retention. It has either `days` or `years`. */
+  readonly defaultRetention?: {
+    readonly mode: 'governance' | 'compliance'
+    readonly days?: number
+    readonly years?: number
+  }
+}
+
+export interface BucketQuota {
+  readonly bytes?: number
+  readonly objects?: number
+}
+
+/** An origin or an allowed header may contain one `*`. */
+export interface CorsRule {
+  readonly id?: string
+  readonly origins: readonly string[]
+  readonly methods: readonly string[]
+  readonly allowedHeaders?: readonly string[]
+  readonly exposeHeaders?: readonly string[]
+  readonly maxAgeSeconds?: number
+}
+
+/** The `block` fields refuse new public settings. The other two disable existing ones. */
+export interface PublicAccessBlock {
+  readonly blockPublicAcls: boolean
+  readonly ignorePublicAcls: boolean
+  readonly blockPublicPolicy: boolean
+  readonly restrictPublicBuckets: boolean
+}
+
+/** A rule selects the objects that match all of its filters: `prefix`, `tags` and the two sizes. */
+export interface LifecycleRule {
+  readonly id: string
+  readonly enabled: boolean
+  readonly prefix?: string
+  readonly tags?: Readonly<Record<string, string>>
+  /** Exclusive bounds, bytes. */
+  readonly largerThan?: number
+  readonly smallerThan?: number
+  /** Current objects expire this many days after their put, or from this midnight (UTC, ms since 1970). */
+  readonly expireDays?: number
+  readonly expireAtMs?: number
+  /** Removes delete markers that have no versions behind them. */
+  readonly expireDeleteMarkers?: boolean
+  /** Versions expire this many days after they were replaced, except for the newest `noncurrentKept`. */
+  readonly noncurrentDays?: number
+  readonly noncurrentKept?: number
+  /** Unfinished uploads are aborted this many days after they began. */
+  readonly abortUploadDays?: number
+}
+
+export const SETTINGS_KEY = `${HIDDEN}settings`
+/** Size limit of the JSON document, bytes. It must fit into an entry's attributes. */
+export const SETTINGS_BYTES_MAX = 16_000
+
+/** Raised for a change that older nodes must not ignore. They then refuse the bucket. */
+const VERSION = '1'
+const NONE: BucketSettings = Object.freeze({})
+/** Parsed documents by their text, bounded by its length. */
+const parsed = createLru<string, { settings: BucketSettings; length: number }>({
+  max: 1024 * 1024,
+  weigh: ({ length }) => length
+})
+
+/**
+ * The attributes of the settings entry. Its ETag is a hash of the document, for compare-and-swap.
+ * @throws CairnError TOO_LARGE
+ */
+export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectFacts {
+  const json = JSON.stringify(settings)
+  const bytes = toUtf8(json)
+  if (bytes.length > SETTINGS_BYTES_MAX) {
+    const message = `the bucket's settings would have ${bytes.length} bytes`
+    throw new CairnError('TOO_LARGE', `${message}, and the limit is ${SETTINGS_BYTES_MAX}`, {
+      hint: 'use fewer rules, or several buckets'
+    })
+  }
+  const etag = toHex(cidOf(bytes).multihash.digest.subarray(0, 16))
+  return { etag, modifiedMs: nowMs, metadata: { json, version: VERSION } }
+}
+
+/**
+ * The settings in the entry at `SETTINGS_KEY`. The result is shared between callers.
+ * @throws CairnError BAD_DAG
+ */
+export function decodeSettings(entry: Pick<ObjectFacts, 'metadata'> | undefined): BucketSettings {
+  if (entry === undefined) return NONE
+  const { json = '', version } = entry.metadata ?? {}
+  if (version !== VERSION) {
+    throw new CairnError('BAD_DAG', `the bucket's settings have the unknown format version ${version}`, {
+      hint: 'upgrade this node'
+    })
+  }
+  const known = parsed.get(json) ?? { settings: parse(json), length: json.length }
+  parsed.set(json, known)
+  return known.settings
+}
+
+function parse(json: string): BucketSettings {
+  try {
+    if (json.startsWith('{')) return JSON.parse(json)
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+  }
+  return badDag('bucket settings that are not a JSON object')
+}
