@@ -105,7 +105,20 @@ const CALLS: Calls<Client> = {
   },
   s3Keys: {
     list: [0, SIGNAL],
-    add: [0, { ...SIGNAL, buckets: true, readOnly: true, private: true, makePrivate: true }],
+    add: [
+      0,
+      {
+        ...SIGNAL,
+        buckets: true,
+        readOnly: true,
+        noDelete: true,
+        prefix: true,
+        id: true,
+        secret: true,
+        private: true,
+        makePrivate: true
+      }
+    ],
     rm: [1, SIGNAL]
   },
   tokens: {

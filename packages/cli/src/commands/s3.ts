@@ -3,14 +3,15 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { S3Key } from '@cairn/client'
-import { CairnError, given } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { untilOrphan } from '../local/run-node.ts'
 import { runS3 } from '../local/run-s3.ts'
 import { safe } from '../output/format.ts'
 import { encrypts } from '../session/encryption-choice.ts'
-import { collect, parsePort } from '../session/parse.ts'
+import { parsePort } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { addS3Keys } from './s3-keys.ts'
 
 /** Capacity of the temporary server. Above any test's needs; no space is reserved in advance. */
 const TEMPORARY_BYTES = 64 * 2 ** 30
@@ -35,25 +36,7 @@ export function addS3(root: Command, program: Program): void {
     .option('--encrypt', 'encrypt it, so that only nodes with the encryption key can read it')
     .option('--no-encrypt', 'do not encrypt it, even if cairn.toml says so')
     .action(act(program, addBucket))
-  const keys = s3.command('keys').summary('manage S3 access keys').helpCommand(false)
-  keys
-    .command('add')
-    .summary('create an access key')
-    .option('--bucket <NAME>', 'restrict the key to this bucket (repeatable)', collect)
-    .option('--read-only', 'allow only reads')
-    .option('--private', 'open encrypted buckets; works only on nodes with the encryption key')
-    .option('--no-private', 'work on every node, but open no encrypted bucket')
-    .action(act(program, addKey))
-  keys
-    .command('make-private')
-    .argument('<ID>')
-    .summary('let an existing key open encrypted buckets')
-    .action(act(program, makePrivate))
-  keys
-    .command('ls', { isDefault: true })
-    .summary('list the access keys and their secrets')
-    .action(act(program, listKeys))
-  keys.command('rm').argument('<ID>').summary('revoke an access key').action(act(program, removeKey))
+  addS3Keys(s3, program)
 }
 
 async function addBucket(session: Session, name: string, command: Command): Promise<void> {
@@ -107,48 +90,4 @@ async function temporary({ out, signal }: Session, command: Command): Promise<vo
 /** The parent process and, when run from a clone, the parent of the launcher. */
 function startedBy(): number[] {
   return [process.ppid, Number(process.env.CAIRN_LAUNCHED_BY ?? process.ppid)]
-}
-
-async function addKey(session: Session, command: Command): Promise<void> {
-  const {
-    bucket,
-    readOnly = false,
-    private: isPrivate
-  } = command.opts<{ bucket?: string[]; readOnly?: boolean; private?: boolean }>()
-  const { out, signal } = session
-  const limits = { readOnly, ...(bucket === undefined ? {} : { buckets: bucket }) }
-  const key = await (await session.client()).s3Keys.add({
-    ...limits,
-    ...given({ private: isPrivate }),
-    signal
-  })
-  out.result(key, () => `${key.id}  ${key.secret}`)
-  if (key.private)
-    out.note('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
-}
-
-async function makePrivate(session: Session, id: string): Promise<void> {
-  const { out, signal } = session
-  out.result(await (await session.client()).s3Keys.add({ makePrivate: id, signal }), () => id)
-  out.note('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
-  out.note('Other nodes could read its secret until now. If you do not trust them, replace the key.')
-}
-
-async function listKeys(session: Session): Promise<void> {
-  const { out, signal } = session
-  const keys = await (await session.client()).s3Keys.list({ signal })
-  await out.list(keys, ['KEY', 'SECRET', 'MAY'], (key) => [key.id, key.secret, mayOf(key)])
-  if (keys.length === 0) out.note('no keys yet; create one with: cairn s3 keys add')
-}
-
-function mayOf({ readOnly, buckets }: S3Key): string {
-  const what = readOnly ? 'read' : 'read and write'
-  return `${what} ${buckets === undefined ? 'all buckets' : buckets.map(safe).join(', ')}`
-}
-
-async function removeKey(session: Session, id: string): Promise<void> {
-  const { out, signal } = session
-  await (await session.client()).s3Keys.rm(id, { signal })
-  out.result({ id, removed: true }, () => id)
-  out.note('Other nodes may accept the key for up to ten more seconds.')
 }

@@ -9,6 +9,10 @@ export interface S3Key {
   /** The buckets that the key may access. Absent if it may access all. */
   buckets?: readonly string[]
   readOnly: boolean
+  /** Adds objects, but neither deletes nor overwrites them, and changes no settings. */
+  noDelete?: boolean
+  /** Reaches only the objects whose keys begin with this. */
+  prefix?: string
   createdMs: number
   /** Opens encrypted buckets, and works only on nodes with the encryption key. */
   private?: boolean
@@ -21,6 +25,11 @@ export interface S3Keys {
     options?: {
       buckets?: readonly string[]
       readOnly?: boolean
+      noDelete?: boolean
+      prefix?: string
+      /** With `secret`, imports an existing key. */
+      id?: string
+      secret?: string
       private?: boolean
       makePrivate?: string
     } & Signalled

@@ -171,13 +171,17 @@ export function queryOf<T>(schema: z.ZodType<T>, query: URLSearchParams): T {
 const S3_KEY = z.strictObject({
   buckets: z.array(z.string().min(1).max(255)).min(1).max(100).exactOptional(),
   readOnly: z.boolean().exactOptional(),
+  noDelete: z.boolean().exactOptional().describe('adds objects, but neither deletes nor overwrites them'),
+  prefix: z.string().max(1_024).exactOptional().describe('reaches only the keys that begin with this'),
+  id: z.string().max(1_024).exactOptional().describe('with secret, imports an existing key'),
+  secret: z.string().max(1_024).exactOptional(),
   private: z
     .boolean()
     .exactOptional()
     .describe('opens encrypted buckets; works only on nodes with the encryption key'),
   makePrivate: z
     .string()
-    .max(64)
+    .max(128)
     .exactOptional()
     .describe('id of a key to make private, instead of creating one')
 })

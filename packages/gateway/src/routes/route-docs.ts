@@ -26,6 +26,8 @@ const S3_KEY = z.object({
   secret: text,
   createdMs: number,
   readOnly: flag,
+  noDelete: flag.optional(),
+  prefix: text.optional(),
   buckets: z.array(text).optional()
 })
 
@@ -183,7 +185,11 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   },
   'remove-mirror': { about: 'Removes a mirror.', answer: done },
   's3-keys': { about: 'Lists the S3 access keys.', answer: json({ keys: z.array(S3_KEY) }) },
-  'add-s3-key': { about: 'Creates an S3 access key.', body: SCHEMAS.s3Key, answer: { json: S3_KEY } },
+  'add-s3-key': {
+    about: 'Creates or imports an S3 access key.',
+    body: SCHEMAS.s3Key,
+    answer: { json: S3_KEY }
+  },
   'remove-s3-key': { about: 'Revokes an S3 access key.', answer: done },
   events: {
     about: 'Streams the events of this node.',

@@ -4,8 +4,10 @@
  * with that key can read, create or accept it, so only private keys may open encrypted buckets.
  */
 import { randomBytes } from 'node:crypto'
-import { CairnError, createLru, KEYS_BUCKET } from '@cairn/core'
-import type { Buckets, CairnNode, Files, GetOptions } from '@cairn/node'
+import { isDeepStrictEqual } from 'node:util'
+import { CairnError, createLru, given, KEYS_BUCKET } from '@cairn/core'
+import type { Buckets, CairnNode, Files } from '@cairn/node'
+import { encryptKey, entryNameOf, entryNamesOf, entryOf, KEY_ID, readKey, VERSION_2 } from './key-entries.ts'
 import type { Access, Keys } from './signature-v4.ts'
 
 /** The bucket itself is not encrypted, because each key is. */
@@ -20,9 +22,8 @@ const KNOWN_MAX = 1_000
 const KEYS_MAX = 1_000
 /** Marker that a first key was created, so that no node creates another. */
 const BEGUN = 'begun'
-/** Prefix of the entries of private keys. Nodes of 0.1.0 do not look there. */
-const PRIVATE = 'private/'
-const ID = /^CK[0-9A-F]{18}$/
+/** Length limits of an imported secret. MinIO's minimum, and more than any server generates. */
+const SECRET = /^\P{Cc}{8,256}$/u
 
 export interface AccessKey extends Access {
   id: string
@@ -30,9 +31,20 @@ export interface AccessKey extends Access {
   private?: boolean
 }
 
+export interface KeyRequest extends Partial<Pick<AccessKey, Limit | 'private'>> {
+  /** With `secret`, imports an existing key instead of generating one. */
+  id?: string
+  secret?: string
+}
+
+type Limit = 'buckets' | 'readOnly' | 'noDelete' | 'prefix'
+
 export interface KeyRing extends Keys {
-  /** @throws NOT_FOUND if a named bucket does not exist, BAD_REQUEST if there are too many keys */
-  add(options?: { buckets?: readonly string[]; readOnly?: boolean; private?: boolean }): Promise<AccessKey>
+  /**
+   * Importing the same key again changes nothing.
+   * @throws NOT_FOUND if a named bucket does not exist, BAD_REQUEST for too many keys or a taken id
+   */
+  add(options?: KeyRequest): Promise<AccessKey>
   /** Makes a shared key private, keeping its id and secret. @throws NOT_FOUND, WRONG_SECRET */
   makePrivate(id: string): Promise<AccessKey>
   /** Oldest first. */
@@ -81,33 +93,39 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   })
   const confirm = createConfirmation(options, monotonicMs)
 
-  const keep = async (key: AccessKey, first: boolean): Promise<void> => {
-    const file = await options.files.put(once(await encrypt(options, key)))
+  /** Stores the key, and removes its other entries. `free` names the entries that must not exist yet. */
+  const keep = async (key: AccessKey, free: readonly string[] = []): Promise<void> => {
+    const file = await options.files.put(once(await encryptKey(options, key)))
     try {
       const { cid, size, md5 } = file
       const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: key.createdMs }
-      const begun = { key: BEGUN, object, ...(first ? { ifNoneMatch: '*' } : {}) }
-      const entries = key.private
-        ? [{ key: PRIVATE + key.id, object }, { key: key.id }]
-        : [{ key: key.id, object }]
-      await buckets.change(KEYS_BUCKET, [...entries, begun])
+      const changes = [...entryNamesOf(key.id), BEGUN].map((entry) => ({
+        key: entry,
+        ...(entry === BEGUN || entry === entryNameOf(key) ? { object } : {}),
+        ...(free.includes(entry) ? { ifNoneMatch: '*' } : {})
+      }))
+      await buckets.change(KEYS_BUCKET, changes)
     } finally {
       await file.release()
     }
   }
-  const list = async (): Promise<AccessKey[]> => {
-    const page = await buckets.page(KEYS_BUCKET, { limit: KEYS_MAX + 1 }).catch((error: unknown) => {
+  const entriesAt = async (prefix: string): Promise<string[]> => {
+    const page = await buckets.page(KEYS_BUCKET, { prefix, limit: KEYS_MAX + 1 }).catch((error: unknown) => {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error // without a quorum there may be keys
     })
-    if (page === undefined) return []
-    const ids = page.entries.flatMap((entry) => ('key' in entry && entry.key !== BEGUN ? [entry.key] : []))
-    const keys = await Promise.all(ids.map((id) => read(options, id)))
+    return (page?.entries ?? []).flatMap((entry) =>
+      'key' in entry && entry.key !== BEGUN ? [entry.key] : []
+    )
+  }
+  const list = async (): Promise<AccessKey[]> => {
+    const entries = await Promise.all(['', VERSION_2].map(entriesAt))
+    const keys = await Promise.all(entries.flat().map((entry) => readKey(options, entry)))
     return keys.filter((key) => key !== undefined).sort((a, b) => a.createdMs - b.createdMs)
   }
   return {
     list,
     async find(id) {
-      if (!ID.test(id)) return undefined
+      if (!KEY_ID.test(id)) return undefined
       const last = known.get(id)
       if (last !== undefined) return last
       const key = confirm().then(async () => {
@@ -123,17 +141,32 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       if (found === undefined) known.delete(id)
       return found
     },
-    async add({ buckets: only, readOnly = false, private: isPrivate } = {}) {
+    async add(request = {}) {
+      const key = createKey(now(), request)
       await buckets.create(KEYS_BUCKET, SEALED)
-      if ((await list()).length >= KEYS_MAX)
+      const keys = await list()
+      const same = keys.find(
+        (other) => isSameKey(other, key) && (request.private ?? !!other.private) === !!other.private
+      )
+      if (same !== undefined) return same
+      if (keys.length >= KEYS_MAX)
         throw new CairnError('BAD_REQUEST', `the limit of ${KEYS_MAX} S3 keys is reached`, {
           hint: 'remove an unused key'
         })
-      for (const name of only ?? []) await buckets.page(name, { limit: 1 })
-      const key = createKey(now(), { readOnly, ...(only === undefined ? {} : { buckets: only }) })
-      if (isPrivate ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, only))))
+      for (const name of key.buckets ?? []) await buckets.page(name, { limit: 1 })
+      if (request.private ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, key.buckets))))
         key.private = true
-      await keep(key, false)
+      await keep(key, entryNamesOf(key.id)).catch((cause: unknown) => {
+        if (!CairnError.is(cause, 'PRECONDITION_FAILED')) throw cause
+        throw new CairnError(
+          'BAD_REQUEST',
+          `the S3 key ${key.id} exists with another secret or other limits`,
+          {
+            cause,
+            hint: 'remove that key first'
+          }
+        )
+      })
       return key
     },
     async makePrivate(id) {
@@ -141,25 +174,26 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       if (found === undefined)
         throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls' })
       const key = { ...found, private: true }
-      await keep(key, false)
+      await keep(key)
       known.delete(id)
       return key
     },
     async remove(id) {
       known.delete(id)
-      if (!ID.test(id)) return false
-      if (((await entryOf(buckets, id)) ?? (await entryOf(buckets, PRIVATE + id))) === undefined) return false
-      await buckets.change(KEYS_BUCKET, [{ key: id }, { key: PRIVATE + id }])
+      const entries = entryNamesOf(id)
+      const found = await Promise.all(entries.map((entry) => entryOf(options, entry)))
+      if (found.every((object) => object === undefined)) return false
+      await buckets.change(
+        KEYS_BUCKET,
+        entries.map((key) => ({ key }))
+      )
       return true
     },
     async begin({ private: isPrivate = false } = {}) {
       await buckets.create(KEYS_BUCKET, SEALED)
       if ((await buckets.get(KEYS_BUCKET, BEGUN)) !== undefined) return
       try {
-        await keep(
-          { ...createKey(now(), { readOnly: false }), ...(isPrivate ? { private: true } : {}) },
-          true
-        )
+        await keep({ ...createKey(now(), {}), ...(isPrivate ? { private: true } : {}) }, [BEGUN])
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error // another node was faster
       }
@@ -193,7 +227,7 @@ function createConfirmation(
   let failure: unknown
   const refresh = async (): Promise<void> => {
     try {
-      await entryOf(buckets, BEGUN)
+      await entryOf({ buckets }, BEGUN)
       confirmedMs = nowMs()
       failure = undefined
     } catch (error) {
@@ -214,60 +248,38 @@ function createConfirmation(
 /** Tries the local copy first. A key that was just created may be known only to the quorum. */
 async function readKnown(options: KeyRingOptions, id: string): Promise<AccessKey | undefined> {
   for (const known of [true, false]) {
-    const key = (await read(options, id, { known })) ?? (await read(options, PRIVATE + id, { known }))
+    const keys = await Promise.all(entryNamesOf(id).map((entry) => readKey(options, entry, { known })))
+    const key = keys.find((each) => each !== undefined)
     if (key !== undefined) return key
   }
   return undefined
 }
 
-function createKey(createdMs: number, access: Omit<Access, 'secret'>): AccessKey {
-  const id = `CK${randomBytes(9).toString('hex').toUpperCase()}`
-  return { id, secret: randomBytes(20).toString('hex'), createdMs, ...access }
+/** @throws BAD_REQUEST */
+function createKey(createdMs: number, request: KeyRequest): AccessKey {
+  const { buckets, readOnly = false, noDelete, prefix } = request
+  const { id = `CK${randomBytes(9).toString('hex').toUpperCase()}` } = request
+  const { secret = randomBytes(20).toString('hex') } = request
+  const refuse = (message: string, hint: string) => new CairnError('BAD_REQUEST', message, { hint })
+  if ((request.id === undefined) !== (request.secret === undefined))
+    throw refuse('an imported key needs both its id and its secret', 'give both, or neither for a new key')
+  if (!KEY_ID.test(id))
+    throw refuse(
+      `${JSON.stringify(id)} is not a valid access key id`,
+      'it has 3 to 128 ASCII characters, without spaces, slashes, commas or equals signs'
+    )
+  if (!SECRET.test(secret)) throw refuse('the secret is not valid', 'it has 8 to 256 characters on one line')
+  if (prefix !== undefined && !/^(?!\/)[^\0*]+$/.test(prefix))
+    throw refuse(
+      `${JSON.stringify(prefix)} is not a valid prefix`,
+      'write the start of the keys, without the bucket, a leading slash or a wildcard: logs/'
+    )
+  return { id, secret, createdMs, readOnly, ...given({ buckets, prefix, noDelete: noDelete || undefined }) }
 }
 
-async function entryOf(buckets: Buckets, entry: string, options: GetOptions = {}) {
-  try {
-    return await buckets.get(KEYS_BUCKET, entry, options)
-  } catch (error) {
-    if (CairnError.is(error, 'NOT_FOUND')) return undefined // no key was ever created
-    throw error
-  }
-}
-
-async function encrypt({ seal, ownerSealers }: KeyRingOptions, key: AccessKey): Promise<Uint8Array> {
-  const json = Buffer.from(JSON.stringify(key))
-  if (!key.private) return await seal(json)
-  const [owner] = (await ownerSealers?.()) ?? []
-  if (owner !== undefined) return await seal(owner.seal(json))
-  throw new CairnError('WRONG_SECRET', 'a private S3 key needs an encryption key, and this node has none', {
-    hint: 'cairn key phrase'
-  })
-}
-
-/** Undefined also for another owner's private key. The entry, never the JSON, decides what is private. */
-async function read(
-  { files, buckets, open, ownerSealers }: KeyRingOptions,
-  entry: string,
-  options: GetOptions = {}
-): Promise<AccessKey | undefined> {
-  const object = await entryOf(buckets, entry, options)
-  if (object === undefined) return undefined
-  const parts: Uint8Array[] = []
-  for await (const part of files.get(object.cid)) parts.push(Uint8Array.from(part))
-  const bytes = await open(Buffer.concat(parts))
-  const parse = (json: Uint8Array): AccessKey | undefined => {
-    const key = JSON.parse(Buffer.from(json).toString()) as AccessKey
-    return (key.private ? PRIVATE : '') + key.id === entry ? key : undefined
-  }
-  if (!entry.startsWith(PRIVATE)) return parse(bytes)
-  for (const owner of (await ownerSealers?.()) ?? []) {
-    try {
-      return parse(owner.unseal(bytes))
-    } catch (error) {
-      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
-    }
-  }
-  return undefined
+function isSameKey(one: AccessKey, other: AccessKey): boolean {
+  const fields = ['id', 'secret', 'buckets', 'readOnly', 'noDelete', 'prefix'] as const
+  return fields.every((field) => isDeepStrictEqual(one[field], other[field]))
 }
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

@@ -16,6 +16,7 @@ import { S3Error, toS3Error } from './errors.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { operationOf } from './routing.ts'
+import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
@@ -128,13 +129,14 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   if (method === 'OPTIONS') throw noCors(headers.origin)
-  const request = { ...address, method, headers, lines: req.headersDistinct }
+  const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
   const signed = await authenticate(request, s3.keys, s3.now())
   const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
   takeHeadersOfUrl(req, address)
   const operation = operationOf(request)
+  checkSignedRoute(request, operation)
   const received: S3Request = { ...address, s3, req, res, signed, operation, signal }
   const asked = operation.signedInBody ? received : await admit(received)
   if (signed.access === ANONYMOUS) await checkHost()

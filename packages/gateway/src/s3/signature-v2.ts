@@ -1,7 +1,4 @@
-/**
- * AWS Signature Version 2 in presigned URLs, the default of `aws s3 presign` and boto3. It is not accepted in
- * headers.
- */
+/** AWS Signature Version 2, in a presigned URL (the default of `aws s3 presign` and boto3) or a header. */
 import { createHmac } from 'node:crypto'
 import { encode, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
@@ -9,9 +6,11 @@ import {
   accessOf,
   constantTimeEqual,
   EXPIRES_S_MAX,
+  headerText,
   type Keys,
   type Signable,
   type Signed,
+  SKEW_MS,
   signedValue,
   UNSIGNED
 } from './signature-v4.ts'
@@ -26,15 +25,73 @@ const SIGNED = new Set([
     'response-content-encoding'
   ],
   ...['response-content-language', 'response-content-type', 'response-expires', 'restore', 'tagging'],
-  ...['torrent', 'uploadId', 'uploads', 'versionId', 'versioning', 'versions', 'website']
+  ...['torrent', 'uploadId', 'uploads', 'versionId', 'versioning', 'versions', 'website'],
+  ...['accelerate', 'object-lock', 'replication']
 ])
 
-export function isOldUrl(request: Signable): boolean {
-  return request.headers.authorization === undefined && queryValue(request, 'AWSAccessKeyId') !== undefined
+export function isVersion2(request: Signable): boolean {
+  const { authorization } = request.headers
+  return authorization?.startsWith('AWS ') ?? queryValue(request, 'AWSAccessKeyId') !== undefined
 }
 
-/** @throws S3Error if the URL is malformed, expired or wrongly signed */
+/**
+ * Version 2 signs only some parameters, so a signed request could be turned into an operation that another
+ * one selects. @throws S3Error InvalidRequest
+ */
+export function checkSignedRoute(request: Signable, { name, route }: { name: string; route: string }): void {
+  const subresource = route.split('?')[1]
+  if (subresource === undefined || subresource === 'list-type' || SIGNED.has(subresource)) return
+  if (isVersion2(request)) throw new S3Error('InvalidRequest', `${name} needs Signature Version 4.`)
+}
+
+interface Claim {
+  accessKeyId: string
+  signature: string
+  /** The accepted values of the line that holds the time. */
+  times: readonly string[]
+}
+
+/** @throws S3Error if the signature is malformed, expired or wrong */
 export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
+  const inHeader = request.headers.authorization !== undefined
+  const { accessKeyId, signature, times } = (inHeader ? claimOfHeader : claimOfQuery)(request, nowMs)
+  const access = await accessOf(keys, accessKeyId)
+  const texts = times.flatMap((time) => pathsOf(request).map((path) => stringToSign(request, time, path)))
+  const isSigned = (text: string): boolean =>
+    (['utf8', 'latin1'] as const).some((encoding) => {
+      const expected = createHmac('sha1', access.secret).update(text, encoding).digest('base64')
+      return constantTimeEqual(expected, signature)
+    })
+  if (!texts.some(isSigned))
+    throw new S3Error('SignatureDoesNotMatch', 'The signature does not match the request.', {
+      AWSAccessKeyId: accessKeyId,
+      StringToSign: texts[0] ?? ''
+    })
+  const payload = (inHeader && headerText(request.headers, 'x-amz-content-sha256')) || UNSIGNED
+  return { accessKeyId, access, payload, chain: { next: noSignedChunks } }
+}
+
+function claimOfHeader({ headers }: Signable, nowMs: number): Claim {
+  const [, accessKeyId, signature] = /^AWS (\S+):([^\s:]+)$/.exec(headers.authorization ?? '') ?? []
+  if (accessKeyId === undefined || signature === undefined)
+    throw new S3Error('InvalidArgument', 'The Authorization header must be "AWS KEY:SIGNATURE".')
+  const { date = '' } = headers
+  const ownDate = headerText(headers, 'x-amz-date')
+  const time = ownDate ?? date
+  const atMs = Date.parse(time)
+  if (!(atMs >= 0))
+    throw new S3Error('AccessDenied', 'A signed request needs a valid Date or x-amz-date header.')
+  if (Math.abs(nowMs - atMs) > SKEW_MS)
+    throw new S3Error(
+      'RequestTimeTooSkewed',
+      `The clocks of client and server differ by more than ${SKEW_MS / 60_000} minutes.`,
+      { RequestTime: time, ServerTime: new Date(nowMs).toISOString() }
+    )
+  // With x-amz-date the line is empty, but botocore signs Date all the same.
+  return { accessKeyId, signature, times: ownDate === undefined ? [date] : ['', date] }
+}
+
+function claimOfQuery(request: Signable, nowMs: number): Claim {
   const field = (name: string): string => {
     const value = queryValue(request, name)
     if (value) return value
@@ -45,16 +102,15 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
   if (!(leftS <= EXPIRES_S_MAX))
     throw new S3Error('AccessDenied', `A presigned URL must expire within ${EXPIRES_S_MAX} seconds.`)
   if (leftS < 0) throw new S3Error('AccessDenied', 'The URL has expired.', { Expires: expires })
-  const accessKeyId = field('AWSAccessKeyId')
-  const access = await accessOf(keys, accessKeyId)
-  const signed = stringToSign(request, expires)
-  const signature = createHmac('sha1', access.secret).update(signed).digest('base64')
-  if (!constantTimeEqual(signature, field('Signature')))
-    throw new S3Error('SignatureDoesNotMatch', 'The signature does not match the request.', {
-      AWSAccessKeyId: accessKeyId,
-      StringToSign: signed
-    })
-  return { accessKeyId, access, payload: UNSIGNED, chain: { next: noSignedChunks } }
+  return { accessKeyId: field('AWSAccessKeyId'), signature: field('Signature'), times: [expires] }
+}
+
+/** Spellings of the path: clients sign it as they sent it, and some add a slash to a bucket. */
+function pathsOf({ hostBucket, bucket, key, path, url }: Signable): string[] {
+  const sent = [encode(path, '/'), ...(url?.split('?', 1) ?? [])]
+  if (hostBucket !== undefined) return [...new Set(sent)].map((each) => `/${hostBucket}${each}`)
+  const isBare = bucket !== '' && key === '' && !path.endsWith('/')
+  return [...new Set(isBare ? [...sent, `${sent.at(-1)}/`] : sent)]
 }
 
 export function noSignedChunks(): never {
@@ -62,7 +118,7 @@ export function noSignedChunks(): never {
 }
 
 /** Clients move signed headers into the query. The first value of a name counts. */
-function stringToSign(request: Signable, expires: string): string {
+function stringToSign(request: Signable, time: string, path: string): string {
   const all = new Map<string, string>()
   for (const [name, value] of [...request.query].reverse()) all.set(name.toLowerCase(), value)
   for (const name of Object.keys(request.headers)) all.set(name, signedValue(request, name))
@@ -75,10 +131,8 @@ function stringToSign(request: Signable, expires: string): string {
     request.method,
     all.get('content-md5') ?? '',
     all.get('content-type') ?? '',
-    expires,
+    time,
     ...amz.map(([name, value]) => `${name}:${value}`),
-    (request.hostBucket === undefined ? '' : `/${request.hostBucket}`) +
-      encode(request.path, '/') +
-      (query.length === 0 ? '' : `?${query.join('&')}`)
+    path + (query.length === 0 ? '' : `?${query.join('&')}`)
   ].join('\n')
 }

@@ -36,6 +36,8 @@ export interface Keys {
 
 export interface Signable extends Address {
   method: string
+  /** The request target as it was sent. */
+  url?: string | undefined
   headers: IncomingHttpHeaders
   /** Each header's separate lines. `headers` joins them with a comma and a space, signers with a comma. */
   lines?: Readonly<Record<string, readonly string[] | undefined>>

@@ -3,7 +3,7 @@ import { CairnError, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, Files } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createKeyRing, type KeyRing } from '../../src/s3/access-keys.ts'
+import { createKeyRing, type KeyRequest, type KeyRing } from '../../src/s3/access-keys.ts'
 import { createMemoryBuckets, createMemoryFiles } from '../support/memory.ts'
 
 function createNetwork() {
@@ -120,6 +120,47 @@ keys('a key for a missing bucket is refused', async () => {
   } catch (error) {
     assert.is((error as { code?: string }).code, 'NOT_FOUND')
   }
+})
+
+keys('a key with a new kind of limit is invisible to nodes of 0.1.0', async () => {
+  const { node, buckets } = createNetwork()
+  const limited = [await node().add({ noDelete: true }), await node().add({ prefix: 'logs/' })]
+  // Those nodes look a key up by its id, and list the entries without a prefix.
+  const { entries } = await buckets.page(KEYS_BUCKET, { limit: 9 })
+  assert.equal(
+    entries.map((entry) => 'key' in entry && entry.key),
+    ['begun']
+  )
+  assert.is((await node().list()).length, 2)
+  for (const key of limited) {
+    assert.equal(await node().find(key.id), key)
+    assert.ok(await node().remove(key.id))
+    assert.is(await node().find(key.id), undefined)
+  }
+})
+
+keys('an imported key keeps its id and secret, and never replaces another key', async () => {
+  const { node } = createNetwork()
+  const refusal = (request: KeyRequest) =>
+    node()
+      .add(request)
+      .then(
+        () => 'none',
+        ({ message }: Error) => message
+      )
+  const own = await node().add()
+  for (const id of ['minioadmin', 'begun', 'GK31c2f218a2e44f485b94239e']) {
+    const key = await node().add({ id, secret: 'pass word/+é' })
+    assert.equal(await node().add({ id, secret: 'pass word/+é' }), key)
+    assert.is((await node().find(id))?.secret, 'pass word/+é')
+    assert.match(await refusal({ id, secret: 'another secret' }), /exists/)
+  }
+  assert.match(await refusal({ id: own.id, secret: own.secret, noDelete: true }), /exists/)
+  assert.match(await refusal({ id: 'private/a', secret: own.secret }), /not a valid access key id/)
+  assert.match(await refusal({ id: 'app', secret: 'short' }), /secret is not valid/)
+  assert.match(await refusal({ id: 'app' }), /both/)
+  for (const prefix of ['', '/logs', 'logs/*']) assert.match(await refusal({ prefix }), /not a valid prefix/)
+  assert.is((await node().list()).length, 4)
 })
 
 keys.run()

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAddress } from '../../src/s3/address.ts'
 import { S3Error } from '../../src/s3/errors.ts'
-import { verifyV2 } from '../../src/s3/signature-v2.ts'
+import { checkSignedRoute, verifyV2 } from '../../src/s3/signature-v2.ts'
 import { type Keys, type Signed, verifyV4 } from '../../src/s3/signature-v4.ts'
 
 // The examples of AWS's documentation of Signature Version 4 for S3.
@@ -76,6 +76,31 @@ signature('a Signature Version 2 URL allows only the signed request, until it ex
     [open(right.replace(KEY, 'CKNOBODY')), 'InvalidAccessKeyId']
   ]
   for (const [answer, code] of wrong) assert.is(await codeOf(answer), code)
+})
+
+signature('a Signature Version 2 header allows only the signed request, near its date', async () => {
+  // AWS's examples
+  const signedMs = Date.parse('Tue, 27 Mar 2007 19:36:42 +0000')
+  const open = (url: string, more = {}, lateMs = 0) => {
+    const authorization = `AWS ${KEY}:bWq2s1WEIj+Ydj0vQ697zp+IXMU=`
+    const headers = { authorization, date: 'Tue, 27 Mar 2007 19:36:42 +0000', ...more }
+    return verifyV2({ ...parseAddress(url), url, method: 'GET', headers }, keys, signedMs + lateMs)
+  }
+  const right = '/johnsmith/photos/puppy.jpg'
+  assert.is((await open(right)).accessKeyId, KEY)
+  assert.is(await codeOf(open(`${right}?acl`)), 'SignatureDoesNotMatch')
+  assert.is(await codeOf(open(right, { 'x-amz-acl': 'public-read' })), 'SignatureDoesNotMatch')
+  assert.is(await codeOf(open(right, {}, 16 * 60_000)), 'RequestTimeTooSkewed')
+  const replayed = { 'x-amz-date': 'Tue, 27 Mar 2007 20:36:42 +0000' }
+  assert.is(await codeOf(open(right, replayed, 3_600_000)), 'SignatureDoesNotMatch')
+  assert.is(await codeOf(open(right, { date: '' })), 'AccessDenied')
+  assert.is(await codeOf(open(right, { authorization: 'AWS nothing' })), 'InvalidArgument')
+  const request = { ...parseAddress(right), method: 'PUT', headers: { authorization: `AWS ${KEY}:a` } }
+  checkSignedRoute(request, { name: 'PutObjectAcl', route: 'PUT /bucket/key?acl' })
+  assert.throws(
+    () => checkSignedRoute(request, { name: 'Hold', route: 'PUT /bucket/key?legal-hold' }),
+    /Version 4/
+  )
 })
 
 signature("AWS's example signatures verify", async () => {

@@ -10,7 +10,9 @@ export const SECRET = 'secret'
 const ACCESS: Readonly<Record<string, Access>> = {
   [KEY]: { secret: SECRET, readOnly: false },
   READER: { secret: SECRET, readOnly: true },
-  PHOTOS: { secret: SECRET, readOnly: false, buckets: ['photos'] }
+  PHOTOS: { secret: SECRET, readOnly: false, buckets: ['photos'] },
+  ADDER: { secret: SECRET, readOnly: false, noDelete: true },
+  LOGS: { secret: SECRET, readOnly: false, prefix: 'logs/' }
 }
 
 export interface TestS3 {

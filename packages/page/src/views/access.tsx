@@ -14,8 +14,9 @@ interface Credential {
 
 async function listCredentials(node: Client): Promise<Credential[]> {
   const all: Credential[] = []
-  for await (const { id, buckets, readOnly } of node.s3Keys.list()) {
-    const scope = `${readOnly ? 'read' : 'read and write'} ${buckets?.join(', ') ?? 'all buckets'}`
+  for await (const { id, buckets, readOnly, noDelete, prefix } of node.s3Keys.list()) {
+    const rights = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
+    const scope = `${rights} ${buckets?.join(', ') ?? 'all buckets'}${prefix ? `, under ${prefix}` : ''}`
     all.push({ kind: 'S3 key', id, scope })
   }
   for await (const { id, may } of node.tokens.list()) all.push({ kind: 'Token', id, scope: may.join(', ') })

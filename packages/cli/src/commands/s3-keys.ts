@@ -1,0 +1,108 @@
+/** `cairn s3 keys`: create, import, list and revoke S3 access keys. */
+import type { S3Key } from '@cairn/client'
+import { CairnError, given } from '@cairn/core'
+import type { Command } from 'commander'
+import { safe } from '../output/format.ts'
+import { readHidden } from '../session/hidden-input.ts'
+import { collect } from '../session/parse.ts'
+import { act, type Program, type Session } from '../session/session.ts'
+
+export function addS3Keys(s3: Command, program: Program): void {
+  const keys = s3.command('keys').summary('manage S3 access keys').helpCommand(false)
+  limitFlags(keys.command('add').summary('create an access key')).action(act(program, addKey))
+  limitFlags(
+    keys
+      .command('import')
+      .argument('<ID>')
+      .summary('add an existing access key, such as one of MinIO or Garage')
+      .description('Add an existing access key. Its secret is asked for, or read from standard input.')
+  ).action(act(program, importKey))
+  keys
+    .command('make-private')
+    .argument('<ID>')
+    .summary('let an existing key open encrypted buckets')
+    .action(act(program, makePrivate))
+  keys
+    .command('ls', { isDefault: true })
+    .summary('list the access keys and their secrets')
+    .action(act(program, listKeys))
+  keys.command('rm').argument('<ID>').summary('revoke an access key').action(act(program, removeKey))
+}
+
+function limitFlags(command: Command): Command {
+  return command
+    .option('--bucket <NAME>', 'restrict the key to this bucket (repeatable)', collect)
+    .option('--prefix <PREFIX>', 'restrict the key to objects whose keys begin with this, e.g. logs/')
+    .option('--read-only', 'allow only reads')
+    .option('--no-delete', 'allow reads and new objects, but no deleting, overwriting or settings')
+    .option('--private', 'open encrypted buckets; works only on nodes with the encryption key')
+    .option('--no-private', 'work on every node, but open no encrypted bucket')
+}
+
+interface LimitFlags {
+  bucket?: string[]
+  prefix?: string
+  readOnly?: boolean
+  delete: boolean
+  private?: boolean
+}
+
+async function storeKey(
+  session: Session,
+  command: Command,
+  existing?: { id: string; secret: string }
+): Promise<S3Key> {
+  const { out, signal } = session
+  const flags = command.opts<LimitFlags>()
+  const { bucket: buckets, prefix, readOnly = false } = flags
+  const limits = given({ buckets, prefix, noDelete: flags.delete ? undefined : true, private: flags.private })
+  const key = await (await session.client()).s3Keys.add({ readOnly, ...limits, ...existing, signal })
+  if (key.private)
+    out.note('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
+  if (prefix !== undefined && !prefix.endsWith('/'))
+    out.warn(`the prefix has no final slash, so it also covers ${safe(prefix)}-other/`)
+  return key
+}
+
+async function addKey(session: Session, command: Command): Promise<void> {
+  const key = await storeKey(session, command)
+  session.out.result(key, () => `${key.id}  ${key.secret}`)
+}
+
+async function importKey(session: Session, id: string, command: Command): Promise<void> {
+  await session.targets() // fails before the secret is typed
+  const secret = (await readHidden(session, `Secret of ${safe(id)}: `)).trim()
+  if (secret === '')
+    throw new CairnError('BAD_REQUEST', 'no secret was given', {
+      hint: 'type it when asked, or pipe it to this command'
+    })
+  const { secret: _, ...key } = await storeKey(session, command, { id, secret })
+  session.out.result(key, () => safe(id))
+}
+
+async function makePrivate(session: Session, id: string): Promise<void> {
+  const { out, signal } = session
+  out.result(await (await session.client()).s3Keys.add({ makePrivate: id, signal }), () => id)
+  out.note('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
+  out.note('Other nodes could read its secret until now. If you do not trust them, replace the key.')
+}
+
+async function listKeys(session: Session): Promise<void> {
+  const { out, signal } = session
+  const keys = await (await session.client()).s3Keys.list({ signal })
+  await out.list(keys, ['KEY', 'SECRET', 'MAY'], (key) => [key.id, safe(key.secret), mayOf(key)])
+  if (keys.length === 0) out.note('no keys yet; create one with: cairn s3 keys add')
+}
+
+function mayOf({ readOnly, noDelete, prefix, buckets }: S3Key): string {
+  const what = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
+  const under = prefix === undefined ? '' : `, under ${safe(prefix)}`
+  return `${what} ${buckets === undefined ? 'all buckets' : buckets.map(safe).join(', ')}${under}`
+}
+
+async function removeKey(session: Session, id: string): Promise<void> {
+  const { out, signal } = session
+  await (await session.client()).s3Keys.rm(id, { signal })
+  out.result({ id, removed: true }, () => id)
+  out.note('Other nodes may accept the key for up to ten more seconds.')
+}
