@@ -3,7 +3,7 @@
  * only on the entries, so the same objects give the same tree in any insertion order, and a change rewrites
  * one path. `docs/bucket-format.md` specifies the encoding.
  */
-import { CairnError, concat } from '@cairn/core'
+import { CairnError, concat, createLru } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Block, cidOf } from '../dag/cid.ts'
 import { badDag, eachField, Fields, fieldOf, type Link } from '../dag/dag-pb.ts'
@@ -66,24 +66,18 @@ export function nodeBlock({ level, entries }: TreeNode): Block {
 }
 
 /** Cache of decoded nodes by their bytes, for repeated lookups. About 6 MB with typical keys and metadata. */
-const latest = new Map<Uint8Array, TreeNode>()
-const LATEST_MAX = 128
+const latest = createLru<Uint8Array, TreeNode>({ max: 128 })
 /** Larger nodes are rare and are not cached. */
 const LATEST_BYTES_MAX = 32 * 1024
 
 /** @throws CairnError BAD_DAG */
 export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
   const known = latest.get(bytes)
-  if (known !== undefined) {
-    latest.delete(bytes) // re-inserted as the most recent
-    latest.set(bytes, known)
-    return known
-  }
+  if (known !== undefined) return known
   const part = readNode(cid, bytes)
   if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type}, not a bucket node`)
   const node = treeNodeOf(part)
   if (bytes.length <= LATEST_BYTES_MAX) latest.set(bytes, node)
-  if (latest.size > LATEST_MAX) latest.delete(latest.keys().next().value as Uint8Array)
   return node
 }
 

@@ -3,7 +3,7 @@
  * files are objects unless the bucket's own tree has their key, so the first write to a large directory costs
  * no more than any other.
  */
-import { CairnError, toHex } from '@cairn/core'
+import { CairnError, createLru, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Block, bytesAt, CODECS, type GetBlock, isInlined } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
@@ -217,8 +217,7 @@ function rootOf({ cid, name }: Base): Entry {
 }
 
 /** Cache of entry types by CID, at about 300 bytes each. */
-const known = new Map<string, Promise<What>>()
-const KNOWN_MAX = 10_000
+const known = createLru<string, Promise<What>>({ max: 10_000 })
 
 function whatIs(entry: Entry, getBlock: GetBlock): Promise<What> {
   if (isPlainFile(entry)) return readWhat(entry, getBlock)
@@ -229,7 +228,6 @@ function whatIs(entry: Entry, getBlock: GetBlock): Promise<What> {
   const what = readWhat(entry, getBlock)
   known.set(id, what)
   what.catch(() => known.delete(id))
-  if (known.size > KNOWN_MAX) known.delete(known.keys().next().value as string)
   return what
 }
 

@@ -3,7 +3,7 @@
  * served over plain HTTP, which have no `crypto.subtle`. A key's id is the libp2p peer id of its public
  * half; the secret half never goes to a node.
  */
-import { CairnError, equalBytes, type PeerId, type RefRecord } from '@cairn/core'
+import { CairnError, createLru, equalBytes, type PeerId, type RefRecord } from '@cairn/core'
 import { base58btc } from 'multiformats/bases/base58'
 
 /** Signs refs for one owner. */
@@ -87,7 +87,7 @@ export async function importKey(bytes: Uint8Array): Promise<Uint8Array> {
 
 /** Cached public keys. A thousand names have few owners and voters. */
 const IMPORTED_MAX = 256
-const imported = new Map<PeerId, Promise<CryptoKey | undefined>>()
+const imported = createLru<PeerId, Promise<CryptoKey | undefined>>({ max: IMPORTED_MAX })
 
 /** Verifies the signature of an owner or a voter. */
 export async function verifies(peer: PeerId, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
@@ -98,7 +98,6 @@ export async function verifies(peer: PeerId, bytes: Uint8Array, signature: Uint8
   }
   const key = imported.get(peer) ?? importKeyOf(peer)
   imported.set(peer, key)
-  if (imported.size > IMPORTED_MAX) imported.delete(imported.keys().next().value as PeerId)
   const known = await key
   if (known === undefined) return false
   return crypto.subtle.verify('Ed25519', known, signature as BufferSource, bytes as BufferSource)

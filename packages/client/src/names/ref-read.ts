@@ -7,6 +7,7 @@ import {
   CairnError,
   type Crypto,
   compareRefs,
+  evictOldest,
   fromHex,
   fromRefName,
   isAcknowledged,
@@ -129,7 +130,7 @@ export async function note(
   const before = seen.get(id)
   seen.delete(id)
   seen.set(id, { epoch, sequence })
-  if (seen.size > SEEN_MAX) seen.delete(seen.keys().next().value as string)
+  evictOldest(seen, SEEN_MAX)
   if (before?.epoch === epoch && before.sequence === sequence) return
   if (owner === key?.id) {
     const network = await networkOf(scene, undefined)

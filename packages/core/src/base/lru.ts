@@ -66,3 +66,8 @@ export function createLru<K, V>({ max, weigh, ttl }: LruOptions<V>): Lru<K, V> {
     }
   }
 }
+
+/** Bounds a Map or Set that is iterated or persisted, and so cannot be an `Lru`: drops its first entries. */
+export function evictOldest<K>(entries: Map<K, unknown> | Set<K>, max: number): void {
+  while (entries.size > max) entries.delete(entries.keys().next().value as K)
+}

@@ -5,6 +5,7 @@
  * So no node has to walk a DAG to learn whether a block is needed.
  * The encoding is frozen: version 1 stays readable for ever, and a new version gets a new first byte.
  */
+
 import { type BlockKey, blockKeyCodec, type PeerId, slotOf } from '../base/block.ts'
 import { concat, toHex, toUtf8 } from '../base/bytes.ts'
 import {
@@ -26,6 +27,7 @@ import {
 } from '../base/codec.ts'
 import { type Crypto, SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
+import { evictOldest } from '../base/lru.ts'
 import {
   type KnownNodes,
   merklePath,
@@ -264,7 +266,7 @@ export function trustedHeaders(max: number): TrustedHeaders {
     has: (hash) => hashes.has(hash),
     add(hash) {
       hashes.add(hash)
-      if (hashes.size > max) hashes.delete(hashes.values().next().value as string)
+      evictOldest(hashes, max)
     },
     recent(proof) {
       const at = recent.findIndex(({ bytes }) => startsWith(proof, bytes))

@@ -9,6 +9,7 @@ import { concat, toUtf8 } from '../base/bytes.ts'
 import { encode } from '../base/codec.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
+import { evictOldest } from '../base/lru.ts'
 import { type LivingMember, type Member, type SettledMember, unsignedCodec } from './member.ts'
 import { type Membership, probeSoon } from './state.ts'
 
@@ -40,7 +41,7 @@ export function isAuthentic(state: Membership, member: SettledMember, from: Peer
 function verifyWithMember(state: Membership, id: PeerId): void {
   const { doubted } = state
   doubted.add(id)
-  if (doubted.size > LIMITS.urgent) doubted.delete(doubted.keys().next().value as PeerId)
+  evictOldest(doubted, LIMITS.urgent)
   probeSoon(state, id)
 }
 

@@ -3,9 +3,11 @@
  * pass the reports on to anyone who reads it. All entries expire. A false report costs at most a wasted
  * request, or disk space that a member offered for mirrors.
  */
+
 import type { PeerId } from '../base/block.ts'
 import { type Codec, hex, list, struct, type Tagged, tagged, text, varint } from '../base/codec.ts'
 import { SHA256_BYTES } from '../base/crypto.ts'
+import { evictOldest } from '../base/lru.ts'
 import { MIRRORS_MAX, type Mirrors } from './mirrors.ts'
 
 /** A mirror's advertisement interval and its TTL, ms. The TTL tolerates a lost message. */
@@ -77,7 +79,7 @@ function write(
   const words = book.get(ref) ?? new Map()
   book.delete(ref)
   book.set(ref, words)
-  if (book.size > REFS_MAX) book.delete(book.keys().next().value as string)
+  evictOldest(book, REFS_MAX)
   if (words.size < PEERS_MAX || words.has(peer)) words.set(peer, word)
 }
 

@@ -3,8 +3,10 @@
  * refs that both should carry, then, on a mismatch, a paged list, then the records that differ. A ref that no
  * longer belongs here is handed to its carriers, and dropped once all of them have confirmed it.
  */
+
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
+import { evictOldest } from '../base/lru.ts'
 import { type Holders, livingMembers } from '../placement/holders.ts'
 import { REF_LIST_BYTES_MAX, REF_PAGE, type RefMessage } from './messages.ts'
 import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry, writeEntry } from './rules/entry.ts'
@@ -392,6 +394,6 @@ function verifyListed({ verified }: AntiEntropy, table: RefTable, told: RefEntry
   const { id, owner, epoch, sequence, hash } = known.record
   const listed = { id, owner, epoch, sequence }
   verified.set(hash, listed)
-  if (verified.size > VERIFIED_MAX) verified.delete(verified.keys().next().value as string)
+  evictOldest(verified, VERIFIED_MAX)
   return listed
 }

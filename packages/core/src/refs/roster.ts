@@ -3,7 +3,9 @@
  * not. Unlike placement it never expires, so both sides of a partition compute the same first voters for a
  * name, and at most one side has a majority of them.
  */
+
 import type { PeerId } from '../base/block.ts'
+import { evictOldest } from '../base/lru.ts'
 import type { Member } from '../membership/member.ts'
 import type { KeptMember } from '../membership/state.ts'
 import { order } from '../placement/placement.ts'
@@ -38,7 +40,7 @@ export function removeFromRoster(roster: NodeRoster, id: PeerId): void {
   const { nodes, removed } = roster
   nodes.delete(id)
   removed.add(id)
-  if (removed.size > ROSTER_MAX) removed.delete(removed.values().next().value as PeerId)
+  evictOldest(removed, ROSTER_MAX)
   roster.version++
 }
 

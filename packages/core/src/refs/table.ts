@@ -9,6 +9,7 @@ import { decode, encode } from '../base/codec.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { evictOldest } from '../base/lru.ts'
 import { actingHolders, type Holders, livingMembers, onlyCounted } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { type Ballot, BOOTS_MAX, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
@@ -196,7 +197,7 @@ export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
   const held = known ?? { entry: emptyEntry(id), ballot: newBallot(), carried: carry }
   if (!carry) {
     table.read.set(id, held)
-    if (table.read.size > READ_REFS_MAX) table.read.delete(table.read.keys().next().value as string)
+    evictOldest(table.read, READ_REFS_MAX)
     return held
   }
   if (table.carried.size >= REFS_MAX)
@@ -227,7 +228,7 @@ export function learn(table: RefTable, held: HeldRef, more: readonly KnownRef[])
   if (changed) held.digest = held.carriers = undefined
   for (const { record } of more) {
     table.recent.set(record.hash, record.id)
-    if (table.recent.size > RECENT_MAX) table.recent.delete(table.recent.keys().next().value as string)
+    evictOldest(table.recent, RECENT_MAX)
   }
   if (changed && held.carried) table.version++
   return changed

@@ -2,7 +2,9 @@
  * Persistent list of uploads that were abandoned after long inactivity. Their claims have ended, so an upload
  * that resumes protects only some of its blocks, and no pin may rely on it.
  */
+
 import { join } from 'node:path'
+import { evictOldest } from '@cairn/core'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 
 /** Limit of the list. The oldest entry is evicted first. */
@@ -26,7 +28,7 @@ export function openAbandonedUploads(home: string): AbandonedUploads {
     async add(upload) {
       const all = await known()
       all.add(upload)
-      if (all.size > ABANDONED_MAX) all.delete(all.values().next().value as string)
+      evictOldest(all, ABANDONED_MAX)
       await writeAtomically(path, `${[...all].join('\n')}\n`)
     }
   }

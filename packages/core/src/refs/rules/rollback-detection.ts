@@ -7,6 +7,7 @@
  */
 
 import type { PeerId } from '../../base/block.ts'
+import { evictOldest } from '../../base/lru.ts'
 import { type Ballot, BOOTS_MAX } from './ballot.ts'
 import { majorityOf, type RefRecord } from './record.ts'
 
@@ -113,7 +114,7 @@ export function noteBoot(
   const known = boots.get(peer) ?? 0
   asked.delete(peer)
   asked.set(peer, { start, known })
-  if (asked.size > BOOTS_MAX) asked.delete(asked.keys().next().value as PeerId)
+  evictOldest(asked, BOOTS_MAX)
   if (boot > known) noteStart({ boots }, peer, boot)
   return known
 }
@@ -122,5 +123,5 @@ export function noteBoot(
 export function noteStart({ boots }: Pick<Ballot, 'boots'>, peer: PeerId, boot: number): void {
   boots.delete(peer)
   boots.set(peer, boot)
-  if (boots.size > BOOTS_MAX) boots.delete(boots.keys().next().value as PeerId)
+  evictOldest(boots, BOOTS_MAX)
 }
