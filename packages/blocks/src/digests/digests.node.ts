@@ -5,7 +5,8 @@
 
 import { availableParallelism } from 'node:os'
 import { CairnError } from '@cairn/core'
-import { HashWorker } from '../hashing/worker.ts'
+import { HashPool } from '../hashing/pool.ts'
+import type { HashWorker } from '../hashing/worker.ts'
 import { copyInto } from '../memory/copy.ts'
 import { DIGEST_NAMES, type Digester, type DigestName, type Digests } from './digests.ts'
 import { hashing, hashNow, isNative } from './hashing.node.ts'
@@ -112,6 +113,7 @@ class ThreadDigester implements Digester {
   #few = new Uint8Array(INLINE_BYTES_MAX)
   /** Which pieces of the ring are being hashed. */
   readonly #busy = new Array<boolean>(PIECES).fill(false)
+  readonly #pool = new HashPool(THREADS_MAX, { nicer: NICER })
   #workers: { worker: HashWorker; names: readonly DigestName[] }[] = []
   #failure: Error | undefined
   /** Resolves once a piece is free. */
@@ -160,7 +162,7 @@ class ThreadDigester implements Digester {
   async close(): Promise<void> {
     clearTimeout(this.#timer)
     this.#fail(new CairnError('INTERNAL', 'the digester was closed'))
-    await Promise.all(this.#workers.map(({ worker }) => worker.close()))
+    await this.#pool.close()
   }
 
   async #end(): Promise<Digests> {
@@ -235,7 +237,7 @@ class ThreadDigester implements Digester {
     try {
       if (this.#failure !== undefined) throw this.#failure
       const isFirst = this.#workers.length === 0
-      if (isFirst) this.#workers = startWorkers(this.#names)
+      if (isFirst) this.#workers = startWorkers(this.#pool, this.#names)
       const job = { stream: 0, bytes, ends: ends.map(({ at }) => at) }
       const answers = await Promise.all(
         this.#workers.map(async ({ worker, names }) => {
@@ -270,11 +272,8 @@ function sorted(digests: Digests): Digests {
   return Object.fromEntries(DIGEST_NAMES.flatMap((name) => (digests[name] ? [[name, digests[name]]] : [])))
 }
 
-function startWorkers(all: readonly DigestName[]) {
+function startWorkers(pool: HashPool, all: readonly DigestName[]) {
   // There may be more threads than cores: one that waits for a piece leaves its core to another.
   const threads = availableParallelism() === 1 ? 1 : THREADS_MAX
-  return groupsOf(all, threads, measured()).map((names) => ({
-    names,
-    worker: new HashWorker({ nicer: NICER })
-  }))
+  return groupsOf(all, threads, measured()).map((names, index) => ({ names, worker: pool.thread(index) }))
 }

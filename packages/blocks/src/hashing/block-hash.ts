@@ -9,9 +9,10 @@ import { availableParallelism } from 'node:os'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { copyInto } from '../memory/copy.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
+import { HashPool } from './pool.ts'
 import { SimdBatchQueue } from './simd-batch.ts'
 import { type Chosen, chooseLanes } from './simd-sha256.ts'
-import { HashWorker } from './worker.ts'
+import type { HashWorker } from './worker.ts'
 import type { BlockJob } from './worker-main.ts'
 
 export type HashName = BlockJob['name']
@@ -40,9 +41,7 @@ interface Job {
 
 /** Threads of one priority, and their queue. */
 interface Pool {
-  threads: HashWorker[]
-  threadsMax: number
-  nicer: number
+  threads: HashPool
   waiting: SimdBatchQueue<Job>
 }
 
@@ -95,7 +94,7 @@ function createPools(): Pools {
   const chosen = chooseLanes()
   const poolOf = (threadsMax: number, nicer: number): Pool => {
     const waiting = new SimdBatchQueue<Job>(chosen?.lanes.width ?? 1, () => dispatch(pool))
-    const pool: Pool = { threads: [], threadsMax, nicer, waiting }
+    const pool: Pool = { threads: new HashPool(threadsMax, { nicer, simd: chosen }), waiting }
     return pool
   }
   return { chosen, reads: poolOf(1, 0), others: poolOf(Math.min(THREADS_MAX, availableParallelism()), NICER) }
@@ -105,8 +104,8 @@ function dispatch(pool: Pool): void {
   const { threads, waiting } = pool
   while (waiting.isDue) {
     // A partial batch costs as much as a full one, and may fill up while a thread is busy.
-    if (!waiting.isWhole && threads.some(({ pending }) => pending > 0)) return
-    const thread = leastBusy(pool)
+    if (!waiting.isWhole && threads.isBusy) return
+    const thread = threads.leastBusy()
     if (thread.pending === BATCHES_A_THREAD) return
     void runBatch(pool, thread, waiting.take())
   }
@@ -132,13 +131,4 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = blockBuffers.take(Math.max(bytes.length, SHARED_BYTES_MIN))
   copyInto(copy, bytes)
   return copy.subarray(0, bytes.length)
-}
-
-function leastBusy(pool: Pool): HashWorker {
-  const { threads, threadsMax } = pool
-  const [least] = threads.toSorted((a, b) => a.pending - b.pending)
-  if (least !== undefined && (least.pending === 0 || threads.length === threadsMax)) return least
-  const thread = new HashWorker({ nicer: pool.nicer, simd: pools?.chosen })
-  threads.push(thread)
-  return thread
 }

@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto'
 import zlib from 'node:zlib'
 import { ASIDE_BYTES_MIN } from './block-hash.ts'
 import { CRC32, CRC32C, CRC64NVME, type CrcProgram, crcBy, crcProgram } from './crc.ts'
-import { HashWorker } from './worker.ts'
+import { HashPool } from './pool.ts'
+import type { HashWorker } from './worker.ts'
 import { type Sum, type SumName, sumFactory } from './worker-main.ts'
 
 export type { Sum, SumName }
@@ -33,16 +34,8 @@ export function createSum(name: SumName): Sum {
   return startSum({ name, program: programOf(name) })
 }
 
-const threads = new Map<'md5' | 'others', HashWorker>()
+const threads = new HashPool(2)
 let lastStream = 0
-
-function threadFor(name: SumName): HashWorker {
-  const key = name === 'md5' ? 'md5' : 'others'
-  const known = threads.get(key)
-  const thread = known === undefined || known.hasEnded ? new HashWorker() : known
-  threads.set(key, thread)
-  return thread
-}
 
 /** Starts a checksum in a worker thread, or inline if the first chunk is short. */
 export function openSum(name: SumName = 'md5'): RunningSum {
@@ -56,7 +49,7 @@ export function openSum(name: SumName = 'md5'): RunningSum {
       if (thread === undefined && bytes.length < ASIDE_BYTES_MIN) inline ??= createSum(name)
       if (inline !== undefined) return inline.update(bytes)
       const algorithms = thread === undefined ? [{ name, program: programOf(name) }] : undefined
-      thread ??= threadFor(name)
+      thread ??= threads.thread(name === 'md5' ? 0 : 1)
       await thread.run({ stream, algorithms, bytes, ends: [] })
     },
     async end() {
