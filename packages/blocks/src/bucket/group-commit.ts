@@ -9,7 +9,9 @@ export interface GroupCommitOptions<T, R> {
   /** Returns a result for each item, in order. If it throws, all items of the batch reject. */
   commit(batch: readonly T[]): Promise<readonly R[]>
   /** Delays a batch, so that more items can join. `waiting` is live. Must not reject. */
-  linger?(waiting: readonly T[], isFirst: boolean): Promise<void>
+  linger?(waiting: readonly T[], isFirst: boolean): Promise<void> | undefined
+  /** Starts each batch without waiting for the one before, for work that needs no order, such as reads. */
+  concurrent?: boolean
   /** Called when the last batch has ended and nothing is queued. */
   onIdle?(): void
 }
@@ -22,23 +24,28 @@ export interface GroupCommit<T, R> {
 }
 
 export function createGroupCommit<T, R>(options: GroupCommitOptions<T, R>): GroupCommit<T, R> {
-  const { fit, commit, linger, onIdle } = options
+  const { fit, commit, linger, concurrent = false, onIdle } = options
   const items: T[] = []
   const callers: { resolve(result: R): void; reject(error: unknown): void }[] = []
   let isRunning = false
 
+  const runBatch = async (): Promise<void> => {
+    const batch = items.splice(0, Math.max(1, fit(items)))
+    const answered = callers.splice(0, batch.length)
+    try {
+      const results = await commit(batch)
+      for (const [i, { resolve }] of answered.entries()) resolve(results[i] as R)
+    } catch (error) {
+      for (const { reject } of answered) reject(error)
+    }
+  }
   const run = async (): Promise<void> => {
     isRunning = true
     for (let isFirst = true; items.length > 0; isFirst = false) {
-      if (linger !== undefined) await linger(items, isFirst)
-      const batch = items.splice(0, Math.max(1, fit(items)))
-      const answered = callers.splice(0, batch.length)
-      try {
-        const results = await commit(batch)
-        for (const [i, { resolve }] of answered.entries()) resolve(results[i] as R)
-      } catch (error) {
-        for (const { reject } of answered) reject(error)
-      }
+      const delay = linger?.(items, isFirst)
+      if (delay !== undefined) await delay
+      if (concurrent) void runBatch()
+      else await runBatch()
     }
     isRunning = false
     onIdle?.()

@@ -1,51 +1,54 @@
-/**
- * Batching of calls made in one turn of the event loop, because reading and syncing together is far cheaper.
- */
+/** Two uses of group commit for reads, which are far cheaper together than one by one. */
+import { setTimeout as wait } from 'node:timers/promises'
+import { createGroupCommit, type GroupCommit } from '@cairn/blocks'
 
-export interface Gathering {
-  /** A batch of this size is flushed at once. */
-  most: number
-  /** Schedules the flush, for example as a microtask or at the end of the event loop turn. */
-  soon(run: () => void): void
-}
-
-export function gathered<T>(work: (all: T[]) => void, { most, soon }: Gathering): (one: T) => void {
-  let waiting: T[] = []
-  const flush = (): void => {
-    const all = waiting
-    waiting = []
-    if (all.length > 0) work(all)
-  }
-  return (one) => {
-    waiting.push(one)
-    if (waiting.length === 1) soon(flush)
-    else if (waiting.length >= most) flush()
-  }
+export interface BatchOptions {
+  /** Limit on the calls in one batch. */
+  max: number
+  /** Schedules the first batch, for example as a microtask or at the end of the event loop turn. */
+  schedule(run: () => void): void
 }
 
 /**
- * Like `gathered`, with a result for each call. `work` returns the results in call order. If it throws, all
- * calls reject.
+ * Batches the calls that are made before `schedule` fires. Batches run concurrently. `work` returns the
+ * results in call order. If it throws, all calls of that batch reject.
  */
-export function together<K, V>(
-  work: (all: K[]) => Promise<readonly V[]>,
-  gathering: Gathering
+export function batched<K, V>(
+  work: (all: readonly K[]) => Promise<readonly V[]>,
+  { max, schedule }: BatchOptions
 ): (one: K) => Promise<V> {
-  interface Asked {
-    one: K
-    resolve(answer: V): void
-    reject(error: unknown): void
+  return createGroupCommit<K, V>({
+    fit: () => max,
+    commit: work,
+    concurrent: true,
+    linger: (_, isFirst) => (isFirst ? new Promise((resolve) => schedule(resolve)) : undefined)
+  }).add
+}
+
+/**
+ * Request coalescing by key. A response in flight may predate a new call, so callers that arrive meanwhile
+ * share the next request.
+ * @param apartMs minimum interval between the starts of two requests, if several callers share the second
+ */
+export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key: string) => Promise<T> {
+  const queues = new Map<string, GroupCommit<void, T>>()
+  const open = (key: string): GroupCommit<void, T> => {
+    let beganMs = Number.NEGATIVE_INFINITY
+    const queue = createGroupCommit<void, T>({
+      fit: (waiting) => waiting.length,
+      async commit(callers) {
+        beganMs = performance.now()
+        const answer = await ask(key)
+        return callers.map(() => answer)
+      },
+      linger(waiting) {
+        const restMs = beganMs + apartMs - performance.now()
+        return waiting.length > 1 && restMs > 0 ? wait(restMs) : undefined
+      },
+      onIdle: () => queues.delete(key)
+    })
+    queues.set(key, queue)
+    return queue
   }
-  const answer = async (all: readonly Asked[]): Promise<void> => {
-    try {
-      const answers = await work(all.map(({ one }) => one))
-      all.forEach(({ resolve }, i) => {
-        resolve(answers[i] as V)
-      })
-    } catch (error) {
-      for (const { reject } of all) reject(error)
-    }
-  }
-  const ask = gathered<Asked>((all) => void answer(all), gathering)
-  return (one) => new Promise((resolve, reject) => ask({ one, resolve, reject }))
+  return (key) => (queues.get(key) ?? open(key)).add()
 }

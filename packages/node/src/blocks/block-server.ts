@@ -13,7 +13,7 @@ import {
   readClaim
 } from '@cairn/core'
 import type { Entry, HeldBlock } from '@cairn/store'
-import { together } from '../base/batcher.ts'
+import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
 import type { Answer, BulkServer } from '../net/bulk-server.ts'
@@ -52,13 +52,13 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
   let quotas: Quotas | undefined
-  const read = together((keys: BlockKey[]) => shell().during(shell().store.read(keys)), {
-    most: READ_MAX,
-    soon: queueMicrotask
+  const read = batched((keys: readonly BlockKey[]) => shell().during(shell().store.read(keys)), {
+    max: READ_MAX,
+    schedule: queueMicrotask
   })
-  const known = together((keys: BlockKey[]) => shell().during(shell().store.knownMany(keys)), {
-    most: READ_MAX,
-    soon: queueMicrotask
+  const known = batched((keys: readonly BlockKey[]) => shell().during(shell().store.knownMany(keys)), {
+    max: READ_MAX,
+    schedule: queueMicrotask
   })
   return {
     receive(from, entries, signs) {

@@ -46,7 +46,7 @@ export async function announceReserved(
 }
 
 /** Marks the entries that were announced. */
-export function withReserve({ store }: DeleteReserveDeps, entries: readonly Entry[]): readonly Entry[] {
+export function withReserve({ store }: Pick<Shell, 'store'>, entries: readonly Entry[]): readonly Entry[] {
   const known = admitted.get(store)
   if (known === undefined) return entries
   return entries.map((entry) => (known.peek(entry.key) ? { ...entry, reserve: true } : entry))

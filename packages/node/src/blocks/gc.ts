@@ -21,7 +21,7 @@ import { PROOFS_MAX } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
 import { heldByDownloads } from './download-holds.ts'
-import { checkedClaims } from './reads.ts'
+import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
 type GcDeps = Pick<

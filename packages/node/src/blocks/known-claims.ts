@@ -5,32 +5,17 @@ import {
   CairnError,
   type HeldClaim,
   type PeerId,
+  readClaim,
   replicasOf,
   sharedClaims,
   slotOf
 } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import type { Got } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
-import { checkedClaims } from './reads.ts'
 
-type KnownClaimsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'damage'
-  | 'events'
-  | 'trusted'
-  | 'dispatch'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+type ClaimCheckDeps = Pick<Shell, 'network' | 'crypto' | 'trusted' | 'nameOf' | 'log'>
+type KnownClaimsDeps = ClaimCheckDeps & Pick<Shell, 'id' | 'core' | 'store' | 'transport'>
 
 /** Asks the holders in turn, including this node. An unreachable holder counts as having no claims. */
 export async function* knownClaims(
@@ -65,4 +50,18 @@ async function claimsAt(shell: KnownClaimsDeps, holder: PeerId, key: BlockKey): 
     if (!CairnError.is(error)) throw error
   }
   return found
+}
+
+/** The claims that came with a block and have a good signature. */
+export function checkedClaims(shell: ClaimCheckDeps, got: Got, from: PeerId): HeldClaim[] {
+  const { network, crypto, trusted } = shell
+  const claims: HeldClaim[] = []
+  for (const proof of got.proofs) {
+    try {
+      claims.push(readClaim(proof, { network: network.id, key: got.key }, crypto, trusted))
+    } catch (error) {
+      shell.log('warn', `${shell.nameOf(from)} sent a bad claim: ${asCairnError(error).message}`)
+    }
+  }
+  return claims
 }

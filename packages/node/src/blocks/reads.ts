@@ -4,25 +4,17 @@
  */
 
 import { cidOfKey, keyOf } from '@cairn/blocks'
-import {
-  type BlockKey,
-  CairnError,
-  type CoreAction,
-  type HeldClaim,
-  NOT_WANTED,
-  type PeerId,
-  readClaim,
-  type Tried
-} from '@cairn/core'
+import { type BlockKey, CairnError, type CoreAction, NOT_WANTED, type Tried } from '@cairn/core'
 import { blockBuffers, type Entry, verifySoon } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import { gathered, together } from '../base/batcher.ts'
+import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import { reasonOf } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Reads } from '../shell/subsystems.ts'
+import { checkedClaims } from './known-claims.ts'
 import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
 import { storeEntries } from './storing.ts'
@@ -92,27 +84,32 @@ interface Wanted {
 
 export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
-  const keep = (entries: Entry[]) => shell().during(storeFetched(shell(), entries))
+  const keep = (entries: readonly Entry[]) => shell().during(storeFetched(shell(), entries))
   const look = (asTheyAre: boolean) =>
-    together((keys: BlockKey[]) => shell().store.getMany(keys, asTheyAre), {
-      most: LOOK_MAX,
-      soon: setImmediate
+    batched((keys: readonly BlockKey[]) => shell().store.getMany(keys, asTheyAre), {
+      max: LOOK_MAX,
+      schedule: setImmediate
     })
   // some reads may have been cancelled since
-  const want = (all: Wanted[]) =>
-    wantAll(
-      shell(),
-      all.filter(({ key }) => waiting.has(key))
-    )
+  const want = batched<Wanted, void>(
+    async (all) => {
+      wantAll(
+        shell(),
+        all.filter(({ key }) => waiting.has(key))
+      )
+      return []
+    },
+    { max: LOOK_MAX, schedule: setImmediate }
+  )
   const state: State = {
     shell,
     waiting,
     transfers: new Map(),
     repaired: repairs(shell),
-    keep: together(keep, { most: KEEP_MAX, soon: setImmediate }),
+    keep: batched(keep, { max: KEEP_MAX, schedule: setImmediate }),
     look: look(false),
     lookOnly: look(true),
-    want: gathered(want, { most: LOOK_MAX, soon: setImmediate })
+    want: (wanted) => void want(wanted)
   }
   return {
     get: (cid, signal, ref, asItIs = false) => getBlock(state, cid, { signal, ref, asItIs }),
@@ -325,20 +322,6 @@ function repairs(shell: () => ReadsDeps) {
       timer ??= setTimeout(tell, TELL_MS)
     }
   }
-}
-
-/** The claims that came with a block and have a good signature. */
-export function checkedClaims(shell: ReadsDeps, got: Got, from: PeerId): HeldClaim[] {
-  const { network, crypto, trusted } = shell
-  const claims: HeldClaim[] = []
-  for (const proof of got.proofs) {
-    try {
-      claims.push(readClaim(proof, { network: network.id, key: got.key }, crypto, trusted))
-    } catch (error) {
-      shell.log('warn', `${shell.nameOf(from)} sent a bad claim: ${asCairnError(error).message}`)
-    }
-  }
-  return claims
 }
 
 /** Why the holder did not give the block. An entry without bytes has the reason in place of a proof. */

@@ -9,10 +9,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withReserve } from './delete-reserve.ts'
 
-type StoringDeps = Pick<
-  Shell,
-  'id' | 'network' | 'core' | 'store' | 'transport' | 'rpcHandlers' | 'dispatch' | 'log'
->
+type StoringDeps = Pick<Shell, 'core' | 'store' | 'dispatch' | 'log'>
 
 /** Stores entries with distinct keys. Returns their outcomes in order, once they are durable. */
 export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
@@ -24,11 +21,11 @@ export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]
     const { code, message } = asCairnError(error)
     if (code === 'DISK_FAILED' || code === 'READ_ONLY') shell.log('error', message)
     const refused = code === 'BLOCK_CORRUPT' || code === 'BLOCK_TOO_LARGE' || code === 'BAD_CID'
-    const said = code === 'FULL' ? 'full' : refused ? 'refused' : 'failed'
-    const reason = said === 'full' ? `${FULL_MARK}${message}` : message
+    const outcome = code === 'FULL' ? 'full' : refused ? 'refused' : 'failed'
+    const reason = outcome === 'full' ? `${FULL_MARK}${message}` : message
     return {
       items: entries.map(({ key }) =>
-        absent.has(key) ? { key, outcome: 'absent' } : { key, outcome: said, reason }
+        absent.has(key) ? { key, outcome: 'absent' } : { key, outcome, reason }
       )
     }
   }

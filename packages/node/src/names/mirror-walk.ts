@@ -14,7 +14,7 @@ import {
 } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import { together } from '../base/batcher.ts'
+import { batched } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -25,7 +25,7 @@ type MirrorWalkDeps = Pick<
 >
 
 /** Batching of block lookups and writes. */
-const GATHERING = { most: 256, soon: setImmediate }
+const BATCHING = { max: 256, schedule: setImmediate }
 /** Keys per index scan. Their claims end in one batch. */
 const PAGE = 512
 /** Share of the capacity that mirrors may fill. The rest is for replicas that the node must hold. A guess. */
@@ -135,14 +135,14 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
   const met = cidSet()
   const sizes = new Map<BlockKey, number>()
   const claimant = mirrorClaimant(shell, walk.id)
-  const lookUp = together<BlockKey, number | undefined>(
+  const lookUp = batched<BlockKey, number | undefined>(
     (keys) => shell.store.mirroredSizes(keys, claimant),
-    GATHERING
+    BATCHING
   )
-  const keep = together<{ key: BlockKey; bytes: Uint8Array }, undefined>(async (blocks) => {
+  const keep = batched<{ key: BlockKey; bytes: Uint8Array }, undefined>(async (blocks) => {
     await keepAll(shell, walk, blocks)
     return blocks.map(() => undefined)
-  }, GATHERING)
+  }, BATCHING)
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     signal.throwIfAborted()
     const key = keyOf(cid)

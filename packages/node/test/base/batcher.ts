@@ -1,58 +1,46 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { gathered, together } from '../../src/base/batcher.ts'
+import { batched, coalesce } from '../../src/base/batcher.ts'
 
-const gather = suite('gathered')
+const test = suite('batched reads')
 
-/** A batcher that the test flushes. */
-function waiting(most = 100) {
-  const runs: (() => void)[] = []
-  const done: number[][] = []
-  const add = gathered<number>((all) => void done.push(all), { most, soon: (run) => void runs.push(run) })
-  return { add, done, runs, run: () => runs.shift()?.() }
-}
-
-gather('calls made before the flush run as one batch, in order', () => {
-  const { add, done, runs, run } = waiting()
-  for (const i of [1, 2, 3]) add(i)
-  assert.is(runs.length, 1)
-  run()
-  assert.equal(done, [[1, 2, 3]])
-  add(4)
-  run()
-  assert.equal(done, [[1, 2, 3], [4]])
+test('calls are split into batches in order, and a slow batch does not delay the next', async () => {
+  const batches: (readonly number[])[] = []
+  const slow = Promise.withResolvers<void>()
+  const echo = batched<number, number>(
+    async (all) => {
+      if (batches.push(all) === 1) await slow.promise
+      return all
+    },
+    { max: 3, schedule: setImmediate }
+  )
+  const answers = [1, 2, 3, 4, 5, 6, 7].map(echo)
+  assert.equal(batches, [])
+  assert.is(await answers[6], 7)
+  assert.equal(batches, [[1, 2, 3], [4, 5, 6], [7]])
+  slow.resolve()
+  assert.equal(await Promise.all(answers), [1, 2, 3, 4, 5, 6, 7])
 })
 
-gather('a full batch is flushed at once, and no item is repeated or lost', () => {
-  const { add, done, run } = waiting(3)
-  for (let i = 1; i <= 7; i++) add(i)
-  assert.equal(done, [
-    [1, 2, 3],
-    [4, 5, 6]
-  ])
-  for (let i = 0; i < 3; i++) run()
-  assert.equal(done.flat(), [1, 2, 3, 4, 5, 6, 7])
-})
-
-gather('each caller gets its own result from one batch', async () => {
-  const asked: number[][] = []
-  const double = together<number, number>(
+test('each caller gets its own result from one batch', async () => {
+  const asked: (readonly number[])[] = []
+  const double = batched<number, number>(
     async (all) => {
       asked.push(all)
       return all.map((one) => 2 * one)
     },
-    { most: 100, soon: queueMicrotask }
+    { max: 100, schedule: queueMicrotask }
   )
   assert.equal(await Promise.all([3, 1, 3].map(double)), [6, 2, 6])
   assert.equal(asked, [[3, 1, 3]])
 })
 
-gather('a failed batch rejects its callers, and no later ones', async () => {
-  const work = async (all: number[]): Promise<number[]> => {
+test('a failed batch rejects its callers, and no later ones', async () => {
+  const work = async (all: readonly number[]): Promise<readonly number[]> => {
     if (all.includes(0)) throw new Error('no zero')
     return all
   }
-  const ask = together(work, { most: 100, soon: queueMicrotask })
+  const ask = batched(work, { max: 100, schedule: queueMicrotask })
   const answers = await Promise.allSettled([1, 0].map(ask))
   assert.equal(
     answers.map(({ status }) => status),
@@ -61,4 +49,41 @@ gather('a failed batch rejects its callers, and no later ones', async () => {
   assert.is(await ask(1), 1)
 })
 
-gather.run()
+test('callers that arrive during a request share the next one', async () => {
+  const asked: { key: string; resolve(answer: number): void; reject(error: Error): void }[] = []
+  const ask = coalesce<number>((key) => {
+    return new Promise((resolve, reject) => asked.push({ key, resolve, reject }))
+  })
+  const all = [ask('a'), ask('a'), ask('a'), ask('b')]
+  assert.equal(
+    asked.map(({ key }) => key),
+    ['a', 'b']
+  )
+  const failed = (all[0] as Promise<number>).catch((error: Error) => error.message)
+  asked[0]?.reject(new Error('nobody answers'))
+  asked[1]?.resolve(7)
+  assert.is(await failed, 'nobody answers')
+  assert.is(await all[3], 7)
+  const late = ask('a')
+  asked[2]?.resolve(2)
+  assert.equal(await Promise.all(all.slice(1, 3)), [2, 2])
+  asked[3]?.resolve(3)
+  assert.is(await late, 3, 'it asked after the second question had begun')
+  assert.is(asked.length, 4)
+  void ask('a')
+  assert.is(asked.length, 5, 'nothing was under way')
+})
+
+test('shared requests are spaced apart, and a single caller is not delayed', async () => {
+  const beganMs: number[] = []
+  const ask = coalesce(async () => beganMs.push(performance.now()), 30)
+  await Promise.all([ask('a'), ask('a'), ask('a')])
+  assert.ok((beganMs[1] as number) - (beganMs[0] as number) > 28)
+  assert.is(beganMs.length, 2)
+  const before = ask('a')
+  const alone = ask('a')
+  await before
+  assert.is(await Promise.race([alone, new Promise((resolve) => setTimeout(resolve, 15, 'late'))]), 4)
+})
+
+test.run()
