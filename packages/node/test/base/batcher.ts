@@ -68,10 +68,11 @@ test('callers that arrive during a request share the next one', async () => {
   asked[2]?.resolve(2)
   assert.equal(await Promise.all(all.slice(1, 3)), [2, 2])
   asked[3]?.resolve(3)
-  assert.is(await late, 3, 'it asked after the second question had begun')
+  assert.is(await late, 3, 'it arrived after the second request had begun')
   assert.is(asked.length, 4)
+  await new Promise(setImmediate)
   void ask('a')
-  assert.is(asked.length, 5, 'nothing was under way')
+  assert.is(asked.length, 5, 'no request was in flight')
 })
 
 test('shared requests are spaced apart, and a single caller is not delayed', async () => {
