@@ -88,6 +88,7 @@ export {
 export * from './placement/placement.ts'
 export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
+export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
 export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions } from './refs/refs.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'

@@ -11,7 +11,8 @@ import {
   type PeerId,
   refId,
   seatIn,
-  stateAgeMs
+  stateAgeMs,
+  withoutFeatures
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CairnNode, Pin, Upload } from './api/node.ts'
@@ -263,6 +264,7 @@ function peersOf(shell: Shell): ReturnType<CairnNode['peers']> {
     if (!self && transport.isAmongStrangers()) member.http = undefined
     return {
       ...member,
+      version: withoutFeatures(member.version),
       rttMs,
       connected: self || connected.has(member.id),
       self,

@@ -16,7 +16,8 @@ import {
   type Facts,
   isError,
   type RefOptions,
-  seeded
+  seeded,
+  withFeatures
 } from '@cairn/core'
 import type { DiskStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from './api/node.ts'
@@ -292,7 +293,7 @@ function coreOf(parts: CoreParts): Core {
     name: settings.name,
     full: isOutOfSpace(store.usage()),
     http: undefined,
-    version: VERSION
+    version: withFeatures(VERSION)
   }
   return createCore(
     {

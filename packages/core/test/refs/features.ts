@@ -1,0 +1,42 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { PeerId } from '../../src/base/block.ts'
+import { MEMBER_LIMITS } from '../../src/base/limits.ts'
+import type { Member, MemberState } from '../../src/membership/member.ts'
+import type { Table } from '../../src/membership/table.ts'
+import { allNodesSupport, withFeatures, withoutFeatures } from '../../src/refs/features.ts'
+import { createNodeRoster, restoreRoster, updateRoster } from '../../src/refs/roster.ts'
+
+const features = suite('feature negotiation')
+
+const NEW = withFeatures('0.2.0')
+
+function networkOf(...nodes: [version: string, state: MemberState][]) {
+  const roster = createNodeRoster()
+  const members = nodes.map(([version, state], i) => ({ id: `${i}`, version, state, capacity: 1 }) as Member)
+  for (const member of members) updateRoster(roster, member)
+  const known = new Map(members.map((member) => [member.id, { member }]))
+  return { refs: { roster }, membership: { table: { known } as unknown as Table } }
+}
+
+features('one older node holds a feature back until it has left', () => {
+  const beside = (...node: [string, MemberState]) =>
+    allNodesSupport(networkOf([NEW, 'alive'], node), 'bucket-deltas')
+  assert.ok(beside(NEW, 'alive') && beside(NEW, 'dead') && beside('0.1.0', 'left'))
+  for (const state of ['alive', 'dead', 'leaving'] as const) assert.not(beside('0.1.0', state), state)
+  assert.not(beside('0.2.0', 'alive'))
+})
+
+features('a node that is only remembered, or a network without a roster, has no features', () => {
+  const network = networkOf([NEW, 'alive'])
+  assert.not(allNodesSupport({ ...network, refs: { roster: undefined } }, 'bucket-deltas'))
+  restoreRoster(network.refs.roster, [{ id: 'away' as PeerId, addresses: [] }], 1)
+  assert.not(allNodesSupport(network, 'bucket-deltas'))
+})
+
+features('the gossiped version fits its field, and users see the release', () => {
+  assert.ok(withFeatures('10.10.10').length <= MEMBER_LIMITS.versionChars)
+  assert.equal([NEW, '0.1.0'].map(withoutFeatures), ['0.2.0', '0.1.0'])
+})
+
+features.run()
