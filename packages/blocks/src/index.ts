@@ -10,6 +10,8 @@ export {
   emptyBucket,
   type ObjectChange
 } from './bucket/change.ts'
+export { isDeltaBlock } from './bucket/delta-block.ts'
+export { writeBucket } from './bucket/delta-write.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf } from './bucket/folder.ts'
 export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
@@ -27,6 +29,7 @@ export { getObject, type Page, type PageOptions, pageOf, walkObjects } from './b
 export { isConditional, isRemoval, type RequestedChange } from './bucket/rules.ts'
 export * from './bucket/settings.ts'
 export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'
+export { type Activity, FOLD_KEY, IDLE_MS, paceCommit } from './bucket/write-pace.ts'
 export type { Attributes } from './dag/attributes.ts'
 export * from './dag/cid.ts'
 export type { Link } from './dag/dag-pb.ts'

@@ -4,7 +4,7 @@
  */
 import { CID } from 'multiformats/cid'
 import type { Block, GetBlock } from '../dag/cid.ts'
-import { checkKey, compareKeys, HIDDEN } from './keys.ts'
+import { checkKey, compareKeys, HIDDEN, nameOfKey } from './keys.ts'
 import {
   childPosition,
   countBefore,
@@ -19,7 +19,7 @@ import {
   type TreeNode
 } from './node.ts'
 import { encodeFacts, type StoredObject } from './object.ts'
-import { hasBase, removedEntry } from './overlay.ts'
+import { hasBase, isRemoved, removedEntry } from './overlay.ts'
 
 /** A write to one key. Without an object, it deletes the key if that exists. */
 export interface ObjectChange {
@@ -55,7 +55,33 @@ export async function applyChanges(
 ): Promise<Changed> {
   const tree = openTree(root, getBlock)
   const { node: top } = await locate(tree, LEVEL_MAX, () => true)
-  let edits = editsOf(changes, hasBase(top))
+  return await applyEdits(tree, top, editsOf(changes, hasBase(top)))
+}
+
+/** Like `applyChanges`, for sorted entries of deltas and a tree without a base. */
+export async function applyEntries(
+  root: CID,
+  entries: readonly NodeEntry[],
+  getBlock: GetBlock
+): Promise<Changed> {
+  const tree = openTree(root, getBlock)
+  const { node: top } = await locate(tree, LEVEL_MAX, () => true)
+  const edits = entries.map((entry): Edit => {
+    const { key, link, facts } = entry
+    const named = { name: nameOfKey(key), cid: link.cid, size: link.size }
+    return { key, entry: isRemoved(entry) ? undefined : { key, link: named, facts } }
+  })
+  return await applyEdits(tree, top, edits)
+}
+
+/** The changes as sorted entries of a delta. @throws as `applyChanges` does */
+export function entriesOfChanges(changes: readonly ObjectChange[]): NodeEntry[] {
+  return editsOf(changes, false).map(({ key, entry }) => entry ?? removedEntry(key))
+}
+
+async function applyEdits(tree: Tree, top: TreeNode, first: readonly Edit[]): Promise<Changed> {
+  const root = tree.root.cid
+  let edits = first
   for (let level = 0; level <= top.level && edits.length > 0; level++) {
     edits = await editLevel(tree, level, edits)
   }

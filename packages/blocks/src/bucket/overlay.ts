@@ -12,6 +12,7 @@ import { type LeaveOut, NESTING_MAX } from '../dag/names.ts'
 import { readFile } from '../dag/read-file.ts'
 import { cidOfLink, readNode, type UnixfsNode } from '../dag/unixfs.ts'
 import { readRecord, recordCids } from '../digests/record.ts'
+import { isDeltaBlock } from './delta-block.ts'
 import { type DirectoryIndex, indexDirectory } from './directory-index.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
 import {
@@ -67,15 +68,15 @@ export function hasBase({ entries: [first] }: TreeNode): boolean {
 }
 
 /** True if the bucket with this root overlays a base. */
-export function isOverBase({ cid, bytes }: Block): boolean {
-  return hasBase(decodeTreeNode(cid, bytes))
+export function isOverBase(root: Block): boolean {
+  return !isDeltaBlock(root) && hasBase(decodeTreeNode(root.cid, root.bytes))
 }
 
 export function isBaseEntry({ key }: NodeEntry): boolean {
   return key === BASE_KEY
 }
 
-/** True if the entry is a tombstone for an object of the base. */
+/** True if the entry deletes its key from the base, or from the layers below a delta. */
 export function isRemoved({ facts }: NodeEntry): boolean {
   return facts.length === 0
 }
@@ -86,7 +87,9 @@ export function removedEntry(key: string): NodeEntry {
 
 /** @param place the position of the root */
 export async function baseOf(place: NodePosition, getBlock: GetBlock): Promise<Base | undefined> {
-  const node = nodeAt(place, await getBlock(place.cid))
+  const bytes = await getBlock(place.cid)
+  if (isDeltaBlock({ cid: place.cid, bytes })) return undefined
+  const node = nodeAt(place, bytes)
   if (!hasBase(node)) return undefined
   if (node.level > 0) return baseOf(childPosition(place, node, 0), getBlock)
   const { link, facts } = node.entries[0] as NodeEntry

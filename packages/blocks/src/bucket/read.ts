@@ -3,12 +3,14 @@
  * prefix or outside the range are skipped unread.
  */
 import type { CID } from 'multiformats/cid'
-import type { GetBlock } from '../dag/cid.ts'
+import type { Block, GetBlock } from '../dag/cid.ts'
 import { depthFirst } from '../dag/depth-first.ts'
 import type { LeaveOut } from '../dag/names.ts'
 import { cidOfLink } from '../dag/unixfs.ts'
 import type { ObjectChange } from './change.ts'
+import { isDeltaBlock } from './delta-block.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
+import { deltasOf, findInDeltas, mergeDeltas, openLayers } from './layers.ts'
 import {
   childPosition,
   countBefore,
@@ -49,10 +51,23 @@ export async function getObject(
   key: string,
   getBlock: GetBlock
 ): Promise<StoredObject | undefined> {
+  const top = { cid: root, bytes: await getBlock(root) }
+  if (!isDeltaBlock(top)) return await getFromTree(top, key, getBlock)
+  const layers = await openLayers(top, getBlock)
+  const entry = await findInDeltas(await deltasOf(layers, getBlock), key, getBlock)
+  if (entry !== undefined) return isRemoved(entry) ? undefined : objectOf(entry)
+  return await getFromTree({ cid: layers.tree, bytes: await getBlock(layers.tree) }, key, getBlock)
+}
+
+async function getFromTree(
+  { cid: root, bytes }: Block,
+  key: string,
+  getBlock: GetBlock
+): Promise<StoredObject | undefined> {
   let place: NodePosition = { cid: root }
   let mayBeBelow = false
   for (;;) {
-    const node = nodeAt(place, await getBlock(place.cid))
+    const node = nodeAt(place, place.level === undefined ? bytes : await getBlock(place.cid))
     if (place.level === undefined) mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]
@@ -127,6 +142,25 @@ async function* entriesOf(
   readAhead: number
 ): AsyncGenerator<Found, void> {
   const top = await getBlock(root)
+  if (!isDeltaBlock({ cid: root, bytes: top }))
+    return yield* inTree({ cid: root, bytes: top }, getBlock, range, readAhead)
+  const layers = await openLayers({ cid: root, bytes: top }, getBlock)
+  const [deltas, bytes] = await Promise.all([deltasOf(layers, getBlock), getBlock(layers.tree)])
+  const recent = async function* (): AsyncGenerator<NodeEntry, void> {
+    for await (const entry of mergeDeltas(deltas, (key) => isBefore(key, range), getBlock)) {
+      if (isPast(entry.key, range)) return
+      yield entry
+    }
+  }
+  yield* laidOver(recent(), inTree({ cid: layers.tree, bytes }, getBlock, range, readAhead), range)
+}
+
+async function* inTree(
+  { cid: root, bytes: top }: Block,
+  getBlock: GetBlock,
+  range: Range,
+  readAhead: number
+): AsyncGenerator<Found, void> {
   const get: GetBlock = async (cid) => (cid === root ? top : await getBlock(cid))
   const own = ownEntries(root, get, range, readAhead)
   const base = range.prefix.startsWith(HIDDEN) ? undefined : await baseOf({ cid: root }, get)
@@ -136,7 +170,7 @@ async function* entriesOf(
 
 const foundOf = (entry: NodeEntry): Found => ({ key: entry.key, object: () => objectOf(entry) })
 
-/** Merges both in key order. The bucket's own entries shadow those of the base. */
+/** Merges both in key order. The entries of `own` shadow those below. */
 async function* laidOver(
   own: AsyncGenerator<NodeEntry, void>,
   below: AsyncGenerator<Found, void>,

@@ -1,0 +1,123 @@
+/**
+ * Codec of delta blocks, which hold a busy bucket's recent changes above its tree. They link to every block
+ * that they need, so a generic traversal retains and copies the whole bucket. They lack the level of a tree
+ * node, so a reader that knows only trees fails. `docs/bucket-format.md` specifies the encoding.
+ */
+import { CairnError, concat, createLru } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { type Block, CODECS, cidOf } from '../dag/cid.ts'
+import { badDag, eachField, Fields, fieldOf, type Link, readVarint, utf8 } from '../dag/dag-pb.ts'
+import { cidOfLink, encodeBucketPart, readNode } from '../dag/unixfs.ts'
+import { compareKeys } from './keys.ts'
+import type { NodeEntry } from './node.ts'
+
+const VERSION = 2
+const KINDS = ['log', 'manifest', 'index', 'leaf'] as const
+const FIELDS = { version: 4, kind: 5, key: 6, facts: 7, folding: 8, cursor: 9 } as const
+/** Encoded bytes of the cached blocks. Decoded, they take about five times as much. */
+const CACHED_BYTES_MAX = 2 * 1024 * 1024
+
+/** The link of an entry that deletes its key. It is not encoded. */
+const NO_LINK: Link = { name: '', cid: new Uint8Array(0), size: 0 }
+
+export interface DeltaBlock {
+  readonly kind: (typeof KINDS)[number]
+  /** Of a log: the previous root. Of a manifest: the tree. */
+  readonly below?: Link | undefined
+  /**
+   * Of a log or leaf: objects, and deletions, whose `facts` are empty. Of an index: the leaves, each with its
+   * first key and its filter. Of a manifest: the runs, newest first, each with its statistics.
+   */
+  readonly entries: readonly NodeEntry[]
+  /** Of a manifest: the number of oldest runs that are being folded, and the last key folded so far. */
+  readonly folding?: number
+  readonly cursor?: string
+}
+
+export function encodeDelta({ kind, below, entries, folding = 0, cursor = '' }: DeltaBlock): Block {
+  const head = new Fields().varint(FIELDS.version, VERSION).varint(FIELDS.kind, KINDS.indexOf(kind))
+  if (folding > 0) head.varint(FIELDS.folding, folding).bytes(FIELDS.cursor, utf8.encode(cursor))
+  const about = [head.end()]
+  const links = below === undefined ? [] : [below]
+  for (const { key, link, facts } of entries) {
+    const text = utf8.encode(key)
+    about.push(fieldOf(FIELDS.key, text.length), text, fieldOf(FIELDS.facts, facts.length), facts)
+    if (facts.length > 0) links.push(link.name === '' ? link : { ...link, name: '' })
+  }
+  const bytes = encodeBucketPart(links, concat(about))
+  return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
+}
+
+/** Whether the block is a delta block of any version. Skips the links without decoding them. */
+export function isDeltaBlock({ cid, bytes }: Block): boolean {
+  if (cid.code !== CODECS['dag-pb']) return false
+  const at = { offset: 0 }
+  const next = (...expected: number[]) => expected.every((byte) => bytes[at.offset++] === byte)
+  while (bytes[at.offset] === 0x12) {
+    at.offset++
+    const length = readVarint(bytes, at)
+    at.offset += length
+  }
+  // Data, its type Directory, field 15, and in that the version.
+  if (!next(0x0a) || readVarint(bytes, at) === 0 || !next(0x08, 0x01, 0x7a)) return false
+  return readVarint(bytes, at) > 0 && next(FIELDS.version << 3)
+}
+
+const decoded = createLru<Uint8Array, { block: DeltaBlock; length: number }>({
+  max: CACHED_BYTES_MAX,
+  weigh: ({ length }) => length
+})
+
+/** @throws CairnError BAD_DAG */
+export function decodeDelta(cid: CID, bytes: Uint8Array): DeltaBlock {
+  const known = decoded.get(bytes)
+  if (known !== undefined) return known.block
+  const part = readNode(cid, bytes)
+  if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type}, not a bucket's delta`)
+  const block = deltaOf(part.links, part.about)
+  decoded.set(bytes, { block, length: bytes.length })
+  return block
+}
+
+const text = new TextDecoder('utf-8', { ignoreBOM: true })
+
+function deltaOf(links: readonly Link[], about: Uint8Array): DeltaBlock {
+  const numbers: number[] = []
+  const keys: string[] = []
+  const allFacts: Uint8Array[] = []
+  let cursor = ''
+  eachField(about, (field, value) => {
+    if (typeof value === 'number') numbers[field] = value
+    else if (field === FIELDS.key) keys.push(text.decode(value))
+    else if (field === FIELDS.facts) allFacts.push(value)
+    else if (field === FIELDS.cursor) cursor = text.decode(value)
+  })
+  const version = numbers[FIELDS.version] ?? 0
+  if (version > VERSION) {
+    throw new CairnError('BAD_DAG', `this bucket has the newer format ${version}`, { hint: 'upgrade Cairn' })
+  }
+  const kind = KINDS[numbers[FIELDS.kind] ?? -1]
+  const folding = numbers[FIELDS.folding] ?? 0
+  if (version !== VERSION || kind === undefined || keys.length !== allFacts.length || folding > keys.length)
+    return badDag("a bucket's delta is malformed")
+  let used = 0
+  const nextLink = () => links[used++] ?? badDag("a bucket's delta has too few links")
+  const below = kind === 'log' || kind === 'manifest' ? nextLink() : undefined
+  const entries = keys.map((key, i): NodeEntry => {
+    if (kind !== 'manifest' && i > 0 && compareKeys(keys[i - 1] as string, key) >= 0)
+      badDag("a bucket's delta is not sorted")
+    const facts = allFacts[i] as Uint8Array
+    return { key, link: facts.length === 0 ? NO_LINK : nextLink(), facts }
+  })
+  if (used !== links.length) badDag("a bucket's delta has too many links")
+  return { kind, below, entries, folding, cursor }
+}
+
+const targets = new WeakMap<Link, CID>()
+
+/** The CID of a link, as the same object each time, because a CID caches its text. */
+export function targetOf(link: Link): CID {
+  const cid = targets.get(link) ?? cidOfLink(link)
+  targets.set(link, cid)
+  return cid
+}
