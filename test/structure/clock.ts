@@ -21,8 +21,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/s3/access-keys.ts',
     'gateway/web/serve.ts',
     'gateway/web/zip.ts',
-    'node/buckets/buckets.ts',
-    'node/buckets/client-commit.ts',
     'node/buckets/committer.ts',
     'node/cairn-node.ts',
     'node/health/damage-log.ts',

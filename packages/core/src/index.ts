@@ -30,7 +30,12 @@ export * from './base/merkle.ts'
 export { type Given, given } from './base/omit-undefined.ts'
 export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
+export { type Runtime, sleep, startTask, suspend, type Task } from './base/task.ts'
 export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
+export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.ts'
+export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
+export { type CommitPorts, createBatchCommitter } from './buckets/commit.ts'
+export { compareAndSwap } from './buckets/compare-and-swap.ts'
 export {
   type BatchStamp,
   batchStatus,
@@ -40,6 +45,10 @@ export {
   recordBatch,
   writeDedup
 } from './buckets/dedup.ts'
+export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
+export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
+export type { BucketProposal, BucketRegister, PreparedCommit, RequestTraits } from './buckets/ports.ts'
+export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'

@@ -1,13 +1,12 @@
 /**
- * Client-side commits to encrypted buckets: nodes receive only encrypted files and tree nodes. After a
- * compare-and-swap conflict the changes are applied again to the winner's tree.
+ * Adapter of the commit path's client writer (`core/src/buckets`) to encrypted trees and the HTTP API. Nodes
+ * receive only encrypted files and tree nodes.
  */
 import {
   applyChanges,
   type Block,
   CODECS,
   type Condition,
-  createGroupCommit,
   emptySealedBucket,
   encryptedRoot,
   getObject,
@@ -15,28 +14,28 @@ import {
   linked,
   type ObjectChange,
   openPart,
+  promiseTask,
+  REQUEST_TRAITS,
+  runTask,
   sealBucket,
   sealFile,
-  settle
+  settle,
+  systemRuntime
 } from '@cairn/blocks'
-import { CairnError, fromRefName, type RefVersion } from '@cairn/core'
+import {
+  CairnError,
+  createClientWriter,
+  fromRefName,
+  NO_VERSION,
+  type PreparedCommit,
+  type RefVersion
+} from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import { askAny, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { wait } from '../nodes/wait.ts'
-
-/** Changes per commit. Their tree nodes fit into one request. */
-const TOGETHER_MAX = 50
-/** Limit on queued changes. */
-const WAITING_MAX = 20_000
-/** Conflicts after which a change fails. */
-const TRIES_MAX = 20
-/** Upper bound of the random backoff per conflict so far, ms. */
-const APART_MS = 20
-const ID_BYTES = 6
 
 export interface EncryptedBucketDeps {
   readonly nodes: Nodes
@@ -45,9 +44,10 @@ export interface EncryptedBucketDeps {
   readonly reading: Pick<Reading, 'fetchBlock'>
   readonly secrets: readonly Uint8Array[]
   /** Quorum read of the bucket's ref. Undefined if there is none. */
-  latest(): Promise<(RefVersion & { root?: CID | undefined }) | undefined>
+  latest(): Promise<BucketVersion | undefined>
 }
 
+type BucketVersion = RefVersion & { root?: CID | undefined }
 type Change = ObjectChange & Condition
 
 /** Existence and encryption key of a bucket. Encryption is fixed at creation. */
@@ -115,124 +115,84 @@ async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBloc
   }
 }
 
-interface Write {
-  readonly change: Change
-  readonly secret: Uint8Array
+/** One change, and the key for a bucket that does not exist yet. */
+type Write = readonly [Change & { readonly secret: Uint8Array }]
+
+interface Tree {
+  readonly root: CID
+  readonly blocks: readonly Block[]
+  readonly files?: readonly CID[]
 }
 
 /** @param name the encoded ref name */
 export function createEncryptedBucket(means: EncryptedBucketDeps, name: string): EncryptedBucket {
-  const queue = createGroupCommit({
-    fit: () => TOGETHER_MAX,
-    commit: (writes: readonly Write[]) =>
-      make(means, name, { changes: writes.map(({ change }) => change), secret: (writes[0] as Write).secret })
-  })
+  const writer = createClientWriter<BucketVersion, Write, Tree>(
+    {
+      runtime: systemRuntime,
+      traits: REQUEST_TRAITS,
+      read: () => promiseTask(means.latest()),
+      prepare: ({ root }, writes) => promiseTask(prepare(means, name, root as CID, writes)),
+      install: (from, tree) => promiseTask(install(means, name, from, tree))
+    },
+    ([{ secret }]) => promiseTask(emptySealedBucket(secret))
+  )
   return {
     kind: kindOf(means),
     file: sealedFile,
-    create: (secret) => create(means, name, secret),
-    async change(change, secret) {
-      if (queue.waiting() >= WAITING_MAX) throw tooMany()
-      const refused = await queue.add({ change, secret })
-      if (refused !== undefined) throw refused
-    }
+    create: async (secret) => await runTask(writer.create(await emptySealedBucket(secret))),
+    change: (change, secret) => runTask(writer.write([{ ...change, secret }]))
   }
 }
 
-async function create(means: EncryptedBucketDeps, name: string, secret: Uint8Array): Promise<boolean> {
-  if ((await means.latest())?.root !== undefined) return false
-  const { root, blocks } = await emptySealedBucket(secret)
-  try {
-    await replace(means, name, { before: undefined, root, blocks, files: [] })
-    return true
-  } catch (error) {
-    if (isConflict(error)) return false
-    throw error
-  }
-}
-
-/** For each change, why it was refused. Undefined if it was committed. */
-async function make(
+async function prepare(
   means: EncryptedBucketDeps,
   name: string,
-  { changes: asked, secret }: { changes: readonly Change[]; secret: Uint8Array }
-): Promise<readonly (CairnError | undefined)[]> {
+  before: CID,
+  writes: readonly Write[]
+): Promise<PreparedCommit<Tree>> {
   const get = (cid: CID) => means.reading.fetchBlock(cid)
-  for (let tries = 1; ; tries++) {
-    const ref = await means.latest()
-    if (ref?.root === undefined) {
-      if (asked.every(({ object }) => object === undefined)) return asked.map(() => undefined)
-      await create(means, name, secret)
-      continue
-    }
-    const { root: before, epoch, sequence } = ref
-    const own = await secretAt(means, before)
-    if (own === undefined) throw notEncrypted(name)
-    const { changes, refused } = await settle(
-      asked.map((one) => [one]),
-      (key) => getObject(before, key, get)
-    )
-    const { root, blocks } = await sealBucket(own, await applyChanges(before, changes.map(linked), get))
-    if (root.equals(before)) return refused
-    const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
-    try {
-      await replace(means, name, { before, base: { epoch, sequence }, root, blocks, files })
-      return refused
-    } catch (error) {
-      if (!isConflict(error) || tries >= TRIES_MAX) throw error
-      await wait(Math.random() * APART_MS * tries, undefined)
-    }
-  }
-}
-
-interface Replaced {
-  before: CID | undefined
-  base?: RefVersion
-  root: CID
-  blocks: readonly Block[]
-  files: readonly CID[]
+  const secret = await secretAt(means, before)
+  if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
+  const { changes, refused } = await settle(writes, (key) => getObject(before, key, get))
+  const { root, blocks } = await sealBucket(secret, await applyChanges(before, changes.map(linked), get))
+  const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
+  return { refused, update: root.equals(before) ? undefined : { root, blocks, files } }
 }
 
 /**
  * The commit id lets another node recognize a retry of a commit that already succeeded. A node that cannot
  * tell answers "outcome unknown" instead of REF_STALE, so that the changes are not applied again.
  */
-async function replace(
-  { nodes }: EncryptedBucketDeps,
+async function install(
+  { nodes, latest }: EncryptedBucketDeps,
   name: string,
-  { before, base, ...now }: Replaced
+  from: BucketVersion | undefined,
+  { root, blocks, files = [] }: Tree
 ): Promise<void> {
+  const { epoch, sequence } = from ?? NO_VERSION
   const body = {
-    id: base64url.baseEncode(crypto.getRandomValues(new Uint8Array(ID_BYTES))),
-    ...(before === undefined ? {} : { before: `${before}` }),
-    root: `${now.root}`,
-    nodes: now.blocks.map(({ bytes }) => base64url.baseEncode(bytes)),
-    files: now.files.map(String)
+    id: systemRuntime.newId(),
+    ...(from?.root === undefined ? {} : { before: `${from.root}` }),
+    root: `${root}`,
+    nodes: blocks.map(({ bytes }) => base64url.baseEncode(bytes)),
+    files: files.map(String)
   }
   const path = `/v1/buckets/${encodeURIComponent(name)}/root`
   let sends = 0
   await askAny(nodes, async (node) => {
     const post = (json: object) =>
       nodes.json(node, { method: 'POST', path, type: 'application/json', body: JSON.stringify(json) })
-    await post({ ...body, base, resent: sends++ > 0 }).catch((error: unknown) => {
-      if (!CairnError.is(error, 'BAD_REQUEST')) throw error
-      return post(body) // a node of 0.1.0 refuses fields that it does not know
+    await post({ ...body, base: { epoch, sequence }, resent: sends++ > 0 }).catch(async (error: unknown) => {
+      // Older nodes refuse fields that they do not know, or a base for a name that has never existed.
+      const isBaseRefused = from === undefined && CairnError.is(error, 'REF_STALE') && !(await latest())
+      if (!isBaseRefused && !CairnError.is(error, 'BAD_REQUEST')) throw error
+      return await post(body)
     })
   })
 }
 
-/** True for a compare-and-swap conflict. */
-const isConflict = (error: unknown): boolean =>
-  CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
-
 function notEncrypted(name: string): CairnError {
   return new CairnError('REF_STALE', `${fromRefName(name)} was re-created without encryption`, {
     hint: 'retry the write'
-  })
-}
-
-function tooMany(): CairnError {
-  return new CairnError('BUSY', `${WAITING_MAX} writes to this bucket are already queued`, {
-    hint: 'await earlier writes first'
   })
 }

@@ -3,7 +3,7 @@
  * ref. It is acknowledged only once both are durable on a quorum.
  */
 import type { Block } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, noSuchBucket } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -75,9 +75,7 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
 
 function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {
   if (found?.root !== undefined) return { ...found, root: found.root }
-  throw new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
-    hint: 'list the names: cairn ref ls'
-  })
+  throw noSuchBucket(name)
 }
 
 /** All blocks of these files. Inlined bytes must already be verified. */

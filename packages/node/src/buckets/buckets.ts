@@ -1,27 +1,18 @@
 /**
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
- * quorum for the ref, so they are linearizable; writes go through the leader (`leader.ts`).
+ * quorum for the ref, so they are linearizable; writes take the commit path (`committer.ts`).
  */
 import { type Block, decodeSettings, emptyBucket, emptySealedBucket, SETTINGS_KEY } from '@cairn/blocks'
-import {
-  BUCKET_CREATED,
-  CairnError,
-  DEDUP_KEY,
-  fromRefName,
-  readDedup,
-  toRefName,
-  writeDedup
-} from '@cairn/core'
+import { CairnError, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
-import { replaceBucket } from './client-commit.ts'
-import { type Committer, createCommitter } from './committer.ts'
+import { createBucketRefs } from './bucket-refs.ts'
+import { createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
-import { createBucketLeader } from './leader.ts'
 import { updateSettings } from './settings.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
 
@@ -49,30 +40,16 @@ type BucketsDeps = Pick<
 export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const { refs, claimer } = shell
   const contents = createBucketTrees(shell)
-  const votes: Committer = createCommitter(shell, contents, (name) => folding.due(name))
+  const votes = createBucketRefs(shell)
   const folding = createFlattener(shell, contents, votes)
-  const orders = createBucketLeader(shell, votes)
+  const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
 
   const buckets: NodeBuckets = {
     async list() {
       return (await refs.list(claimer.id)).flatMap((ref) => bucketOf(ref) ?? [])
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
-      const name = toRefName(typed)
-      const found = await votes.look(name)
-      if (found?.root !== undefined) return false
-      const { root, blocks: nodes } = await newBucket(shell, encrypt)
-      const to = { root, before: root, nodes }
-      const dedup = writeDedup(readDedup(undefined, found ?? { epoch: 0, sequence: 0 }))
-      const metadata = { [BUCKET_CREATED]: `${Date.now()}`, by: shell.id, [DEDUP_KEY]: dedup }
-      try {
-        // Buckets retain no earlier versions, so that deleting frees space.
-        await votes.point(name, to, { ifSequence: found?.sequence ?? 0, metadata, keep: 0 })
-        return true
-      } catch (error) {
-        if (!CairnError.is(error, 'REF_STALE')) throw error
-        return false
-      }
+      return await committer.create(toRefName(typed), () => newBucket(shell, encrypt))
     },
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
@@ -81,15 +58,12 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       return secret && createFiles(shell, secret)
     },
     async remove(typed) {
-      const name = toRefName(typed)
-      const ref = await votes.latest(name)
-      const { entries } = await (await contents.open(ref)).page({ limit: 1 })
-      if (entries.length > 0) {
-        throw new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
+      await committer.remove(toRefName(typed), async (tree) => {
+        if ((await tree.page({ limit: 1 })).entries.length === 0) return undefined
+        return new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
           hint: 'delete its objects first'
         })
-      }
-      await refs.set(name, { root: undefined, ifSequence: ref.sequence }, claimer)
+      })
     },
     async get(name, key, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
@@ -112,9 +86,9 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     updateSettings: (name, update) => updateSettings(buckets, createFiles(shell), name, update),
     async change(name, changes) {
-      await orders.change(toRefName(name), changes)
+      await committer.change(toRefName(name), changes)
     },
-    replace: (name, changed) => replaceBucket(shell, votes, { ...changed, name: toRefName(name) })
+    replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
   return buckets
 }

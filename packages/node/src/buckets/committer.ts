@@ -1,162 +1,168 @@
 /**
- * Group commit for buckets: applies all waiting batches to the latest tree and swaps the ref by
- * compare-and-swap. After a conflict it applies them to the winner's tree, so concurrent leaders are safe.
+ * Adapter of the bucket commit path (`core/src/buckets`) to this node's rules, trees, refs and network. It
+ * makes no decision about order, routing or retries, so it has no timer and no random call.
  */
-import { randomInt } from 'node:crypto'
-import { setTimeout as wait } from 'node:timers/promises'
-import { isRemoval, keptAs, transact } from '@cairn/blocks'
-import { batchStatus, CairnError, DEDUP_KEY, readDedup, recordBatch, writeDedup } from '@cairn/core'
-import { asCairnError } from '../base/errors.ts'
-import { type Batch, inDoubt, outcomeBits, outcomeFromBits, type Reply } from './batch.ts'
 import {
-  type BucketRefs,
-  type BucketRefsDeps,
-  blocksOf,
-  createBucketRefs,
-  type NewRoot
-} from './bucket-refs.ts'
-import type { BucketRef, BucketTrees } from './trees.ts'
+  type Block,
+  cidOf,
+  isEncrypted,
+  isInlined,
+  keptAs,
+  promiseTask,
+  REQUEST_TRAITS,
+  runTask,
+  systemRuntime,
+  transact
+} from '@cairn/blocks'
+import {
+  BUCKET_CREATED,
+  type BucketLeader,
+  type BucketProposal,
+  type BucketRegister,
+  CairnError,
+  commitClientTree,
+  commitCreation,
+  commitRemoval,
+  createBatchCommitter,
+  createBucketLeader,
+  leaderView,
+  type PreparedCommit
+} from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { Change, ChangedBucket } from '../api/buckets.ts'
+import type { RefRecordView } from '../api/refs.ts'
+import { asCairnError } from '../base/errors.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Request } from './batch.ts'
+import { type BucketRefs, type BucketRefsDeps, blocksOf, type NewRoot } from './bucket-refs.ts'
+import { clientTree } from './client-commit.ts'
+import { checkChanges } from './codec.ts'
+import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
+import type { BucketRef, BucketTree, BucketTrees } from './trees.ts'
 
-/** Buckets whose last committed version is cached, at about 2 KiB each. */
-const LAST_MAX = 1_000
-/** Time after which a commit stops retrying conflicts, or waiting for reserved space, ms. */
-const RETRY_MS_MAX = 30_000
-/** Attempts that may fail for lack of a quorum. */
-const NO_QUORUM_TRIES_MAX = 3
-/** Upper bound of the random backoff per conflict so far, and its cap, ms. */
-const BACKOFF_MS = 20
-const BACKOFF_MS_MAX = 200
-/** Pause while garbage collection refills the space reserved for deletes, ms. */
-const RESERVE_WAIT_MS = 1_000
+type CommitterDeps = BucketRefsDeps & ForwardingDeps & Pick<Shell, 'id' | 'core'>
 
-/** State of one commit across its attempts. */
-interface Round {
-  readonly batches: readonly Batch[]
-  /** Batches in a failed proposal, which another node may still have completed. */
-  readonly proposed: Set<Batch>
-  /** Set once the cluster is found full. From then on only removals are applied, using reserved space. */
-  full: CairnError | undefined
+export interface Committer {
+  /** Resolves once committed. @throws the refusal of the rules, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
+  change(name: string, changes: readonly Change[]): Promise<void>
+  /** Returns false if the bucket exists. @param empty builds its first tree */
+  create(name: string, empty: () => Promise<{ root: CID; blocks: readonly Block[] }>): Promise<boolean>
+  /** @param refusal why this version may not be deleted, if so */
+  remove(name: string, refusal: (tree: BucketTree) => Promise<CairnError | undefined>): Promise<void>
+  /** Installs a tree that a client built. @throws REF_STALE only if that did not and will not happen */
+  replace(name: string, changed: ChangedBucket): Promise<void>
 }
 
-export interface Committer extends BucketRefs {
-  /** Commits the batches, and returns a reply for each. */
-  commit(name: string, batches: readonly Batch[]): Promise<Reply[]>
+export interface CommitterParts {
+  readonly trees: BucketTrees
+  readonly refs: BucketRefs
+  /** Called for each commit to a bucket that overlays a directory. */
+  onOverlay(name: string): void
 }
 
-/** @param overBase called after each commit to a bucket that overlays a directory */
-export function createCommitter(
-  shell: BucketRefsDeps,
-  contents: BucketTrees,
-  overBase: (name: string) => void = () => {}
-): Committer {
-  /** The result of this node's last commit per bucket, which saves the next commit a quorum read. */
-  const last = new Map<string, BucketRef>()
+interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
+  readonly isOverBase?: boolean
+}
 
-  const votes: Committer = {
-    ...createBucketRefs(shell),
-    async commit(name, batches) {
-      const round: Round = { batches, proposed: new Set(), full: undefined }
-      const replies = await compareAndSwap(name, round).catch((cause: unknown) =>
-        batches.map((): Reply => ({ type: 'failed', error: asCairnError(cause) }))
-      )
-      return replies.map((reply, i) =>
-        round.proposed.has(batches[i] as Batch) ? inDoubt(name, reply) : reply
-      )
+export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Committer {
+  const register: BucketRegister<RefRecordView, Update> = {
+    read: (name) => io(parts.refs.look(name)),
+    swap: (name, proposal) => io(swap(shell, parts, name, proposal))
+  }
+  const ports = { runtime: systemRuntime, traits: REQUEST_TRAITS, register }
+  const leader: BucketLeader<Request> = createBucketLeader({
+    ...ports,
+    view: leaderView(shell.core, shell.claimer.id),
+    transport: createBatchTransport(shell, (message) => runTask(leader.serve(message))),
+    committer: createBatchCommitter({
+      ...ports,
+      prepare: (ref, requests: readonly Request[]) => io(prepare(shell, parts.trees, ref, requests))
+    }),
+    // The wire format has no place for a file's key.
+    isLocal: (changes) => changes.some(({ object }) => object !== undefined && isEncrypted(object.cid))
+  })
+  const newMetadata = () => ({ [BUCKET_CREATED]: `${Date.now()}`, by: shell.id })
+  return {
+    async change(name, asked) {
+      shell.usable()
+      const changes = asked.map(withBytes)
+      checkChanges(changes)
+      await runTask(leader.write(name, changes))
+    },
+    create(name, build) {
+      const empty = () => io(build().then(({ root, blocks }) => ({ root, nodes: blocks })))
+      return runTask(commitCreation(ports, name, { empty, metadata: newMetadata() }))
+    },
+    remove: (name, refusal) =>
+      runTask(commitRemoval(ports, name, (ref) => io(parts.trees.open(ref).then(refusal)))),
+    async replace(name, changed) {
+      shell.usable()
+      await runTask(commitClientTree(ports, name, { ...clientTree(shell, changed), metadata: newMetadata() }))
     }
   }
+}
 
-  const compareAndSwap = async (name: string, round: Round): Promise<Reply[]> => {
-    const untilMs = performance.now() + RETRY_MS_MAX
-    for (let tries = 1, noQuorum = 0; ; tries++) {
-      const cached = last.get(name)
-      last.delete(name)
-      const ref = cached ?? (await votes.latest(name))
-      try {
-        const { replies, after } = await tryOnce(ref, round)
-        if (after !== undefined) last.set(name, after)
-        if (last.size > LAST_MAX) last.delete(last.keys().next().value as string)
-        // Only a successful swap proves that a cached version was current.
-        if (replies !== undefined && (after !== undefined || cached === undefined)) return replies
-      } catch (error) {
-        if (performance.now() >= untilMs) throw error
-        if (CairnError.is(error, 'FULL')) {
-          if (!round.batches.some(({ callers }) => callers.some(isRemoval))) throw error
-          if (round.full !== undefined) await wait(RESERVE_WAIT_MS)
-          round.full = asCairnError(error)
-          continue
-        }
-        const isOpen = CairnError.is(error, 'TOO_FEW_REPLICAS')
-        if (isOpen ? ++noQuorum > NO_QUORUM_TRIES_MAX : !isConflict(error) && cached === undefined)
-          throw error
-        await wait(randomInt(Math.min(BACKOFF_MS_MAX, BACKOFF_MS * tries)))
-      }
-    }
-  }
+/** The commit path retries only a CairnError. */
+function io<T>(work: Promise<T>) {
+  return promiseTask(work.catch((error: unknown) => Promise.reject(asCairnError(error))))
+}
 
-  /** Returns the new version if the ref was swapped, and no replies if another attempt must follow. */
-  const tryOnce = async (
-    ref: BucketRef,
-    { batches, proposed, full }: Round
-  ): Promise<{ replies?: Reply[]; after?: BucketRef }> => {
-    const { name, metadata, sequence: ifSequence } = ref
-    const before = readDedup(metadata[DEDUP_KEY], ref)
-    // Recording each batch at once catches copies and superseded batches within this round.
-    let table = before
-    const open = batches.filter((batch) => {
-      if (batchStatus(table, batch).type !== 'new') return false
-      table = recordBatch(table, batch, 0n)
-      return true
-    })
-    const opened = await contents.open(ref)
-    const { root } = opened
-    const callers = open.flatMap((batch) => batch.callers)
-    const refusedFull = callers.map((changes) => (isRemoval(changes) ? undefined : full))
-    const admitted = callers.map((changes, i) => (refusedFull[i] === undefined ? changes : []))
-    const { changes, refused } = await transact(opened, admitted, Date.now())
-    const errors = refused.map((error, i) => refusedFull[i] ?? error)
-    const outcomes = new Map(open.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
-    for (const [batch, outcome] of outcomes) table = recordBatch(table, batch, outcomeBits(batch, outcome))
-    const repliesAt = ({ epoch, sequence }: BucketRef): Reply[] =>
-      batches.map((batch) => {
-        const status = batchStatus(table, batch)
-        const outcome =
-          outcomes.get(batch) ??
-          (status.type === 'committed' ? outcomeFromBits(batch, status.outcome) : undefined)
-        return outcome ? { type: 'committed', outcome, version: { epoch, sequence } } : { type: 'expired' }
+async function prepare(
+  shell: CommitterDeps,
+  trees: BucketTrees,
+  ref: BucketRef,
+  requests: readonly Request[]
+): Promise<PreparedCommit<Update>> {
+  const tree = await trees.open(ref)
+  const mismatches = requests.map((changes) => encryptionMismatch(tree, changes))
+  const admitted = requests.map((changes, i) => (mismatches[i] === undefined ? changes : []))
+  const transaction = await transact(tree, admitted, Date.now())
+  const refused = transaction.refused.map((error, i) => mismatches[i] ?? error)
+  const { root, blocks: nodes } = await trees.change(tree, transaction.changes)
+  if (root.equals(tree.root)) return { refused, update: undefined }
+  const stored = transaction.changes.flatMap(({ object, bytes }) =>
+    object ? { cid: keptAs(object.cid), bytes } : []
+  )
+  const files = await blocksOf(shell, stored)
+  return { refused, update: { root, nodes, files, isOverBase: tree.isOverBase } }
+}
+
+/** The bucket may have been re-created since the file was stored. That must not fail the other callers. */
+function encryptionMismatch({ secret }: BucketTree, changes: Request): CairnError | undefined {
+  const found = changes.find(({ object }) => object && isEncrypted(object.cid) !== (secret !== undefined))
+  if (found === undefined) return undefined
+  const file = `the file for ${JSON.stringify(found.key)}`
+  return secret === undefined
+    ? new CairnError('REF_STALE', `${file} is encrypted, and the bucket is not`, { hint: 'retry the write' })
+    : new CairnError('BAD_REQUEST', `the bucket is encrypted, and ${file} is not`, {
+        hint: 'put it through a node that has the key of the bucket'
       })
-    const swap = async (to: NewRoot, dedup: string): Promise<BucketRef> => {
-      const asked = { ifSequence, metadata: { ...metadata, [DEDUP_KEY]: dedup } }
-      return { ...(await votes.point(name, to, asked)), root: to.root }
-    }
-    const changed = await contents.change(opened, changes)
-    const isSame = changed.root.equals(root)
-    // A re-sent batch that changes nothing is still recorded: a delayed copy could otherwise apply later.
-    const hasCopies = batches.some(({ resent }) => resent) && open.length > 0
-    if (isSame && !hasCopies) return { replies: repliesAt(ref) }
-    const unchanged = { root: ref.root, before: ref.root, nodes: [] }
-    // Without a table, a conflict in the first commit would leave its outcome unknown.
-    if (metadata[DEDUP_KEY] === undefined) return { after: await swap(unchanged, writeDedup(before)) }
-    const stored = changes.flatMap(({ object, bytes }) => (object ? { cid: keptAs(object.cid), bytes } : []))
-    const files = isSame ? [] : await blocksOf(shell, stored)
-    const to = {
-      root: changed.root,
-      before: ref.root,
-      nodes: changed.blocks,
-      files,
-      reserve: full !== undefined
-    }
-    const after = await swap(isSame ? unchanged : to, writeDedup(table)).catch((error: unknown) => {
-      // FULL comes from storing the blocks, which precedes the proposal.
-      if (!CairnError.is(error, 'FULL')) for (const batch of open) proposed.add(batch)
-      throw error
-    })
-    if (opened.isOverBase) overBase(name)
-    return { replies: repliesAt(after), after }
-  }
-  return votes
 }
 
-/** True for a compare-and-swap conflict or a split vote. */
-export function isConflict(error: unknown): boolean {
-  return CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')
+async function swap(
+  shell: CommitterDeps,
+  { refs, onOverlay }: CommitterParts,
+  name: string,
+  { from, to, metadata, reserve }: BucketProposal<RefRecordView, Update>
+): Promise<RefRecordView> {
+  const asked = { ifSequence: from?.sequence ?? 0, metadata }
+  const before = from?.root
+  if (to === 'removed') {
+    return await shell.refs.set(name, { ...asked, root: undefined, settle: true }, shell.claimer)
+  }
+  const { isOverBase, ...update }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
+  // Buckets retain no earlier versions, so that deleting frees space.
+  const retention = before === undefined ? { keep: 0 } : {}
+  const roots = { ...update, before: before ?? update.root, reserve }
+  const after = await refs.point(name, roots, { ...asked, ...retention })
+  if (isOverBase === true) onOverlay(name)
+  return { ...after, root: update.root }
+}
+
+/** Turns an object inlined in its CID, such as an empty folder, into a one-block file. */
+function withBytes(change: Change): Change {
+  const { object } = change
+  if (object === undefined || !isInlined(object.cid)) return change
+  const bytes = object.cid.multihash.digest
+  return { ...change, object: { ...object, cid: cidOf(bytes) }, bytes }
 }

@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
-import { createCommitter } from '../../src/buckets/committer.ts'
+import { createBucketRefs } from '../../src/buckets/bucket-refs.ts'
 import { flattenBucket } from '../../src/buckets/flatten.ts'
 import { createBucketTrees } from '../../src/buckets/trees.ts'
 import { perform } from '../../src/perform.ts'
@@ -143,7 +143,7 @@ buckets(
     const there = shell as Shell
     const contents = createBucketTrees(there)
     const before = await keysOf(two, 'photos')
-    assert.ok(await flattenBucket(there, { contents, votes: createCommitter(there, contents) }, 'photos'))
+    assert.ok(await flattenBucket(there, { contents, votes: createBucketRefs(there) }, 'photos'))
     assert.not.ok((await blocksOf()).includes(`${root}`), 'what was removed is kept no longer')
     assert.equal(await keysOf(two, 'photos'), before)
     await two.buckets.change('photos', [{ key: 'a/new' }])

@@ -3,9 +3,10 @@ import { cidOf, emptyBucket } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { ChangedBucket } from '../../src/api/buckets.ts'
 import type { RefRecordView } from '../../src/api/refs.ts'
-import { replaceBucket } from '../../src/buckets/client-commit.ts'
-import type { Committer } from '../../src/buckets/committer.ts'
+import type { BucketRefs } from '../../src/buckets/bucket-refs.ts'
+import { type CommitterParts, createCommitter } from '../../src/buckets/committer.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { codeOf } from '../support/peers.ts'
 
@@ -21,7 +22,7 @@ function bucket() {
     /** The next proposal reports a conflict. If `completed`, another node has committed it. */
     conflict: undefined as 'split' | 'completed' | undefined
   }
-  const committer: Pick<Committer, 'look' | 'point'> = {
+  const refs: Pick<BucketRefs, 'look' | 'point'> = {
     look: async () => state.ref,
     async point(_, { root }, { metadata = {} }) {
       const { conflict, ref } = state
@@ -33,7 +34,6 @@ function bucket() {
   }
   let ids = 0
   const build = () => ({
-    name: 'b',
     id: `${ids++}`.padStart(8, '0'),
     before: tree.cid,
     base: { epoch: 0, sequence: state.ref.sequence },
@@ -41,8 +41,9 @@ function bucket() {
     nodes: [tree.bytes],
     files: []
   })
-  const send = (commit: Parameters<typeof replaceBucket>[2]) =>
-    replaceBucket({ usable() {} } as Shell, committer as Committer, commit)
+  const shell = { usable() {}, claimer: {}, core: { refs: { table: {} } }, rpcHandlers: new Map() }
+  const { replace } = createCommitter(shell as Shell, { refs } as CommitterParts)
+  const send = (commit: ChangedBucket) => replace('b', commit)
   const others = async (count: number) => {
     for (let i = 0; i < count; i++) await send(build())
   }

@@ -1,13 +1,13 @@
 /** Forwarding and commits of real leaders over an in-memory ref and a network that delays messages. */
 import { createHash } from 'node:crypto'
-import { cidOf, emptyBucket, getObject } from '@cairn/blocks'
+import { cidOf, emptyBucket, getObject, sealFile } from '@cairn/blocks'
 import { CairnError, createHolders, livingSlotCarriers, type PeerId, placeMember, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
-import { createCommitter } from '../../src/buckets/committer.ts'
-import { type BucketLeader, createBucketLeader } from '../../src/buckets/leader.ts'
+import { createBucketRefs } from '../../src/buckets/bucket-refs.ts'
+import { type Committer, createCommitter } from '../../src/buckets/committer.ts'
 import { createBucketTrees } from '../../src/buckets/trees.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import type { Added } from '../../src/shell/subsystems.ts'
@@ -41,7 +41,7 @@ function cluster() {
     isFull: false,
     link: (_from: number, _to: number, deliver: Deliver) => deliver(),
     sizeOf: async (key: string) => (await getObject(ref.root, key, get))?.size,
-    write: (node: number, change: Change) => (nodes[node] as BucketLeader).change('b', [change])
+    write: (node: number, change: Change) => (nodes[node] as Committer).change('b', [change])
   }
   const nodes = ids.map((id, i) => {
     const set = async (
@@ -62,11 +62,19 @@ function cluster() {
       return world.link(i, to, async () => rpcHandlers[to]?.get(subject)?.(id, content))
     }
     const shell = {
-      ...{ id, claimer: { id: 'shared' }, core: { refs: { table }, holders }, crypto: { sha256 } },
+      ...{
+        id,
+        claimer: { id: 'shared' },
+        core: { refs: { table: { ...table, self: id, crypto: { sha256 } } }, holders }
+      },
       ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
       ...{ refs: { get: async () => ref, set }, transport: { ask } }
     } as unknown as Shell
-    return createBucketLeader(shell, createCommitter(shell, createBucketTrees(shell)))
+    return createCommitter(shell, {
+      trees: createBucketTrees(shell),
+      refs: createBucketRefs(shell),
+      onOverlay() {}
+    })
   })
   return world
 }
@@ -122,9 +130,27 @@ leader('a full cluster applies the deletes of a batch and refuses its puts', asy
   const world = cluster()
   await world.write(2, put('old', 1))
   world.isFull = true
-  const writes = [put('new', 1), { key: 'old' }].map((change) => codeOf(world.write(2, change)))
-  assert.equal(await Promise.all(writes), ['FULL', 'resolved'])
+  const changes = [put('alone', 1), put('new', 1), { key: 'old' }]
+  const writes = changes.map((change) => codeOf(world.write(2, change)))
+  assert.equal(await Promise.all(writes), ['FULL', 'FULL', 'resolved'])
   assert.equal([await world.sizeOf('old'), await world.sizeOf('new')], [undefined, undefined])
+})
+
+leader('an object of the wrong encryption is refused alone', async () => {
+  const world = cluster()
+  const bytes = Uint8Array.of(1)
+  const plain = async function* () {
+    yield { cid: cidOf(bytes), bytes }
+    return { cid: cidOf(bytes), size: 1, dagSize: 1 }
+  }
+  const sealing = sealFile(new Uint8Array(32), plain())
+  let step = await sealing.next()
+  while (step.done !== true) step = await sealing.next()
+  const { cid } = step.value
+  const object = { cid, size: 1, etag: '0'.repeat(32), modifiedMs: 1 }
+  const changes = [put('first', 1), { key: 'sealed', object }, put('plain', 1)]
+  const codes = await Promise.all(changes.map((change) => codeOf(world.write(0, change))))
+  assert.equal(codes, ['resolved', 'REF_STALE', 'resolved'])
 })
 
 leader.run()

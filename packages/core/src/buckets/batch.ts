@@ -1,0 +1,128 @@
+/**
+ * Batch: the requests of several callers on one node, committed atomically. Its outcome is stored as bits in
+ * the bucket's deduplication table, so a batch that is sent again gets its original answer.
+ */
+import { CairnError } from '../base/errors.ts'
+import { fromRefName } from '../refs/rules/name.ts'
+import type { BatchStamp, RefVersion } from './dedup.ts'
+import type { BatchOutcome, RequestTraits } from './ports.ts'
+
+export interface WriteBatch<Request> extends BatchStamp {
+  /** Another copy may be in flight, so the batch is recorded even if it changes nothing. */
+  readonly resent: boolean
+  readonly callers: readonly Request[]
+}
+
+/** `expired`: the batch's base is too old, and no copy that went this way was applied. */
+export type BatchReply =
+  | { type: 'committed'; outcome: BatchOutcome; version: RefVersion }
+  | { type: 'expired' }
+  | { type: 'failed'; error: CairnError }
+
+/** Conditional callers per batch. Each takes one bit in the deduplication table. */
+export const CONDITIONAL_CALLERS_MAX = 50
+/** Set if the bits below it cannot express the outcome. The runs above it do, unless there are too many. */
+const EXTENDED = 1n << BigInt(CONDITIONAL_CALLERS_MAX + 1)
+/** A run of callers with the same result is one digit: its length times 16, plus the index of its kind. */
+const RUN_RADIX = 1n << 16n
+const RUN_CALLERS_MAX = 4_095
+/** Runs per batch. The table has 512 bytes, and each run takes four. */
+const RUNS_MAX = 12
+/** Stored by index, so new kinds go at the end. */
+const KINDS = [
+  [undefined, ''],
+  ['FULL', 'the cluster is full'],
+  ['PRECONDITION_FAILED', 'the precondition failed'],
+  ['OBJECT_LOCKED', 'it is locked'],
+  ['QUOTA_EXCEEDED', "the bucket's quota is used up"],
+  ['CLOCK_UNCONFIRMED', 'the other nodes have not confirmed the time'],
+  ['BAD_REQUEST', 'the request is not valid for this bucket']
+] as const
+const [APPLIED, FULL, PRECONDITION_FAILED] = [0, 1, 2]
+
+/** Bit 0: the cluster was full, so only removals were applied. Then one bit per conditional caller. */
+export function outcomeBits<R>(
+  traits: RequestTraits<R>,
+  callers: readonly R[],
+  outcome: BatchOutcome
+): bigint {
+  const kinds = outcome.map((error) => KINDS.findIndex(([code]) => code === error?.code))
+  let bits = kinds.includes(FULL) ? 1n : 0n
+  let bit = 1n
+  for (const [i, request] of callers.entries()) {
+    if (!traits.isConditional(request)) continue
+    if (kinds[i] !== APPLIED) bits |= 1n << bit
+    bit++
+  }
+  if (kindsOfBits(traits, callers, bits).every((kind, i) => kind === kinds[i])) return bits
+  return bits + EXTENDED + 2n * EXTENDED * encodeRuns(kinds)
+}
+
+/** Undefined if the outcome was not recorded in full. */
+export function outcomeFromBits<R>(
+  traits: RequestTraits<R>,
+  callers: readonly R[],
+  bits: bigint
+): BatchOutcome | undefined {
+  const kinds = bits < EXTENDED ? kindsOfBits(traits, callers, bits) : decodeRuns(bits / (2n * EXTENDED))
+  if (kinds.length !== callers.length || kinds.some((kind) => kind >= KINDS.length)) return undefined
+  return kinds.map((kind) => {
+    const [code, why] = KINDS[kind] ?? []
+    const hint = kind === FULL ? 'delete objects, or add capacity' : 'read the object again and retry'
+    return code && CairnError.from({ code, message: `the object was not changed: ${why}`, hint })
+  })
+}
+
+function kindsOfBits<R>(traits: RequestTraits<R>, callers: readonly R[], bits: bigint): number[] {
+  let bit = 1n
+  return callers.map((request) => {
+    const isRefused = traits.isConditional(request) && ((bits >> bit++) & 1n) === 1n
+    if ((bits & 1n) === 1n && !traits.isRemoval(request)) return FULL
+    return isRefused ? PRECONDITION_FAILED : APPLIED
+  })
+}
+
+/** Returns 0 if a kind is unknown or there are too many runs. */
+function encodeRuns(kinds: readonly number[]): bigint {
+  const starts = [...kinds.keys()].filter((i) => kinds[i] !== kinds[i - 1])
+  if (kinds.includes(-1) || starts.length > RUNS_MAX || kinds.length > RUN_CALLERS_MAX) return 0n
+  return starts.reduceRight((later, start, run) => {
+    const length = (starts[run + 1] ?? kinds.length) - start
+    return later * RUN_RADIX + BigInt(16 * length + (kinds[start] as number))
+  }, 0n)
+}
+
+function decodeRuns(runs: bigint): number[] {
+  const kinds: number[] = []
+  for (let rest = runs; rest > 0n; rest /= RUN_RADIX) {
+    const digit = Number(rest % RUN_RADIX)
+    kinds.push(...Array<number>(digit >> 4).fill(digit & 15))
+  }
+  return kinds
+}
+
+export function failedReply(cause: unknown): BatchReply {
+  const error = CairnError.is(cause) ? cause : new CairnError('INTERNAL', `${cause}`, { cause })
+  return { type: 'failed', error }
+}
+
+/** A copy of the batch may have been applied, so a definite refusal becomes "outcome unknown". */
+export function inDoubt(name: string, reply: BatchReply): BatchReply {
+  if (reply.type === 'committed') return reply
+  return { type: 'failed', error: outcomeUnknown(name, reply.type === 'failed' ? reply.error : undefined) }
+}
+
+/** TOO_FEW_REPLICAS never promises that a write was not applied, so such a cause is returned as it is. */
+export function outcomeUnknown(name: string, cause?: CairnError): CairnError {
+  if (cause?.code === 'TOO_FEW_REPLICAS') return cause
+  const why = cause?.message ?? 'its confirmation was lost'
+  const message = `the outcome of the write to ${fromRefName(name)} is unknown: ${why}`
+  const hint = 'read the object to see whether the write took effect'
+  return new CairnError('TOO_FEW_REPLICAS', message, { hint, cause })
+}
+
+export function noSuchBucket(name: string): CairnError {
+  return new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
+    hint: 'list the names: cairn ref ls'
+  })
+}

@@ -1,0 +1,140 @@
+/**
+ * Group commit: applies batches to the latest version of a bucket and records them in its deduplication
+ * table, in one compare-and-swap. After a conflict they are applied to the winner's version, so concurrent
+ * leaders are safe.
+ */
+import { CairnError } from '../base/errors.ts'
+import { createLru } from '../base/lru.ts'
+import type { Runtime, Task } from '../base/task.ts'
+import {
+  type BatchReply,
+  failedReply,
+  inDoubt,
+  noSuchBucket,
+  outcomeBits,
+  outcomeFromBits,
+  outcomeUnknown,
+  type WriteBatch
+} from './batch.ts'
+import { compareAndSwap, type SwapAttempt } from './compare-and-swap.ts'
+import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
+import type { BucketRecord, BucketRegister, LiveBucket, PreparedCommit, RequestTraits } from './ports.ts'
+
+/** Buckets whose last committed version is cached, at about 2 KiB each. */
+const CACHED_MAX = 1_000
+
+export interface CommitPorts<Ref extends BucketRecord, Request, Update> {
+  readonly runtime: Runtime
+  readonly traits: RequestTraits<Request>
+  readonly register: BucketRegister<Ref, Update>
+  /** Decides the requests in order against this version, and builds the next. Stores nothing. */
+  prepare(ref: LiveBucket<Ref>, requests: readonly Request[]): Task<PreparedCommit<Update>>
+}
+
+export interface BatchCommitter<Request> {
+  /** Linearizable read of the bucket's version. @throws NOT_FOUND, TOO_FEW_REPLICAS */
+  version(name: string): Task<RefVersion>
+  /** Returns a reply for each batch. */
+  commit(name: string, batches: readonly WriteBatch<Request>[]): Task<BatchReply[]>
+}
+
+/** State of one commit across its attempts. */
+interface Round<Ref, Request> {
+  readonly name: string
+  readonly batches: readonly WriteBatch<Request>[]
+  /** Batches in a failed proposal, which another node may still complete. */
+  readonly proposed: Set<WriteBatch<Request>>
+  /** The version that this round has committed. */
+  committed: Ref | undefined
+}
+
+export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
+  ports: CommitPorts<Ref, Request, Update>
+): BatchCommitter<Request> {
+  const { runtime, traits, register } = ports
+  const last = createLru<string, LiveBucket<Ref>>({ max: CACHED_MAX })
+  function* read(name: string): Task<LiveBucket<Ref>> {
+    const ref = yield* register.read(name)
+    if (ref?.root === undefined) throw noSuchBucket(name)
+    return ref as LiveBucket<Ref>
+  }
+  return {
+    version: read,
+    *commit(name, batches) {
+      const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
+      const cached = last.get(name)
+      last.delete(name)
+      try {
+        const replies = yield* compareAndSwap(runtime, {
+          cached,
+          read: () => read(name),
+          attempt: (attempt) => tryCommit(ports, round, attempt),
+          isIdempotent: true,
+          freesSpace: () => batches.some(({ callers }) => callers.some(traits.isRemoval))
+        })
+        if (round.committed !== undefined) last.set(name, round.committed as LiveBucket<Ref>)
+        return qualified(round, replies)
+      } catch (error) {
+        return qualified(round, Array(batches.length).fill(failedReply(error)))
+      }
+    }
+  }
+}
+
+function qualified<R>({ name, batches, proposed }: Round<unknown, R>, replies: BatchReply[]): BatchReply[] {
+  return replies.map((reply, i) => (proposed.has(batches[i] as WriteBatch<R>) ? inDoubt(name, reply) : reply))
+}
+
+function* tryCommit<Ref extends BucketRecord, Request, Update>(
+  { traits, register, prepare }: CommitPorts<Ref, Request, Update>,
+  round: Round<Ref, Request>,
+  { ref, isCached, full }: SwapAttempt<LiveBucket<Ref>>
+): Task<BatchReply[] | undefined> {
+  const { name, batches, proposed } = round
+  const before = readDedup(ref.metadata[DEDUP_KEY], ref)
+  // Recording each batch at once catches copies and superseded batches within this round.
+  let table = before
+  const fresh = batches.filter((batch) => {
+    if (batchStatus(table, batch).type !== 'new') return false
+    table = recordBatch(table, batch, 0n)
+    return true
+  })
+  const requests = fresh.flatMap(({ callers }) => callers)
+  const isAdmitted = (request: Request) => full === undefined || traits.isRemoval(request)
+  const { refused, update } = yield* prepare(ref, requests.filter(isAdmitted))
+  let decided = 0
+  const errors = requests.map((request) => (isAdmitted(request) ? refused[decided++] : full))
+  const outcomes = new Map(fresh.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
+  for (const [batch, outcome] of outcomes) {
+    table = recordBatch(table, batch, outcomeBits(traits, batch.callers, outcome))
+  }
+  const repliesAt = ({ epoch, sequence }: RefVersion): BatchReply[] =>
+    batches.map((batch) => {
+      const version = { epoch, sequence }
+      const own = outcomes.get(batch)
+      if (own !== undefined) return { type: 'committed', outcome: own, version }
+      const status = batchStatus(table, batch)
+      if (status.type !== 'committed') return { type: 'expired' }
+      const outcome = outcomeFromBits(traits, batch.callers, status.outcome)
+      return outcome ? { type: 'committed', outcome, version } : failedReply(outcomeUnknown(name))
+    })
+  // A batch that changes nothing is still recorded if a copy or an earlier proposal could apply it later.
+  const hasCopies = fresh.length > 0 && batches.some((batch) => batch.resent || proposed.has(batch))
+  if (update === undefined && !hasCopies) return isCached ? undefined : repliesAt(ref)
+  const swap = (to: Update | 'same', dedup: string) => {
+    const metadata = { ...ref.metadata, [DEDUP_KEY]: dedup }
+    return register.swap(name, { from: ref, to, metadata, reserve: full !== undefined })
+  }
+  if (ref.metadata[DEDUP_KEY] === undefined) {
+    // Without a table, a conflict in the first commit would leave its outcome unknown.
+    yield* swap('same', writeDedup(before))
+    return undefined
+  }
+  try {
+    round.committed = yield* swap(update ?? 'same', writeDedup(table))
+    return repliesAt(round.committed)
+  } catch (error) {
+    if (!CairnError.is(error, 'FULL')) for (const batch of fresh) proposed.add(batch)
+    throw error
+  }
+}

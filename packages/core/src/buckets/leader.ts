@@ -1,0 +1,161 @@
+/**
+ * Bucket leader: the first online holder of the ref's slot. Other nodes forward their batches to it, through
+ * a relay if they cannot reach it. This only reduces contention; safety comes from compare-and-swap on the
+ * ref and from the deduplication table, so any node may commit a batch itself.
+ */
+import type { PeerId } from '../base/block.ts'
+import { createLru } from '../base/lru.ts'
+import type { Runtime, Task } from '../base/task.ts'
+import type { Holders } from '../placement/holders.ts'
+import { quorumCount } from '../refs/quorum-read.ts'
+import { refId } from '../refs/rules/record.ts'
+import type { Refs } from '../refs/state.ts'
+import { livingSlotCarriers } from '../refs/table.ts'
+import { type BatchReply, failedReply, inDoubt, type WriteBatch } from './batch.ts'
+import type { BatchCommitter } from './commit.ts'
+import { tooManyWriters } from './compare-and-swap.ts'
+import type { RefVersion } from './dedup.ts'
+import { type BatchTransport, createForwarder, type ForwardedBatch } from './forwarding.ts'
+import type { BatchOutcome, RequestTraits } from './ports.ts'
+import { createWriteQueue, type WriteQueue } from './queue.ts'
+
+/** Buckets whose latest version is cached, for stamping batches. */
+const VERSIONS_MAX = 1_000
+/** How often a batch that was certainly not applied gets a newer base. */
+const STAMPS_MAX = 3
+
+/** A node's view of the cluster, by gossip. */
+export interface LeaderView {
+  readonly self: PeerId
+  /** The nodes that may lead the bucket, in order of preference. */
+  candidates(name: string): readonly PeerId[]
+  hasQuorum(name: string): boolean
+}
+
+/** @param owner the key that owns the buckets */
+export function leaderView(core: { refs: Refs; holders: Holders }, owner: PeerId): LeaderView {
+  const { table } = core.refs
+  const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
+  return {
+    self: table.self,
+    candidates: (name) => livingSlotCarriers(table, core.holders, idOf(name)),
+    hasQuorum(name) {
+      const { online, voters } = quorumCount(core.refs, core.holders, idOf(name))
+      return 2 * online > voters
+    }
+  }
+}
+
+export interface LeaderPorts<Request> {
+  readonly runtime: Runtime
+  readonly traits: RequestTraits<Request>
+  readonly view: LeaderView
+  readonly transport: BatchTransport<Request>
+  readonly committer: BatchCommitter<Request>
+  /** True if the request must not leave this node, for example because it contains a file's key. */
+  isLocal(request: Request): boolean
+}
+
+export interface BucketLeader<Request> {
+  /** Ends once the request is committed. @throws its refusal, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
+  write(name: string, request: Request): Task<void>
+  /** Answers another node. */
+  serve(message: ForwardedBatch<Request>): Task<BatchReply>
+}
+
+export function createBucketLeader<Request>(ports: LeaderPorts<Request>): BucketLeader<Request> {
+  const { runtime, traits, view, committer } = ports
+  const forwarder = createForwarder(runtime, ports.transport)
+  /** Only buckets with work in flight have a queue. */
+  const queues = new Map<string, WriteQueue<Request>>()
+  const versions = createLru<string, RefVersion>({ max: VERSIONS_MAX })
+  const session = runtime.newId()
+  let serial = 0
+
+  function queueOf(name: string): WriteQueue<Request> {
+    const queue: WriteQueue<Request> =
+      queues.get(name) ??
+      createWriteQueue({
+        traits,
+        submit: (requests) => submit(name, requests),
+        node: {
+          isLeader: () => route(name, [], true) === undefined,
+          commit: (batches) => committer.commit(name, batches),
+          onIdle: () => void (queues.get(name) === queue && queues.delete(name))
+        }
+      })
+    queues.set(name, queue)
+    return queue
+  }
+
+  function* commitHere(name: string, batch: WriteBatch<Request>): Task<BatchReply> {
+    try {
+      return yield* queueOf(name).commit(batch)
+    } catch (error) {
+      return failedReply(error)
+    }
+  }
+
+  /** The node to send to next. Undefined if this node should commit. */
+  function route(name: string, tried: readonly PeerId[], mayRelay: boolean) {
+    const able = view.candidates(name).filter((peer) => {
+      const state = forwarder.stateOf(peer)
+      return state !== 'outdated' && state !== 'demoted'
+    })
+    const usable = able.filter((peer) => !tried.includes(peer) && forwarder.stateOf(peer) === 'reachable')
+    const relay = mayRelay && usable[0] !== able[0]
+    const peer = relay ? usable.find((one) => one !== view.self) : usable[0]
+    return peer === undefined || peer === view.self ? undefined : { peer, relay }
+  }
+
+  /** @param isOrigin the batch is this node's own, so it may use a relay and overrule the leader */
+  function* deliver(name: string, first: WriteBatch<Request>, isOrigin: boolean): Task<BatchReply> {
+    const tried: PeerId[] = []
+    const qualified = (reply: BatchReply) => (batch.resent ? inDoubt(name, reply) : reply)
+    let batch = first
+    for (let next = route(name, tried, isOrigin); next !== undefined; next = route(name, tried, isOrigin)) {
+      const { peer, relay } = next
+      tried.push(peer)
+      const answer = yield* forwarder.send(peer, { name, batch, relay })
+      if (answer === 'unsendable') break
+      if (answer === 'silent') batch = { ...batch, resent: true }
+      if (typeof answer === 'string') continue
+      if (!isOrigin || !mayOverrule(name, answer)) return qualified(answer)
+      const isKeyless = answer.type === 'failed' && answer.error.code === 'WRONG_SECRET'
+      // A leader without the key has proposed nothing, but a relay may have sent a copy elsewhere before.
+      if (relay || !isKeyless) batch = { ...batch, resent: true }
+      const reply = yield* commitHere(name, batch)
+      if (reply.type === 'committed' && !isKeyless) forwarder.demote(peer)
+      return qualified(reply)
+    }
+    return qualified(yield* commitHere(name, batch))
+  }
+
+  /** True if the leader lacks the bucket's key, is stopping, or misses a quorum that this node may reach. */
+  function mayOverrule(name: string, reply: BatchReply): boolean {
+    const code = reply.type === 'failed' ? reply.error.code : undefined
+    if (code === 'TOO_FEW_REPLICAS') return view.hasQuorum(name)
+    return code === 'WRONG_SECRET' || code === 'UNREACHABLE'
+  }
+
+  function* submit(name: string, callers: readonly Request[]): Task<BatchOutcome> {
+    for (let stamps = 0; stamps < STAMPS_MAX; stamps++) {
+      const { epoch, sequence } = versions.get(name) ?? (yield* committer.version(name))
+      versions.delete(name)
+      const batch = { session, serial: ++serial, base: { epoch, sequence }, resent: false, callers }
+      const reply = yield* callers.some(ports.isLocal) ? commitHere(name, batch) : deliver(name, batch, true)
+      if (reply.type === 'failed') throw reply.error
+      if (reply.type === 'expired') continue
+      versions.set(name, reply.version)
+      return reply.outcome
+    }
+    throw tooManyWriters()
+  }
+
+  return {
+    *write(name, request) {
+      yield* queueOf(name).write(request)
+    },
+    serve: ({ name, batch, relay }) => (relay ? deliver(name, batch, false) : commitHere(name, batch))
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Ports of the bucket commit path. It knows neither keys nor trees: `Request` is one caller's changes,
+ * `Update` a new root with its blocks, and `Ref` a version of the bucket's ref.
+ */
+import type { CairnError } from '../base/errors.ts'
+import type { Task } from '../base/task.ts'
+import type { RefVersion } from './dedup.ts'
+
+export type BucketMetadata = Readonly<Record<string, string>>
+
+export interface BucketRecord extends RefVersion {
+  /** Undefined for a deleted bucket. */
+  readonly root?: unknown
+  readonly metadata: BucketMetadata
+}
+
+/** A version in which the bucket exists. */
+export type LiveBucket<Ref extends BucketRecord> = Ref & { readonly root: NonNullable<Ref['root']> }
+
+export interface BucketProposal<Ref, Update> {
+  /** The version to replace. Undefined if the name has never existed. */
+  readonly from: Ref | undefined
+  readonly to: Update | 'same' | 'removed'
+  readonly metadata: BucketMetadata
+  /** The update frees space, so full nodes accept its blocks. */
+  readonly reserve: boolean
+}
+
+export interface BucketRegister<Ref, Update> {
+  /** Linearizable read. @throws TOO_FEW_REPLICAS */
+  read(name: string): Task<Ref | undefined>
+  /**
+   * Stores the update's blocks and swaps the ref. After FULL nothing was proposed. After any other error,
+   * even a conflict (REF_STALE, REF_CONFLICT), another node may have completed the proposal.
+   */
+  swap(name: string, proposal: BucketProposal<Ref, Update>): Task<Ref>
+}
+
+/** For each caller, in order, why its request was refused. Undefined if it was applied. */
+export type BatchOutcome = readonly (CairnError | undefined)[]
+
+export interface PreparedCommit<Update> {
+  readonly refused: BatchOutcome
+  /** Undefined if the requests change nothing. */
+  readonly update: Update | undefined
+}
+
+export interface RequestTraits<Request> {
+  /** The number of keys that it changes. */
+  changes(request: Request): number
+  inlinedBytes(request: Request): number
+  isConditional(request: Request): boolean
+  /** True if it only frees space, so that a full cluster accepts it. */
+  isRemoval(request: Request): boolean
+}

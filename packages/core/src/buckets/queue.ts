@@ -1,0 +1,129 @@
+/**
+ * Write queue of one bucket on one node or client. Requests accumulate only while earlier work is in flight,
+ * so a lone writer never waits. At most one batch of local requests is in flight, as deduplication requires.
+ * On the leader that batch is formed when the next commit starts, and joins the batches of other nodes.
+ */
+import { CairnError } from '../base/errors.ts'
+import { startTask, suspend, type Task } from '../base/task.ts'
+import { type BatchReply, CONDITIONAL_CALLERS_MAX, type WriteBatch } from './batch.ts'
+import type { BatchOutcome, RequestTraits } from './ports.ts'
+
+/** Queued changes per bucket. One S3 request deletes up to 1,000 objects. */
+const CHANGES_WAITING_MAX = 20_000
+/** Changes per batch: about 200 KB with typical keys. */
+const BATCH_CHANGES_MAX = 1_000
+/** Inlined bytes per batch. Together with its keys it fits into one RPC. */
+const BATCH_BYTES_MAX = 512 * 1024
+/** Queued inlined bytes per bucket. */
+const BYTES_WAITING_MAX = 64 * 1024 * 1024
+/** Queued batches per bucket: more than the nodes that ever write to one. A guess. */
+const BATCHES_WAITING_MAX = 1_000
+
+export interface WriteQueuePorts<Request> {
+  readonly traits: RequestTraits<Request>
+  /** A lower limit on the changes per batch. */
+  readonly batchChangesMax?: number
+  /** Gets the requests committed, here or elsewhere. */
+  submit(requests: readonly Request[]): Task<BatchOutcome>
+  /** Absent on a client, which receives no batches. */
+  readonly node?: {
+    isLeader(): boolean
+    commit(batches: readonly WriteBatch<Request>[]): Task<readonly BatchReply[]>
+    onIdle(): void
+  }
+}
+
+export interface WriteQueue<Request> {
+  /** Ends once the request is committed. @throws BUSY, or the reason for its refusal */
+  write(request: Request): Task<void>
+  /** Adds a batch to this node's next commit. @throws BUSY */
+  commit(batch: WriteBatch<Request>): Task<BatchReply>
+}
+
+interface Waiter<Item, Result> {
+  readonly item: Item
+  resolve(result: Result): void
+  reject(error: unknown): void
+}
+
+export function createWriteQueue<Request>(ports: WriteQueuePorts<Request>): WriteQueue<Request> {
+  const { traits, node } = ports
+  const requests: Waiter<Request, CairnError | undefined>[] = []
+  const batches: Waiter<WriteBatch<Request>, BatchReply>[] = []
+  const busy = { submitting: false, committing: false }
+  const waiting = { changes: 0, bytes: 0 }
+
+  function run<Item, Result>(
+    stage: keyof typeof busy,
+    waiters: readonly Waiter<Item, Result>[],
+    work: (items: Item[]) => Task<readonly Result[]>
+  ): void {
+    const end = (answer: (waiter: Waiter<Item, Result>, i: number) => void): void => {
+      waiters.forEach(answer)
+      busy[stage] = false
+      advance()
+    }
+    busy[stage] = true
+    startTask(
+      work(waiters.map(({ item }) => item)),
+      (results) => end(({ resolve }, i) => resolve(results[i] as Result)),
+      (error) => end(({ reject }) => reject(error))
+    )
+  }
+  function advance(): void {
+    if (!busy.submitting && requests.length > 0 && !(busy.committing && node?.isLeader())) {
+      run('submitting', requests.splice(0, batchLength(ports, requests)), ports.submit)
+    }
+    if (node === undefined || busy.committing) return
+    if (batches.length > 0) run('committing', batches.splice(0), node.commit)
+    else if (!busy.submitting) node.onIdle()
+  }
+  function enqueue<Item, Result>(waiters: Waiter<Item, Result>[], item: Item): Task<Result> {
+    return suspend((resolve, reject) => {
+      waiters.push({ item, resolve, reject })
+      advance()
+    })
+  }
+  return {
+    *write(request) {
+      const [changes, bytes] = [traits.changes(request), traits.inlinedBytes(request)]
+      if (waiting.changes + changes > CHANGES_WAITING_MAX || waiting.bytes + bytes > BYTES_WAITING_MAX) {
+        throw queueFull(waiting.changes)
+      }
+      waiting.changes += changes
+      waiting.bytes += bytes
+      try {
+        const refusal = yield* enqueue(requests, request)
+        if (refusal !== undefined) throw refusal
+      } finally {
+        waiting.changes -= changes
+        waiting.bytes -= bytes
+      }
+    },
+    *commit(batch) {
+      if (batches.length >= BATCHES_WAITING_MAX) throw queueFull(batches.length)
+      return yield* enqueue(batches, batch)
+    }
+  }
+}
+
+/** The number of leading requests that fit into one batch. At least one. */
+function batchLength<Request>(
+  { traits, batchChangesMax = BATCH_CHANGES_MAX }: WriteQueuePorts<Request>,
+  requests: readonly { item: Request }[]
+): number {
+  let [changes, bytes, conditional] = [0, 0, 0]
+  const end = requests.findIndex(({ item }) => {
+    changes += traits.changes(item)
+    bytes += traits.inlinedBytes(item)
+    if (traits.isConditional(item)) conditional++
+    return changes > batchChangesMax || bytes > BATCH_BYTES_MAX || conditional > CONDITIONAL_CALLERS_MAX
+  })
+  return end < 0 ? requests.length : Math.max(1, end)
+}
+
+function queueFull(waiting: number): CairnError {
+  return new CairnError('BUSY', `${waiting} writes to this bucket are already queued`, {
+    hint: 'try again in a moment'
+  })
+}
