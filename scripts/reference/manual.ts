@@ -59,12 +59,11 @@ function s3Page(): string {
   return page('S3 operations', [
     'Every operation of the AWS SDK is in one of these tables. For setup, see [S3](../how-to/s3.md).',
     '## Supported',
-    'Reading a setting that Cairn lacks, such as versioning, CORS or tags, returns its default or the ' +
-      'error for "not set". Only private ACLs and empty tag sets are accepted. A write with an unknown ' +
-      'query parameter or `x-amz-` header gets 501.',
+    'Reading a setting that Cairn lacks, such as replication, returns its default or the error for ' +
+      '"not set". A write with an unknown query parameter or `x-amz-` header gets 501.',
     table(['operation', 'route', '`x-amz-` headers'], supported),
     '## Not supported',
-    'These return 501 `NotImplemented`. Anonymous access and browser form uploads are not supported either.',
+    'These return 501 `NotImplemented`.',
     table(
       ['operations', 'alternative'],
       [...refused].map(([alternative, operations]) => [names(operations), alternative])

@@ -3,12 +3,14 @@
  * its action in the operation table, and asks again for whatever else it touches, such as a copy's source.
  */
 import type { IncomingHttpHeaders } from 'node:http'
-import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { toRefName } from '@cairn/core'
+import { ACL_HEADER, checkAcl } from './acl-header.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-overwrite.ts'
+import { isPublic } from './public-access.ts'
 import type { S3Request } from './request.ts'
+import { isHidden, settingsOf } from './shared-snapshot.ts'
 import { type Access, ANONYMOUS, headerText } from './signature-v4.ts'
 
 /** The owner of every bucket and object. */
@@ -53,6 +55,8 @@ export async function admit(request: S3Request): Promise<S3Request> {
   await authorize(request, operation.action)
   checkOwner(request.req.headers)
   if (ACTIONS[operation.action].effect === 'reads') return request
+  const acl = headerText(request.req.headers, ACL_HEADER)
+  if (acl !== undefined) checkAcl(acl, operation.action === 'create-bucket' ? {} : await settingsOf(request))
   const files = (await s3.buckets.encrypted(bucket)) ?? s3.files
   const buckets = signed.access.noDelete ? withoutOverwrites(s3.buckets) : s3.buckets
   return { ...request, s3: { ...s3, files, buckets } }
@@ -71,13 +75,17 @@ export async function authorize(
   const own = action === 'list' ? (queryValue(request, 'prefix') ?? '') : request.key
   const { bucket = request.bucket, key = own } = target
   const attempt = { operation: operation.name, action, bucket, key, query }
+  const isOwnAndPublic = async () =>
+    action === operation.action && bucket === request.bucket && key === own && (await isPublic(request))
   if (signed.access === ANONYMOUS) {
-    if (bucket !== '' && !isHidden(bucket) && (await s3.isPublic(attempt))) return
+    if (await isOwnAndPublic()) return
     throw new S3Error('AccessDenied', 'The request is not signed, and the resource is not public.')
   }
   if (bucket !== '' && isHidden(bucket))
     throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
   const refusal = refusalOf(signed.access, attempt)
+  // What anyone may do, every key may do too.
+  if (refusal !== undefined && (await isOwnAndPublic())) return
   if (refusal !== undefined)
     throw new S3Error('AccessDenied', refusal, bucket === '' ? {} : { BucketName: bucket })
   if (bucket !== '' && signed.access.exposed && (await s3.buckets.encrypted(bucket)) !== undefined)
@@ -114,10 +122,4 @@ function checkOwner(headers: IncomingHttpHeaders): void {
 
 export function opens({ buckets }: Access, bucket: string): boolean {
   return buckets?.some((one) => toRefName(one) === toRefName(bucket)) ?? true
-}
-
-/** Internal names, and those that track encrypted uploads, are hidden from S3 clients. */
-export function isHidden(bucket: string): boolean {
-  const name = toRefName(bucket)
-  return name.startsWith('.cairn') || name.startsWith(HIDDEN_PREFIX)
 }

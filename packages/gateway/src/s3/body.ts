@@ -46,6 +46,8 @@ export interface BodyOptions {
   ofParts?: true
   /** Set if the body may be absent. No length is required then: curl sends none for an empty PUT. */
   optional?: true
+  /** The content, if it is only a part of the request's body. Its length is unknown. */
+  part?: AsyncIterable<Uint8Array>
 }
 
 /**
@@ -56,7 +58,7 @@ export function openBody(
   req: IncomingMessage,
   res: ServerResponse,
   { payload, chain }: Pick<Signed, 'payload' | 'chain'>,
-  { algorithm, ofParts, optional }: BodyOptions = {}
+  { algorithm, ofParts, optional, part: content }: BodyOptions = {}
 ): Body {
   const streaming = STREAMING[payload]
   if (streaming === undefined && payload !== UNSIGNED && !/^[0-9a-f]{64}$/.test(payload)) {
@@ -69,9 +71,9 @@ export function openBody(
   }
   const sent = ofParts ? undefined : expectedChecksum(req.headers)
   const expected = sent ?? (algorithm && { algorithm })
-  const length = lengthOf(req, { isStreaming: streaming !== undefined, optional })
+  const length = content ? undefined : lengthOf(req, { isStreaming: streaming !== undefined, optional })
   const trailers = new Map<string, string>()
-  const raw = receive(req, res)
+  const raw = content ?? receive(req, res)
   const plain = streaming === undefined ? raw : readChunked(raw, chunkedOptions(streaming, chain), trailers)
   const md5 = md5Of(req)
   const signed = payload.length === 64 ? payload : undefined
@@ -172,20 +174,19 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
 }
 
 /** Yields the raw body. @throws S3Error RequestTimeout if nothing arrives for STALL_MS */
-async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
+export async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
   const late = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
   yield* admitted(readBody(req, { copied: true, late }), res)
 }
 
 /** Reads and verifies a small body. @throws S3Error EntityTooLarge, BadDigest */
-export async function readWhole(body: Body): Promise<Uint8Array> {
+export async function readWhole(body: Body, bytesMax = XML_BYTES_MAX): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let length = 0
   for await (const part of body.bytes) {
     length += part.length
-    if (length > XML_BYTES_MAX)
-      throw new S3Error('EntityTooLarge', `The XML body is larger than ${XML_BYTES_MAX} bytes.`)
+    if (length > bytesMax) throw new S3Error('EntityTooLarge', `The body is larger than ${bytesMax} bytes.`)
     parts.push(Uint8Array.from(part))
   }
   const whole = Buffer.concat(parts)

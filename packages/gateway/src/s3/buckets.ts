@@ -1,11 +1,14 @@
 /** Bucket operations: list, create, head, location and delete. */
 import { given } from '@cairn/core'
+import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { escapeBucketName, isBucketName } from './address.ts'
-import { isHidden, opens } from './authorization.ts'
+import { authorize, opens } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
 import { queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { changeSettings } from './settings-change.ts'
+import { isHidden } from './shared-snapshot.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 
 export async function listBuckets(asked: S3Request): Promise<void> {
@@ -51,8 +54,13 @@ export async function createBucket(asked: S3Request): Promise<void> {
     )
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
   if (body.length > 0) checkConfiguration(readXml(body))
-  // Creating an existing bucket succeeds, as in AWS's us-east-1.
-  await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
+  const isPublic = req.headers[ACL_HEADER] === PUBLIC_READ
+  if (isPublic) await authorize(asked, 'write-settings')
+  const isNew = await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
+  if (isPublic && isNew) await changeSettings(s3.buckets, bucket, { acl: PUBLIC_READ })
+  // Creating an existing bucket succeeds, as in AWS's us-east-1, but it never changes that bucket.
+  else if (isPublic && (await (await s3.buckets.snapshot(bucket)).settings()).acl !== PUBLIC_READ)
+    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists and is private. Use PutBucketAcl.')
   res.setHeader('location', `/${bucket}`)
   sendEmpty(asked, 200)
 }

@@ -2,6 +2,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectFacts, StoredObject } from '@cairn/node'
 import { headerBytes, isPlain, STORED_HEADERS } from '../http/stored-headers.ts'
+import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
@@ -18,7 +19,7 @@ export type ObjectMetadata = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
 
 /** @throws S3Error MetadataTooLarge */
 export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
-  const kept: Record<string, string> = {}
+  const kept = aclHeaders(headers)
   for (const name of STORED_HEADERS) {
     const value = textOf(headers, name)
     const said = name === 'content-encoding' ? withoutChunks(value) : value
@@ -76,7 +77,6 @@ function isUtf8(value: string): boolean {
 
 /** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-  'x-amz-acl': ['private', 'bucket-owner-full-control', 'bucket-owner-read'],
   'x-amz-storage-class': ['STANDARD'],
   'x-amz-tagging': [''],
   'x-amz-object-ownership': [],
@@ -102,8 +102,15 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
     if (name === 'x-amz-storage-class')
       throw new S3Error('InvalidStorageClass', 'The only storage class is STANDARD.')
     if (allowed !== undefined || MISSING.some((each) => name.startsWith(each)))
-      throw new S3Error('NotImplemented', `Cairn does not support ${name}: ${value}.`, { Header: name })
+      throw new S3Error('NotImplemented', `Cairn does not support ${name}. ${alternativeTo(name)}`.trim(), {
+        Header: name
+      })
   }
+}
+
+function alternativeTo(header: string): string {
+  if (header.includes('encryption')) return 'Use an encrypted bucket: `cairn s3 bucket NAME --encrypt`.'
+  return /grant|ownership/.test(header) ? ACL_ALTERNATIVE : ''
 }
 
 /** The response headers of an object, except its length. */

@@ -4,6 +4,7 @@ import type { StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
+import { ACL_HEADER, aclHeaders } from './acl-header.ts'
 import { decode, unescapeBucketName } from './address.ts'
 import { authorize } from './authorization.ts'
 import { type Body, openBody, openChecksums } from './body.ts'
@@ -29,11 +30,15 @@ import { element } from './xml.ts'
 const LOOK_FIRST_BYTES = 1024 * 1024
 
 export async function putObject(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, req, res, signed } = asked
+  await storeObject(asked, openBody(asked.req, asked.res, asked.signed))
+  sendEmpty(asked, 200)
+}
+
+/** Stores the body under the request's key, and sets the response headers. POST forms use it too. */
+export async function storeObject(asked: S3Request, body: Body): Promise<void> {
+  const { s3, bucket, key, req, res } = asked
   const facts = metadataOf(req.headers)
-  const body = openBody(req, res, signed)
-  if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || req.headers.expect !== undefined)
-    await s3.buckets.get(bucket, key)
+  if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || req.headers.expect !== undefined) await asked.snapshot()
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(
       file,
@@ -49,7 +54,6 @@ export async function putObject(asked: S3Request): Promise<void> {
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
-  sendEmpty(asked, 200)
 }
 
 /** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
@@ -184,9 +188,12 @@ export async function copyObject(asked: S3Request): Promise<void> {
   await sendSlowXml(asked, 'CopyObjectResult', async () => {
     const checksums = await checksumOfCopy(asked, source.object, algorithm)
     const isStale = (name: string): boolean =>
-      algorithm !== undefined && /^x-amz-(checksum-|mp-sums)/.test(name)
+      name === ACL_HEADER || (algorithm !== undefined && /^x-amz-(checksum-|mp-sums)/.test(name))
     const others = Object.entries(own.headers ?? {}).filter(([name]) => !isStale(name))
-    const facts = { ...own, headers: { ...Object.fromEntries(others), ...checksums } }
+    const facts = {
+      ...own,
+      headers: { ...Object.fromEntries(others), ...checksums, ...aclHeaders(req.headers) }
+    }
     const modifiedMs = s3.now()
     await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
       const object = { ...facts, cid: file.cid, size, etag, modifiedMs }

@@ -2,6 +2,8 @@
  * Table of the S3 operations: route, accepted query parameters and headers, and implementation. Every
  * operation of the AWS SDK is either here or in `refused-operations.ts`; `routing.ts` matches requests.
  */
+
+import { getBucketAcl, getObjectAcl, putBucketAcl, putObjectAcl } from './acl.ts'
 import { getObjectAttributes } from './attributes.ts'
 import type { Action } from './authorization.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
@@ -16,8 +18,10 @@ import {
 } from './multipart.ts'
 import { listMultipartUploads, listParts } from './multipart-listing.ts'
 import { copyObject, getObject, putObject } from './objects.ts'
+import { postObject } from './post-object.ts'
 import type { S3Request } from './request.ts'
-import { getBucketSetting, getObjectAcl, getObjectTagging, putAcl } from './settings.ts'
+import { SETTING_OPERATIONS } from './setting-operations.ts'
+import { getBucketSetting, getObjectTagging } from './settings.ts'
 
 export interface S3Operation {
   /** The name in AWS's API reference. */
@@ -61,21 +65,16 @@ const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner
 /** Settings that cannot be changed. Reading one returns its default, or S3's error for "not set". */
 const FIXED_SETTINGS = {
   GetBucketAccelerateConfiguration: 'accelerate',
-  GetBucketAcl: 'acl',
-  GetBucketCors: 'cors',
   GetBucketEncryption: 'encryption',
   GetBucketLifecycleConfiguration: 'lifecycle',
   GetBucketLogging: 'logging',
   GetBucketNotificationConfiguration: 'notification',
   GetBucketOwnershipControls: 'ownershipControls',
-  GetBucketPolicy: 'policy',
   GetBucketReplication: 'replication',
   GetBucketRequestPayment: 'requestPayment',
-  GetBucketTagging: 'tagging',
   GetBucketVersioning: 'versioning',
   GetBucketWebsite: 'website',
-  GetObjectLockConfiguration: 'object-lock',
-  GetPublicAccessBlock: 'publicAccessBlock'
+  GetObjectLockConfiguration: 'object-lock'
 }
 
 /** Among rows with the same route, those with a selector come first. */
@@ -97,7 +96,15 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   { name: 'HeadBucket', action: 'locate', route: 'HEAD /bucket', run: headBucket },
   { name: 'DeleteBucket', action: 'write-settings', route: 'DELETE /bucket', run: deleteBucket },
   { name: 'GetBucketLocation', action: 'locate', route: 'GET /bucket?location', run: getBucketLocation },
-  { name: 'PutBucketAcl', action: 'write-settings', route: 'PUT /bucket?acl', headers: ['acl'], run: putAcl },
+  {
+    name: 'PutBucketAcl',
+    action: 'write-settings',
+    route: 'PUT /bucket?acl',
+    headers: ['acl'],
+    run: putBucketAcl
+  },
+  { name: 'GetBucketAcl', action: 'read-settings', route: 'GET /bucket?acl', run: getBucketAcl },
+  ...SETTING_OPERATIONS,
   ...Object.entries(FIXED_SETTINGS).map(([name, setting]) => ({
     name,
     action: 'read-settings' as const,
@@ -145,6 +152,14 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   { name: 'PutObject', action: 'write', route: 'PUT /bucket/key', headers: NEW_OBJECT, run: putObject },
   {
+    name: 'PostObject',
+    action: 'write',
+    signedInBody: true,
+    route: 'POST /bucket',
+    selector: 'content-type',
+    run: postObject
+  },
+  {
     name: 'DeleteObject',
     action: 'delete',
     route: 'DELETE /bucket/key',
@@ -160,7 +175,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     route: 'PUT /bucket/key?acl',
     query: VERSION,
     headers: ['acl'],
-    run: putAcl
+    run: putObjectAcl
   },
   {
     name: 'GetObjectTagging',

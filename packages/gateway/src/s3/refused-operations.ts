@@ -9,22 +9,13 @@ export interface RefusedS3Operation {
 
 const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, string>> }[] = [
   {
-    alternative: 'Add CORS headers in a reverse proxy.',
-    routes: { DeleteBucketCors: 'DELETE /bucket?cors', PutBucketCors: 'PUT /bucket?cors' }
-  },
-  {
     alternative: 'Control access with restricted keys: `cairn s3 keys add --help`.',
     routes: {
       CreateSession: 'GET /bucket?session',
       DeleteBucketOwnershipControls: 'DELETE /bucket?ownershipControls',
-      DeleteBucketPolicy: 'DELETE /bucket?policy',
-      DeletePublicAccessBlock: 'DELETE /bucket?publicAccessBlock',
       GetBucketAbac: 'GET /bucket?abac',
-      GetBucketPolicyStatus: 'GET /bucket?policyStatus',
       PutBucketAbac: 'PUT /bucket?abac',
-      PutBucketOwnershipControls: 'PUT /bucket?ownershipControls',
-      PutBucketPolicy: 'PUT /bucket?policy',
-      PutPublicAccessBlock: 'PUT /bucket?publicAccessBlock'
+      PutBucketOwnershipControls: 'PUT /bucket?ownershipControls'
     }
   },
   {
@@ -37,12 +28,10 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
   {
     alternative: 'Use x-amz-meta-* metadata.',
     routes: {
-      DeleteBucketTagging: 'DELETE /bucket?tagging',
       DeleteObjectAnnotation: 'DELETE /bucket/key?annotation',
       DeleteObjectTagging: 'DELETE /bucket/key?tagging',
       GetObjectAnnotation: 'GET /bucket/key?annotation',
       ListObjectAnnotations: 'GET /bucket/key?annotation',
-      PutBucketTagging: 'PUT /bucket?tagging',
       PutObjectAnnotation: 'PUT /bucket/key?annotation',
       PutObjectTagging: 'PUT /bucket/key?tagging'
     }

@@ -1,8 +1,8 @@
 /** The parsed request that every operation receives, and functions that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Buckets, Change, Files, StoredFile, StoredObject } from '@cairn/node'
+import type { Buckets, Change, Files, OpenBucket, StoredFile, StoredObject } from '@cairn/node'
 import { type Address, queryValue } from './address.ts'
-import type { Action, Attempt } from './authorization.ts'
+import type { Action } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { headerText, type Keys, type Signed } from './signature-v4.ts'
 import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
@@ -11,8 +11,6 @@ export interface S3Backend {
   files: Files
   buckets: Buckets
   keys: Keys
-  /** Whether the bucket allows this to requests without a key. */
-  isPublic(attempt: Attempt): Promise<boolean>
   region: string
   now: () => number
   /** Whether new buckets are encrypted. */
@@ -32,6 +30,8 @@ export interface S3Request extends Address {
   res: ServerResponse
   signed: Signed
   operation: { name: string; action: Action }
+  /** The bucket as the request first saw it. @throws CairnError NOT_FOUND */
+  snapshot(): Promise<OpenBucket>
   /** Aborted when the client disconnects. */
   signal: AbortSignal
 }

@@ -12,10 +12,13 @@ import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { authenticate } from './authentication.ts'
 import { admit } from './authorization.ts'
-import { S3Error, toS3Error } from './errors.ts'
+import { answerPreflight, setCorsHeaders } from './cors.ts'
+import { type S3Error, toS3Error } from './errors.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
+import { sandboxResponse } from './public-access.ts'
 import type { S3Backend, S3Request } from './request.ts'
-import { operationOf } from './routing.ts'
+import { isWrite, operationOf } from './routing.ts'
+import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
@@ -80,8 +83,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const parts: Parts = {
     s3: {
       ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
-      release: releases.release,
-      isPublic: async () => false
+      release: releases.release
     },
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
@@ -128,7 +130,10 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const { method = 'GET', headers } = req
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
-  if (method === 'OPTIONS') throw noCors(headers.origin)
+  const { buckets, snapshot } = shareSnapshot(s3.buckets, address.bucket, !isWrite(method))
+  const unsigned = { ...address, req, res, signal, snapshot }
+  if (method === 'OPTIONS') return await answerPreflight(unsigned)
+  await setCorsHeaders(unsigned)
   const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
   const signed = await authenticate(request, s3.keys, s3.now())
   const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
@@ -137,9 +142,12 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   takeHeadersOfUrl(req, address)
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
-  const received: S3Request = { ...address, s3, req, res, signed, operation, signal }
+  const received: S3Request = { ...unsigned, s3: { ...s3, buckets }, signed, operation }
   const asked = operation.signedInBody ? received : await admit(received)
-  if (signed.access === ANONYMOUS) await checkHost()
+  if (signed.access === ANONYMOUS && !operation.signedInBody) {
+    await checkHost()
+    await sandboxResponse(asked)
+  }
   if (operation.name !== 'UploadPartCopy') return operation.run(asked)
   const leave = await copies.acquire(1, signal)
   try {
@@ -169,12 +177,6 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
     if (!CairnError.is(error)) throw error
     return error.code === 'WRONG_SECRET'
   }
-}
-
-/** The refusal of a CORS preflight request, which is never signed. */
-function noCors(origin: string | undefined): S3Error {
-  if (origin === undefined) return new S3Error('BadRequest', 'A preflight request needs an Origin header.')
-  return new S3Error('AccessForbidden', 'CORS is not supported. Add its headers in a reverse proxy.')
 }
 
 /**

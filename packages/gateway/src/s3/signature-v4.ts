@@ -176,9 +176,9 @@ function oldSignature(): S3Error {
 }
 
 /** `KEY/20261220/REGION/s3/aws4_request`. Any region is accepted, as every node serves every bucket. */
-function credentialOf(
+export function credentialOf(
   credential: string,
-  code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError'
+  code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError' | 'InvalidArgument'
 ): Pick<Claim, 'accessKeyId' | 'scope'> {
   const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]+\/s3\/aws4_request)$/.exec(credential) ?? []
   if (accessKeyId === undefined || scope === undefined)
@@ -247,7 +247,7 @@ const SAYS_ITSELF = new Set(['x-amz-content-sha256'])
 /** Cache of each access key's latest signing key. The scope changes once a day. */
 const signingKeys = new WeakMap<Access, { scope: string; key: KeyObject }>()
 
-function signingKey(access: Access, scope: string): KeyObject {
+export function signingKey(access: Access, scope: string): KeyObject {
   const known = signingKeys.get(access)
   if (known?.scope === scope) return known.key
   let bytes = Buffer.from(`AWS4${access.secret}`)

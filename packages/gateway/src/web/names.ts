@@ -2,7 +2,7 @@
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import type { Change } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import { isHidden } from '../s3/authorization.ts'
+import { isHidden } from '../s3/shared-snapshot.ts'
 import { HttpError } from './http-error.ts'
 import type { Site } from './request.ts'
 

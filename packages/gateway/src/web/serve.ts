@@ -10,6 +10,7 @@ import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK, originOf } from '../http/host.ts'
 import { answerMalformedRequests, createHttpServer, inBrackets, listen } from '../http/listen.ts'
+import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
 import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
@@ -81,19 +82,10 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
   return listen(server, { host, port, flag: '--files' })
 }
 
-/** Sandbox permissions of stored pages. They work normally, but have an opaque origin. */
-const ALLOWED = [
-  'allow-scripts',
-  'allow-forms',
-  'allow-modals',
-  'allow-popups',
-  'allow-popups-to-escape-sandbox',
-  'allow-downloads'
-]
 /** Headers of every response. */
 const HEADERS = {
   'x-content-type-options': 'nosniff',
-  'content-security-policy': `sandbox ${ALLOWED.join(' ')}`,
+  'content-security-policy': SANDBOX,
   'cross-origin-resource-policy': 'cross-origin',
   'referrer-policy': 'no-referrer'
 }

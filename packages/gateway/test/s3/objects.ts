@@ -217,7 +217,7 @@ objects(
     const put = (more: object): Promise<string> =>
       codeOf(client.send(new PutObjectCommand({ ...object, ...more })))
     assert.is(await put({ ACL: 'private' }), 'none')
-    assert.is(await put({ ACL: 'public-read' }), 'NotImplemented')
+    assert.is(await put({ ACL: 'public-read-write' }), 'NotImplemented')
     assert.is(await put({ Tagging: 'a=b' }), 'NotImplemented')
     assert.is(await put({ ServerSideEncryption: 'aws:kms' }), 'NotImplemented')
     assert.is(await put({ StorageClass: 'GLACIER' }), 'InvalidStorageClass')

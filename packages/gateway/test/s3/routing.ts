@@ -41,7 +41,10 @@ test(
     await clientAt('127.0.0.1', serving.url).putObject({ ...object, Body: 'kept' })
     const before = await contents(buckets)
     const names = Object.keys(sdk).flatMap((name) => /^(\w+)Command$/.exec(name)?.slice(1) ?? [])
-    assert.equal(names.sort(), [...S3_OPERATIONS, ...S3_REFUSED_OPERATIONS].map(({ name }) => name).sort())
+    assert.equal(
+      [...names, 'PostObject'].sort(),
+      [...S3_OPERATIONS, ...S3_REFUSED_OPERATIONS].map(({ name }) => name).sort()
+    )
     for (const name of names) {
       const schema = (sdk as unknown as Record<string, [0, 0, 0, { http: [string, string] }]>)[`${name}$`]
       const [method = '', uri = ''] = schema?.[3].http ?? []

@@ -3,7 +3,7 @@
  * quorum for the ref, so they are linearizable; writes take the commit path (`committer.ts`).
  */
 import { type Block, decodeSettings, emptyBucket, emptySealedBucket, SETTINGS_KEY } from '@cairn/blocks'
-import { CairnError, fromRefName, toRefName } from '@cairn/core'
+import { CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -37,12 +37,16 @@ type BucketsDeps = Pick<
   | 'log'
 >
 
+/** Roots whose settings are cached. */
+const SETTINGS_ROOTS_MAX = 256
+
 export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const { refs, claimer } = shell
   const contents = createBucketTrees(shell)
   const votes = createBucketRefs(shell)
   const folding = createFlattener(shell, contents, votes)
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
+  const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
 
   const buckets: NodeBuckets = {
     async list() {
@@ -76,10 +80,14 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     async snapshot(name, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
       const tree = await contents.open(ref)
-      let settings: Promise<BucketSettings> | undefined
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
-        settings: () => (settings ??= tree.get(SETTINGS_KEY).then(decodeSettings)),
+        async settings() {
+          const root = `${ref.root}`
+          const settings = settingsByRoot.get(root) ?? decodeSettings(await tree.get(SETTINGS_KEY))
+          settingsByRoot.set(root, settings)
+          return settings
+        },
         get: (key) => tree.get(key),
         page: async ({ signal, ...options }) => (await contents.open(ref, signal)).page(options)
       }

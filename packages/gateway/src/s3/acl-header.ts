@@ -1,0 +1,32 @@
+/** Canned ACLs. All keys belong to one owner, so an ACL is either private or `public-read`. */
+import type { IncomingHttpHeaders } from 'node:http'
+import type { BucketSettings, ObjectFacts } from '@cairn/blocks'
+import { S3Error } from './errors.ts'
+import { headerText } from './signature-v4.ts'
+
+/** The request header, which is also stored with a public object. */
+export const ACL_HEADER = 'x-amz-acl'
+export const PUBLIC_READ = 'public-read'
+const PRIVATE = ['private', 'bucket-owner-full-control', 'bucket-owner-read']
+export const ACL_ALTERNATIVE =
+  'The ACLs are private and public-read. For other access, use presigned URLs or `cairn s3 keys add --help`.'
+
+export function isPublicObject({ headers }: Pick<ObjectFacts, 'headers'>): boolean {
+  return headers?.[ACL_HEADER] === PUBLIC_READ
+}
+
+/** The headers to store for the requested ACL. */
+export function aclHeaders(headers: IncomingHttpHeaders): Record<string, string> {
+  return headerText(headers, ACL_HEADER) === PUBLIC_READ ? { [ACL_HEADER]: PUBLIC_READ } : {}
+}
+
+/** @throws S3Error AccessDenied if the bucket blocks it, NotImplemented for an ACL that Cairn lacks */
+export function checkAcl(acl: string, { publicAccessBlock }: BucketSettings): void {
+  if (PRIVATE.includes(acl)) return
+  if (publicAccessBlock?.blockPublicAcls)
+    throw new S3Error('AccessDenied', "The bucket's public access block refuses public ACLs.")
+  if (acl !== PUBLIC_READ)
+    throw new S3Error('NotImplemented', `Cairn does not support the ACL ${acl}. ${ACL_ALTERNATIVE}`, {
+      Header: ACL_HEADER
+    })
+}

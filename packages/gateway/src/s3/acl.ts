@@ -1,0 +1,80 @@
+/** ACL operations on buckets and objects. */
+import { ACL_ALTERNATIVE, ACL_HEADER, checkAcl, isPublicObject, PUBLIC_READ } from './acl-header.ts'
+import { OWNER } from './authorization.ts'
+import { S3Error } from './errors.ts'
+import { owner } from './listing.ts'
+import { headerOf, objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { readSettingBody } from './setting-operations.ts'
+import { changeSettings } from './settings-change.ts'
+import { settingsOf } from './shared-snapshot.ts'
+import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
+import { fieldsOf, malformed, rootFields } from './xml-fields.ts'
+
+const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
+
+export async function getBucketAcl(request: S3Request): Promise<void> {
+  sendAcl(request, (await settingsOf(request)).acl === PUBLIC_READ)
+}
+
+export async function putBucketAcl(request: S3Request): Promise<void> {
+  const acl = (await isPublicRequested(request)) ? PUBLIC_READ : null
+  await changeSettings(request.s3.buckets, request.bucket, { acl })
+  sendEmpty(request, 200)
+}
+
+export async function getObjectAcl(request: S3Request): Promise<void> {
+  sendAcl(request, isPublicObject(await objectAt(request.s3, request.bucket, request.key)))
+}
+
+export async function putObjectAcl(request: S3Request): Promise<void> {
+  const isPublic = await isPublicRequested(request)
+  const object = await objectAt(request.s3, request.bucket, request.key)
+  if (isPublic !== isPublicObject(object))
+    throw new S3Error('NotImplemented', 'To change the ACL, copy the object to itself with x-amz-acl.')
+  sendEmpty(request, 200)
+}
+
+function sendAcl(request: S3Request, isPublic: boolean): void {
+  const grant = (type: string, grantee: Xml, permission: string): Xml => {
+    const typed = `<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="${type}">`
+    return element(
+      'Grant',
+      { xml: grantee.xml.replace('<Grantee>', typed) },
+      element('Permission', permission)
+    )
+  }
+  const anyone = isPublic ? grant('Group', element('Grantee', element('URI', ALL_USERS)), 'READ') : undefined
+  const list = element('AccessControlList', anyone, grant('CanonicalUser', owner('Grantee'), 'FULL_CONTROL'))
+  sendXml(request, 'AccessControlPolicy', [owner(), list])
+}
+
+/** Reads the ACL from the header or from the body. @throws S3Error */
+async function isPublicRequested(request: S3Request): Promise<boolean> {
+  const body = await readSettingBody(request)
+  const header = headerOf(request, ACL_HEADER)
+  if (header !== undefined && body.length > 0)
+    throw new S3Error('InvalidRequest', 'Give the ACL in the header or in the body, not in both.')
+  const acl = header ?? cannedAclOf(readXml(body))
+  checkAcl(acl, await settingsOf(request))
+  return acl === PUBLIC_READ
+}
+
+/** The canned ACL that has the same grants. */
+function cannedAclOf(root: XmlElement): string {
+  const policy = rootFields(root, 'AccessControlPolicy', ['Owner', 'AccessControlList'])
+  const list = policy.one('AccessControlList') ?? malformed('The policy has no AccessControlList.')
+  // A client that migrates from another server repeats the owner's id from there.
+  const ownerId = childText(policy.one('Owner') ?? root, 'ID') ?? OWNER
+  const grants = fieldsOf(list, ['Grant'])
+    .all('Grant')
+    .map((grant) => {
+      const fields = fieldsOf(grant, ['Grantee', 'Permission'])
+      const grantee = fields.one('Grantee') ?? malformed('A Grant has no Grantee.')
+      const permission = fields.text('Permission')?.trim()
+      if (permission === 'FULL_CONTROL' && childText(grantee, 'ID') === ownerId) return 'owner'
+      return permission === 'READ' && childText(grantee, 'URI')?.trim() === ALL_USERS ? 'anyone' : 'other'
+    })
+  if (grants.includes('other') || !grants.includes('owner'))
+    throw new S3Error('NotImplemented', `Cairn does not support these grants. ${ACL_ALTERNATIVE}`)
+  return grants.includes('anyone') ? PUBLIC_READ : 'private'
+}

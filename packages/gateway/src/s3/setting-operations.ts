@@ -1,0 +1,127 @@
+/** The Get, Put and Delete operations of each stored bucket setting, as rows of the operation table. */
+import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
+import { openBody, readWhole } from './body.ts'
+import { readCors, writeCors } from './cors-rules.ts'
+import { type S3Code, S3Error } from './errors.ts'
+import type { S3Operation } from './operations.ts'
+import { isPublicBucket } from './public-access.ts'
+import { type S3Request, sendEmpty, sendXml } from './request.ts'
+import { changeSettings } from './settings-change.ts'
+import { settingsOf } from './shared-snapshot.ts'
+import { BUCKET_TAGS_MAX, readTags, writeTags } from './tags.ts'
+import { element, readXml, type XmlElement } from './xml.ts'
+import { rootFields } from './xml-fields.ts'
+
+/** Size limit of a setting's document, bytes. S3's own limit for CORS. */
+const BODY_BYTES_MAX = 64 * 1024
+
+interface Setting<Name extends keyof BucketSettings> {
+  field: Name
+  subresource: string
+  names: { get: string; put: string; delete: string }
+  /** The error of a Get while the setting is absent. */
+  absent: S3Code
+  putStatus: 200 | 204
+  parse(body: Uint8Array): NonNullable<BucketSettings[Name]>
+  send(request: S3Request, value: NonNullable<BucketSettings[Name]>): void
+}
+
+/** @throws S3Error EntityTooLarge, BadDigest */
+export function readSettingBody({ req, res, signed }: S3Request): Promise<Uint8Array> {
+  return readWhole(openBody(req, res, signed, { optional: true }), BODY_BYTES_MAX)
+}
+
+function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): S3Operation[] {
+  const { field, subresource, names } = setting
+  const get = async (request: S3Request): Promise<void> => {
+    const value = (await settingsOf(request))[field]
+    if (value === undefined)
+      throw new S3Error(setting.absent, `The bucket has no ${subresource}.`, { BucketName: request.bucket })
+    setting.send(request, value)
+  }
+  const put = async (request: S3Request): Promise<void> => {
+    const value = setting.parse(await readSettingBody(request))
+    await changeSettings(request.s3.buckets, request.bucket, { [field]: value })
+    sendEmpty(request, setting.putStatus)
+  }
+  const remove = async (request: S3Request): Promise<void> => {
+    await changeSettings(request.s3.buckets, request.bucket, { [field]: null })
+    sendEmpty(request, 204)
+  }
+  return [
+    { name: names.get, action: 'read-settings', route: `GET /bucket?${subresource}`, run: get },
+    { name: names.put, action: 'write-settings', route: `PUT /bucket?${subresource}`, run: put },
+    { name: names.delete, action: 'write-settings', route: `DELETE /bucket?${subresource}`, run: remove }
+  ]
+}
+
+const namesOf = (noun: string) => ({ get: `Get${noun}`, put: `Put${noun}`, delete: `Delete${noun}` })
+
+const BLOCK_ELEMENTS = {
+  blockPublicAcls: 'BlockPublicAcls',
+  ignorePublicAcls: 'IgnorePublicAcls',
+  blockPublicPolicy: 'BlockPublicPolicy',
+  restrictPublicBuckets: 'RestrictPublicBuckets'
+} as const
+const BLOCK_FIELDS = Object.keys(BLOCK_ELEMENTS) as (keyof PublicAccessBlock)[]
+
+function readBlock(root: XmlElement): PublicAccessBlock {
+  const fields = rootFields(root, 'PublicAccessBlockConfiguration', Object.values(BLOCK_ELEMENTS))
+  const flags = BLOCK_FIELDS.map((field) => [field, fields.boolean(BLOCK_ELEMENTS[field]) ?? false])
+  return Object.fromEntries(flags)
+}
+
+async function getPolicyStatus(request: S3Request): Promise<void> {
+  sendXml(request, 'PolicyStatus', [element('IsPublic', isPublicBucket(await settingsOf(request)))])
+}
+
+export const SETTING_OPERATIONS: readonly S3Operation[] = [
+  ...operationsOf({
+    field: 'cors',
+    subresource: 'cors',
+    names: namesOf('BucketCors'),
+    absent: 'NoSuchCORSConfiguration',
+    putStatus: 200,
+    parse: (body) => readCors(readXml(body)),
+    send: (request, rules) => sendXml(request, 'CORSConfiguration', writeCors(rules))
+  }),
+  ...operationsOf({
+    field: 'policy',
+    subresource: 'policy',
+    names: namesOf('BucketPolicy'),
+    absent: 'NoSuchBucketPolicy',
+    putStatus: 204,
+    parse: (body) => new TextDecoder().decode(body),
+    send({ res }, policy) {
+      res.writeHead(200, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(policy) })
+      res.end(policy)
+    }
+  }),
+  {
+    name: 'GetBucketPolicyStatus',
+    action: 'read-settings',
+    route: 'GET /bucket?policyStatus',
+    run: getPolicyStatus
+  },
+  ...operationsOf({
+    field: 'publicAccessBlock',
+    subresource: 'publicAccessBlock',
+    names: namesOf('PublicAccessBlock'),
+    absent: 'NoSuchPublicAccessBlockConfiguration',
+    putStatus: 200,
+    parse: (body) => readBlock(readXml(body)),
+    send(request, block) {
+      const flags = BLOCK_FIELDS.map((field) => element(BLOCK_ELEMENTS[field], block[field]))
+      sendXml(request, 'PublicAccessBlockConfiguration', flags)
+    }
+  }),
+  ...operationsOf({
+    field: 'tags',
+    subresource: 'tagging',
+    names: namesOf('BucketTagging'),
+    absent: 'NoSuchTagSet',
+    putStatus: 204,
+    parse: (body) => readTags(readXml(body), BUCKET_TAGS_MAX),
+    send: (request, tags) => sendXml(request, 'Tagging', writeTags(tags))
+  })
+]

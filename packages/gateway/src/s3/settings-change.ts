@@ -1,0 +1,33 @@
+/** Validated change of a bucket's settings. S3 and the HTTP API both go through it. */
+import type { BucketSettings } from '@cairn/blocks'
+import type { Buckets } from '@cairn/node'
+import { checkAcl } from './acl-header.ts'
+import { escapeBucketName } from './address.ts'
+import { checkCors } from './cors-rules.ts'
+import { S3Error } from './errors.ts'
+import { checkResources, parsePolicy } from './policy.ts'
+import { BUCKET_TAGS_MAX, checkTags } from './tags.ts'
+
+/** The settings to replace. Null removes one. */
+export type SettingsChange = { readonly [Name in keyof BucketSettings]?: BucketSettings[Name] | null }
+
+/** @throws S3Error if a setting is invalid or blocked; CairnError as `Buckets.updateSettings` does */
+export async function changeSettings(
+  buckets: Buckets,
+  bucket: string,
+  change: SettingsChange
+): Promise<BucketSettings> {
+  const { acl, cors, policy, tags } = change
+  if (cors) checkCors(cors)
+  if (tags) checkTags(Object.entries(tags), BUCKET_TAGS_MAX)
+  const statements = typeof policy === 'string' ? parsePolicy(policy) : []
+  checkResources(statements, escapeBucketName(bucket))
+  return await buckets.updateSettings(bucket, (current) => {
+    const entries = Object.entries({ ...current, ...change }).filter(([, value]) => value !== null)
+    const next: BucketSettings = Object.fromEntries(entries)
+    if (acl) checkAcl(acl, next)
+    if (statements.length > 0 && next.publicAccessBlock?.blockPublicPolicy)
+      throw new S3Error('AccessDenied', "The bucket's public access block refuses public policies.")
+    return next
+  })
+}
