@@ -35,13 +35,14 @@ export async function send(endpoint: Endpoint, method: string, key: string, body
   return bytes
 }
 
-function sign({ id, secret }: Endpoint, method: string, url: URL): Record<string, string> {
+/** The URL's query must be in canonical form: sorted, and with `=` after every name. */
+export function sign({ id, secret }: Endpoint, method: string, url: URL): Record<string, string> {
   const stamp = new Date().toISOString().replace(/[:-]|\.\d+/g, '')
   const scope = [stamp.slice(0, 8), REGION, 's3', 'aws4_request']
   const headers = { host: url.host, 'x-amz-content-sha256': PAYLOAD, 'x-amz-date': stamp } // sorted
   const names = Object.keys(headers).join(';')
   const lines = Object.entries(headers).map(([name, value]) => `${name}:${value}\n`)
-  const canonical = [method, url.pathname, '', lines.join(''), names, PAYLOAD].join('\n')
+  const canonical = [method, url.pathname, url.search.slice(1), lines.join(''), names, PAYLOAD].join('\n')
   const text = ['AWS4-HMAC-SHA256', stamp, scope.join('/'), hash('sha256', canonical)].join('\n')
   const hmac = (key: Buffer, data: string): Buffer => createHmac('sha256', key).update(data).digest()
   const signature = [...scope, text].reduce(hmac, Buffer.from(`AWS4${secret}`)).toString('hex')
