@@ -1,5 +1,5 @@
 /**
- * Compact CID set: an open-addressing hash table of 16-byte digest prefixes, about 50 bytes per CID. Two
+ * Compact CID set: an open-addressing hash table of 16-byte digest prefixes, about 40 bytes per CID. Two
  * digests with the same prefix would collide; finding such a pair takes 2^64 attempts.
  */
 import { CODECS } from '@cairn/blocks'
@@ -56,7 +56,7 @@ export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
       if (table[at + DIGEST_WORDS] !== 0) return false
       table.set(words, at)
       table[at + DIGEST_WORDS] = ++size
-      if (2 * WORDS * size > table.length) grow()
+      if (4 * WORDS * size > 3 * table.length) grow()
       return true
     },
     get size() {

@@ -1,12 +1,13 @@
 /**
- * Log of the roots that this node has claimed, one small file per name, so that the claims can be ended
- * later. It is not synced: a power cut may leak some claims, but loses no data.
+ * Log of the roots that this node has claimed, one file of JSON lines per name, so that the claims can be
+ * ended later. It is not synced: a power cut may leak some claims, but loses no data.
  */
-import { readdir, rm } from 'node:fs/promises'
+import { appendFile, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { NOTED_ROOTS_MAX, type NotedRoot } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
+import { withDiskReserve } from '../base/disk-reserve.ts'
 import { readIfExists, writeUnsynced } from '../base/files.ts'
 import { parseCid } from './trees.ts'
 
@@ -28,6 +29,8 @@ export interface ClaimNotes {
   keep(id: string, noted: readonly NotedRoot[]): Promise<void>
   /** Appends in memory, and writes in batches. */
   add(id: string, noted: readonly NotedRoot[]): Promise<void>
+  /** Whether so many roots were appended that the oldest will soon be dropped. */
+  isFilling(id: string): boolean
   /** Names with a log from an earlier run. */
   names(): Promise<string[]>
 }
@@ -35,6 +38,8 @@ export interface ClaimNotes {
 export function openClaimNotes(directory: string): ClaimNotes {
   const pathOf = (id: string) => join(directory, `${id}.claimed`)
   const unwritten = new Map<string, readonly NotedRoot[]>()
+  /** The number of roots appended to a name's file since it was last written whole. */
+  const appended = new Map<string, number>()
   /** Names that have a log file. Most have none, so this saves each update a file lookup. */
   let files: Promise<Set<string>> | undefined
   const written = (): Promise<Set<string>> => {
@@ -48,6 +53,7 @@ export function openClaimNotes(directory: string): ClaimNotes {
       await writeUnsynced(pathOf(id), JSON.stringify({ claimed }))
     } else if (known.delete(id)) await rm(pathOf(id), { force: true })
     unwritten.delete(id)
+    appended.delete(id)
   }
   return {
     async of(id) {
@@ -59,23 +65,33 @@ export function openClaimNotes(directory: string): ClaimNotes {
       const recent = [...(unwritten.get(id) ?? []), ...noted]
       unwritten.set(id, recent)
       if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
-      // A busy bucket has hundreds of entries, so they stay unparsed.
-      const before = (await written()).has(id) ? await readTexts(pathOf(id)) : []
-      await write(id, [...before, ...recent.map(asText)].slice(-NOTED_ROOTS_MAX))
+      const isThere = (await written()).has(id)
+      const claimed = recent.map(asText)
+      const count = (appended.get(id) ?? 0) + claimed.length
+      if (!isThere || count > NOTED_ROOTS_MAX) {
+        const before = isThere ? await readTexts(pathOf(id)) : []
+        return await write(id, [...before, ...claimed].slice(-NOTED_ROOTS_MAX))
+      }
+      const line = `\n${JSON.stringify({ claimed })}`
+      await withDiskReserve(pathOf(id), () => appendFile(pathOf(id), line, { mode: 0o600 }))
+      unwritten.delete(id)
+      appended.set(id, count)
     },
+    isFilling: (id) => 2 * (appended.get(id) ?? 0) > NOTED_ROOTS_MAX,
     names: async () => [...(await written())]
   }
 }
 
-/** An unreadable log counts as empty: the whole tree is claimed again. */
+/** An unreadable line counts as empty: its trees are claimed again if they are needed. */
 async function readTexts(path: string): Promise<Texts> {
-  const content = await readIfExists(path)
-  if (content === undefined) return []
-  try {
-    return notedFile.parse(JSON.parse(content.toString())).claimed
-  } catch {
-    return []
-  }
+  const lines = (await readIfExists(path))?.toString().split('\n') ?? []
+  return lines.flatMap((line) => {
+    try {
+      return notedFile.parse(JSON.parse(line)).claimed
+    } catch {
+      return []
+    }
+  })
 }
 
 function ofText(one: Texts[number]): NotedRoot[] {

@@ -40,8 +40,13 @@ const SEND_BLOCKS = 8
 export interface RefClaims {
   /** Resolves once every block that the record keeps is claimed. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   hold(record: RefRecord, last: RefRecord | undefined, added?: Added): Promise<void>
-  /** Ends the local claims on blocks that the committed record and its forks do not retain. */
-  check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
+  /**
+   * Ends the local claims on blocks that the committed record and its forks do not retain.
+   * @param past further roots to release, so that they share the walk of what is retained
+   */
+  check(best: RefRecord, forks: readonly RefRecord[], past?: readonly Uint8Array[]): Promise<void>
+  /** Whether `check` cannot wait, because the log of claimed roots is filling up. */
+  isUrgent(id: string): boolean
   /** Ids of the refs with local claims that `check` may still have to end. */
   due(): Promise<string[]>
 }
@@ -82,12 +87,15 @@ export function createRefClaims(
         if (added !== undefined) await putter(shell(), holding, added)(added.blocks)
         await claimTrees(shell(), holding)
       }),
-    async check(best, forks) {
+    isUrgent: notes.isFilling,
+    async check(best, forks, past = []) {
       const { id } = best
       const noted = await serial(id, () => notes.of(id))
       const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, noted)
+      // Newest first, because the root of a bucket often contains the roots before it.
+      const roots = [...past, ...ends.roots.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
-      if (ends.roots.length > 0) await end(ends)
+      if (roots.length > 0) await end({ ...ends, roots })
       await serial(id, async () => {
         const now = await notes.of(id)
         const over = new Set(noted.filter((one) => !left.includes(one)).map(nameOfNote))

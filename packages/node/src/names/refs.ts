@@ -315,22 +315,25 @@ async function keep({ shell, files }: State, { token, id, bytes }: Told<'keep-re
 
 /** Writes tombstones for what a committed record and its forks do not retain. */
 async function letGo(
-  { shell, ending }: State,
+  { shell, ending, claims }: State,
   record: RefRecord,
   { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
 ): Promise<void> {
   const forks = shell()
     .core.refs.table.carried.get(record.id)
     ?.entry.forks.map((fork) => fork.record)
-  for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) await ending.end(one, onProgress)
+  for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
+    if (record.root === undefined || expired) await ending.end(one, onProgress)
+    else await claims.check(record, forks ?? [], one.roots)
+  }
 }
 
 async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Promise<void> {
-  const { shell, ending } = state
+  const { shell } = state
   const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
   const isGone = record.root === undefined || expired
   // The core retries it.
-  if (!isGone && !ending.isDue(id)) return shell().dispatch({ ...told, failed: true, throttled: true })
+  if (!isGone && !isDue(state, id)) return shell().dispatch({ ...told, failed: true, throttled: true })
   try {
     await letGo(state, record, { expired })
     shell().dispatch({ ...told, failed: false })
@@ -338,6 +341,10 @@ async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Pr
     shell().dispatch({ ...told, failed: true })
     throw error
   }
+}
+
+function isDue({ ending, claims }: State, id: string): boolean {
+  return ending.isDue(id) || claims.isUrgent(id)
 }
 
 function look(state: State): void {
@@ -350,8 +357,8 @@ function look(state: State): void {
 
 /** Ends local claims of failed and superseded proposals. */
 async function checkClaims(state: State): Promise<void> {
-  const { claims, ending } = state
-  for (const id of (await claims.due()).filter(ending.isDue)) {
+  const { claims } = state
+  for (const id of (await claims.due()).filter((one) => isDue(state, one))) {
     const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
     const forks = entry.forks.map(({ record }) => record)
     if (entry.best !== undefined) await claims.check(entry.best.record, forks)

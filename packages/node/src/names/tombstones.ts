@@ -1,12 +1,20 @@
 /**
- * Tombstone writer: ends the claims on a tree, leaves first and the root last, so that another node can
- * resume and an ended root means a finished tree. Leaves, and then their parents, go in slot order, so that
- * each batch changes few slots for anti-entropy to compare.
+ * Tombstone writer: ends the claims on some trees, leaves first and the roots last, so that another node can
+ * resume and an ended root means a finished tree. The trees share their batches, because a busy bucket leaves
+ * thousands of small ones. Leaves, and then their parents, go in slot order, so that each batch changes few
+ * slots for anti-entropy to compare.
  */
 
 import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
-import { type BlockKey, CairnError, claimantOf, type HeldClaim, type TreeClaims } from '@cairn/core'
+import {
+  type BlockKey,
+  CairnError,
+  claimantOf,
+  createLru,
+  type HeldClaim,
+  type TreeClaims
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { OnWork } from '../api/node.ts'
 import { openSpool, type Spool } from '../base/spool.ts'
@@ -49,12 +57,14 @@ const KEPT_MAX = 2_000_000
 const SHARE_OF_TIME = 1 / 20
 /** Tombstones per batch. Signing them blocks the event loop for about 50 ms. */
 const BATCH_BLOCKS = 1_024
+/** Blocks of one tree that wait in memory until all of it has been read. */
+const SMALL_TREE_BLOCKS = 4_096
 /** Maximum refs whose last walk is remembered. */
 const WALKS_MAX = 1_000
 
 export interface TombstoneWriter {
   /**
-   * Ends the claims, one tree at a time. Reports the number of blocks found, then the number of claims ended.
+   * Ends the claims. Reports the number of blocks found, then the number of claims ended.
    * @throws NO_PROVIDER, TOO_FEW_REPLICAS while nodes are offline
    */
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
@@ -64,42 +74,44 @@ export interface TombstoneWriter {
 
 export function createTombstoneWriter(shell: () => TombstonesDeps, home: string): TombstoneWriter {
   let spools = 0
-  const notBeforeMs = new Map<string, number>()
-  const end = async (claims: TreeClaims, onProgress?: OnWork): Promise<void> => {
-    const open: CID[] = []
-    for (const root of claims.roots.map((bytes) => CID.decode(bytes))) {
-      if (!(await hasEnded(shell(), claims, root))) open.push(root)
-    }
-    if (open.length === 0) return
+  const notBeforeMs = createLru<string, number>({ max: WALKS_MAX })
+  const walkKept = async ({ id, except }: TreeClaims): Promise<Found> => {
+    const startedMs = performance.now()
     const keep = createFound()
-    for (const root of claims.except) await addKept(shell(), CID.decode(root), keep)
-    for (const root of open) {
-      const path = join(home, 'refs', `${claims.id.slice(0, 32)}.${spools++}`)
-      const ends = {
-        leaves: openSpool(`${path}.leaves.ending`),
-        twigs: openSpool(`${path}.twigs.ending`),
-        nodes: openSpool(`${path}.ending`)
-      }
-      try {
-        await endBelow(shell(), claims, { root, keep, ends, onProgress })
-      } finally {
-        await Promise.all(Object.values(ends).map((spool) => spool.close()))
-      }
+    try {
+      for (const root of except) await addKept(shell(), CID.decode(root), keep)
+      return keep
+    } finally {
+      const endedMs = performance.now()
+      notBeforeMs.set(id, endedMs + (endedMs - startedMs) / SHARE_OF_TIME)
     }
   }
   return {
     async end(claims, onProgress) {
-      const startedMs = performance.now()
-      try {
-        await end(claims, onProgress)
-      } finally {
-        const endedMs = performance.now()
-        notBeforeMs.delete(claims.id)
-        notBeforeMs.set(claims.id, endedMs + (endedMs - startedMs) / SHARE_OF_TIME)
-        if (notBeforeMs.size > WALKS_MAX) notBeforeMs.delete([...notBeforeMs.keys()][0] as string)
+      const path = join(home, 'refs', `${claims.id.slice(0, 32)}.${spools++}`)
+      const ends: Ends = {
+        leaves: openSpool(`${path}.leaves.ending`),
+        twigs: openSpool(`${path}.twigs.ending`),
+        nodes: openSpool(`${path}.ending`),
+        roots: [],
+        count: 0
       }
+      const failures: CairnError[] = []
+      let keep: Found | undefined
+      try {
+        for (const root of claims.roots.map((bytes) => CID.decode(bytes))) {
+          if (keep?.followed.has(root) || (await claimOn(shell(), claims, root))?.live === false) continue
+          keep ??= await walkKept(claims)
+          const failure = await gather(shell(), claims, { root, keep, ends, onProgress })
+          if (failure !== undefined) failures.push(failure)
+        }
+        await writeTombstones(shell(), claims, ends, onProgress)
+      } finally {
+        await Promise.all([ends.leaves, ends.twigs, ends.nodes].map((spool) => spool.close()))
+      }
+      if (failures[0] !== undefined) throw failures[0]
     },
-    isDue: (id) => performance.now() >= (notBeforeMs.get(id) ?? 0) || isOutOfSpace(shell().store.usage())
+    isDue: (id) => performance.now() >= (notBeforeMs.peek(id) ?? 0) || isOutOfSpace(shell().store.usage())
   }
 }
 
@@ -119,17 +131,19 @@ async function addKept(shell: TombstonesDeps, root: CID, keep: Found): Promise<v
 
 /** The blocks whose claims are to end: the leaves and their ancestors. */
 interface Ends {
-  leaves: Spool
-  twigs: Spool
-  /** All other inner nodes, and the root. */
-  nodes: Spool
+  readonly leaves: Spool
+  readonly twigs: Spool
+  /** All other inner nodes. */
+  readonly nodes: Spool
+  readonly roots: BlockKey[]
+  count: number
 }
 
 /**
  * Yields the batches of tombstones in order. The last leaves share a batch with their ancestors if those are
- * few. The root is alone in the last batch, because nobody looks below an ended root.
+ * few. The roots have the last batches to themselves, because nobody looks below an ended root.
  */
-async function* inTurn({ leaves, twigs, nodes }: Ends): AsyncGenerator<BlockKey[], void> {
+async function* inTurn({ leaves, twigs, nodes, roots }: Ends): AsyncGenerator<BlockKey[], void> {
   let next: BlockKey[] = []
   for (const list of [leaves.sorted(BATCH_BLOCKS), twigs.sorted(BATCH_BLOCKS), nodes.backwards()]) {
     for await (const keys of list) {
@@ -140,56 +154,91 @@ async function* inTurn({ leaves, twigs, nodes }: Ends): AsyncGenerator<BlockKey[
       next = [...next, ...keys]
     }
   }
-  const root = next.pop()
   if (next.length > 0) yield next
-  if (root !== undefined) yield [root]
+  for (let at = 0; at < roots.length; at += BATCH_BLOCKS) yield roots.slice(at, at + BATCH_BLOCKS)
 }
 
-async function endBelow(
+/**
+ * Adds the blocks below a root to `ends`. If a small tree is unreadable, it adds none and returns the error,
+ * so that the other trees still end.
+ */
+async function gather(
   shell: TombstonesDeps,
   claims: TreeClaims,
   { root, keep, ends, onProgress }: { root: CID; keep: Found; ends: Ends; onProgress?: OnWork | undefined }
-): Promise<void> {
+): Promise<CairnError | undefined> {
   const get = async (cid: CID): Promise<Uint8Array> => {
     try {
       return await shell.reads.get(cid)
     } catch (error) {
-      if (!CairnError.is(error, 'NO_PROVIDER') || !(await hasEnded(shell, claims, cid))) throw error
-      return NOTHING // its descendants ended before it
+      if (!CairnError.is(error, 'NO_PROVIDER')) throw error
+      const claim = await claimOn(shell, claims, cid)
+      if (claim?.live === false) return NOTHING // its descendants ended before it
+      // The root of a proposal whose blocks were never stored.
+      if (claim === undefined && cid.equals(root) && isAllOnline(shell)) return NOTHING
+      throw error
     }
   }
-  let blocks = 0
-  let ended = 0
-  // A block that two roots share is found, and ended, only once.
-  for await (const { cids, isTwig } of findBelow(root, keep, get)) {
-    const nodes = isTwig && blocks > 0 ? ends.twigs : ends.nodes // the root is found first, and ends last
-    for (const cid of cids) await (isLeaf(cid) ? ends.leaves : nodes).add(cid)
-    blocks += cids.length
-    onProgress?.({ blocks })
+  const found: { cid: CID; isTwig: boolean }[] = []
+  const countBefore = ends.count
+  const spool = async (): Promise<void> => {
+    for (const { cid, isTwig } of found.splice(0)) {
+      if (cid.equals(root)) ends.roots.push(keyOf(cid))
+      else await (isLeaf(cid) ? ends.leaves : isTwig ? ends.twigs : ends.nodes).add(cid)
+      ends.count++
+    }
   }
+  try {
+    // A block that two roots share is found, and ended, only once.
+    for await (const { cids, isTwig } of findBelow(root, keep, get)) {
+      for (const cid of cids) found.push({ cid, isTwig })
+      if (found.length >= SMALL_TREE_BLOCKS) await spool()
+      onProgress?.({ blocks: ends.count + found.length })
+    }
+  } catch (error) {
+    if (!CairnError.is(error, 'NO_PROVIDER') || ends.count > countBefore) throw error
+    return error
+  }
+  await spool()
+  return undefined
+}
+
+async function writeTombstones(
+  shell: TombstonesDeps,
+  claims: TreeClaims,
+  ends: Ends,
+  onProgress: OnWork | undefined
+): Promise<void> {
   const { kind, id, sequence, live, replicas } = claims
   const claim = { kind, id, sequence, live, by: shell.claimer }
+  let ended = 0
   for await (const keys of inTurn(ends)) {
     await shell.uploads.claim(uploadFor(claims), keys, { replicas, ack: 'quorum', claim })
     ended += keys.length
-    onProgress?.({ blocks: ended, of: blocks })
+    onProgress?.({ blocks: ended, of: ends.count })
   }
 }
 
-/** Whether one of the block's holders knows that the ref's claim on it has ended. */
-async function hasEnded(
+/** False in a network without a roster, where that cannot be known. */
+function isAllOnline({ core: { refs, holders } }: TombstonesDeps): boolean {
+  return (
+    refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.living)
+  )
+}
+
+/** The ref's latest claim on a block, according to the first holder that knows one. */
+async function claimOn(
   shell: TombstonesDeps,
   { kind, id, replicas }: TreeClaims,
   cid: CID
-): Promise<boolean> {
-  const key = keyOf(cid)
+): Promise<HeldClaim | undefined> {
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
   let last: HeldClaim | undefined
-  for await (const claims of knownClaims(shell, key, replicas)) {
+  for await (const claims of knownClaims(shell, keyOf(cid), replicas)) {
     for (const claim of claims) {
       if (claim.claimant === claimant && claim.sequence >= (last?.sequence ?? 0)) last = claim
     }
     if (last !== undefined) break
   }
-  return last?.live === false
+  return last
 }

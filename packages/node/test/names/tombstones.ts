@@ -1,4 +1,4 @@
-import { type Block, keyOf, linksOf, treeBlocks } from '@cairn/blocks'
+import { type Block, cidOf, keyOf, linksOf, treeBlocks } from '@cairn/blocks'
 import {
   type BlockKey,
   CairnError,
@@ -19,6 +19,7 @@ import { temporary } from '../support/home.ts'
 const ending = suite('tombstones')
 
 const ME = 'me' as PeerId
+const NEVER_STORED = cidOf(Uint8Array.of(1), { codec: 'dag-pb' })
 const REF = 'ab'.repeat(32)
 
 /** A node that stores these blocks and passes each batch of tombstones to `claim`. */
@@ -26,13 +27,23 @@ function shellOf(blocks: readonly Block[], claim: (keys: readonly BlockKey[]) =>
   const holders = createHolders(0)
   const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
   placeMember(holders, { ...facts, id: ME, full: false, version: '0', incarnation: 0, state: 'alive' }, 0)
+  const refs = { roster: { nodes: new Map([[ME, {}]]) } }
   const sha256 = () => new Uint8Array(32)
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
   return {
-    ...{ id: ME, claimer: { id: ME, shared: true }, crypto: { sha256 }, core: { holders } },
-    reads: { get: async (cid: CID) => blocks.find((one) => one.cid.equals(cid))?.bytes },
+    ...{ id: ME, claimer: { id: ME, shared: true }, crypto: { sha256 }, core: { holders, refs } },
+    reads: {
+      async get(cid: CID) {
+        const found = blocks.find((one) => one.cid.equals(cid))
+        if (found === undefined) throw new CairnError('NO_PROVIDER', `nobody has ${cid}`)
+        return found.bytes
+      }
+    },
     store: {
-      known: async (key: BlockKey) => ({ claims: [{ claimant, sequence: 1, live: !ended.has(key) }] })
+      known: async (key: BlockKey) =>
+        key === keyOf(NEVER_STORED)
+          ? undefined
+          : { claims: [{ claimant, sequence: 1, live: !ended.has(key) }] }
     },
     uploads: { claim: async (_: string, keys: readonly BlockKey[]) => claim(keys) }
   } as unknown as Shell
@@ -88,6 +99,35 @@ ending('children end before their parents, and directories of files end in slot 
       slots,
       slots.toSorted((a, b) => a - b)
     )
+  } finally {
+    await home[Symbol.asyncDispose]()
+  }
+})
+
+ending('many small trees share their batches, and an unreadable one holds none of them up', async () => {
+  const home = await temporary()
+  try {
+    const trees: Block[][] = []
+    for (let i = 0; i < 100; i++) {
+      const blocks: Block[] = []
+      const file = { type: 'file' as const, path: ['file'], content: [Buffer.from(`${i}`)] }
+      for await (const block of treeBlocks([file])) blocks.push(block)
+      trees.push(blocks)
+    }
+    const roots = trees.map((blocks) => (blocks.at(-1) as Block).cid.bytes)
+    const endAll = async (stored: Block[], asked: Uint8Array[]) => {
+      const batches: (readonly BlockKey[])[] = []
+      const shell = shellOf(stored, (keys) => batches.push(keys), new Set())
+      const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+      const failed = await createTombstoneWriter(() => shell, home.path)
+        .end({ ...about, roots: asked, except: roots.slice(-1) })
+        .catch((error: CairnError) => error.code)
+      return { sizes: batches.map(({ length }) => length), failed }
+    }
+    assert.equal(await endAll(trees.flat(), roots), { sizes: [99, 99], failed: undefined })
+    assert.equal(await endAll(trees.slice(1).flat(), roots), { sizes: [98, 98], failed: 'NO_PROVIDER' })
+    const withLost = await endAll(trees.flat(), [NEVER_STORED.bytes, ...roots])
+    assert.equal(withLost, { sizes: [99, 100], failed: undefined })
   } finally {
     await home[Symbol.asyncDispose]()
   }

@@ -11,8 +11,8 @@ import { standsAlone } from './promotion.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 
-/** Roots logged per name. Any others are collected through the name's history. A guess. */
-export const NOTED_ROOTS_MAX = 4_096
+/** Roots logged per name: some minutes of a busy bucket's commits. The claims of any others may leak. */
+export const NOTED_ROOTS_MAX = 65_536
 
 /** The signer of names' claims on one node. */
 export interface NameClaimer {
