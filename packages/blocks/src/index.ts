@@ -18,19 +18,62 @@ export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export {
   decodeFacts,
+  EMPTY_FILE,
   encodeFacts,
   FACTS_BYTES_MAX,
+  NO_ETAG,
+  NULL_VERSION,
   type ObjectFacts,
+  type Retention,
   type StoredObject
 } from './bucket/object.ts'
 export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
 export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
+export { rulesMarkOf, withMarks } from './bucket/protection.ts'
 export { getObject, type Page, type PageOptions, pageOf, walkObjects } from './bucket/read.ts'
 export { REQUEST_TRAITS } from './bucket/request-traits.ts'
-export { isConditional, isRemoval, type RequestedChange } from './bucket/rules.ts'
+export {
+  type Amendment,
+  type Applied,
+  isConditional,
+  isRemoval,
+  type RequestedChange,
+  type VersionOptions
+} from './bucket/rules.ts'
 export { promiseTask, runTask, systemRuntime } from './bucket/runtime.ts'
 export * from './bucket/settings.ts'
 export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'
+export {
+  type BucketUsage,
+  type Counters,
+  countersChange,
+  countMore,
+  decodeCounters,
+  NO_USAGE,
+  PARTS_PREFIX,
+  quotaUsage,
+  USAGE_KEY
+} from './bucket/usage.ts'
+export {
+  groupVersions,
+  listVersions,
+  objectsAt,
+  type VersionListOptions,
+  viewOfSnapshot
+} from './bucket/version-listing.ts'
+export {
+  createVersionId,
+  findVersion,
+  fingerprintOf,
+  impliedRank,
+  isVersionId,
+  latestVersion,
+  type ObjectVersion,
+  rankOf,
+  VERSION_ID_RANDOM_BYTES,
+  VERSIONS_PREFIX,
+  versionIdOf
+} from './bucket/versions.ts'
 export { type Activity, FOLD_KEY, IDLE_MS, paceCommit } from './bucket/write-pace.ts'
 export type { Attributes } from './dag/attributes.ts'
 export * from './dag/cid.ts'

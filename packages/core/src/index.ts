@@ -32,6 +32,7 @@ export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
 export { type Runtime, sleep, startTask, suspend, type Task } from './base/task.ts'
 export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
+export { type AgreedTime, agreeOnTime } from './buckets/agreed-time.ts'
 export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.ts'
 export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
 export { type CommitPorts, createBatchCommitter } from './buckets/commit.ts'
@@ -47,7 +48,15 @@ export {
 } from './buckets/dedup.ts'
 export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
-export type { BucketProposal, BucketRegister, PreparedCommit, RequestTraits } from './buckets/ports.ts'
+export type {
+  BatchOutcome,
+  BucketProposal,
+  BucketRegister,
+  PreparedCommit,
+  RequestTraits,
+  Versioning
+} from './buckets/ports.ts'
+export { COUNTED_MARK, guardRefUpdate, isMarked, RULES_MARK, type RulesMark } from './buckets/ref-guard.ts'
 export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'

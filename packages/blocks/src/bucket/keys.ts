@@ -8,7 +8,7 @@ import { badDag, textLength } from '../dag/dag-pb.ts'
 export const KEY_BYTES_MAX = 1024
 /** Prefix of internal keys, which are listed only on request. They may embed a user's key. */
 export const HIDDEN = '\0'
-const HIDDEN_BYTES_MAX = 1100
+export const HIDDEN_BYTES_MAX = 1100
 
 /** Compares by the bytes of UTF-8. JavaScript's own order differs where surrogates meet U+E000 to U+FFFF. */
 export function compareKeys(a: string, b: string): number {

@@ -19,6 +19,28 @@ export interface ObjectFacts {
   headers?: Readonly<Record<string, string>>
   /** The user's own metadata, with names in lower case. */
   metadata?: Readonly<Record<string, string>>
+  /** Unlike metadata, tags can change without a new version. */
+  tags?: Readonly<Record<string, string>>
+  /** Set by the commit. Absent if the object was put before versioning was enabled. */
+  version?: VersionStamp
+  /** This version records a delete, and has no content. */
+  deleteMarker?: true
+  retention?: Retention
+  /** The version cannot be deleted until the hold is lifted. */
+  legalHold?: boolean
+}
+
+export interface VersionStamp {
+  /** 32 hexadecimal digits, or `null` if versioning was suspended. */
+  readonly id: string
+  /** Orders the versions of a key: a later commit has a higher rank. */
+  readonly rank: number
+}
+
+/** Protects a version until a time, ms since 1970. Only governance retention can be bypassed. */
+export interface Retention {
+  readonly mode: 'governance' | 'compliance'
+  readonly untilMs: number
 }
 
 export interface StoredObject extends ObjectFacts {
@@ -39,11 +61,20 @@ export const EMPTY_FILE = CID.createV1(CODECS.raw, Digest.create(0, new Uint8Arr
 /** Size limit of an object's metadata. S3 allows 2 KB of user metadata and 8 KB of headers in total. */
 export const FACTS_BYTES_MAX = 16 * 1024
 
+/** The id of a version that was put while versioning was not enabled. A key has at most one. */
+export const NULL_VERSION = 'null'
+/** The ETag of entries that have no content. */
+export const NO_ETAG = '0'.repeat(32)
+
+/** Bits of the attribute that holds the flags. */
+const FLAGS = { deleteMarker: 1, governance: 2, holdOn: 4, holdOff: 8 } as const
+
 const ETAG = /^([0-9a-f]{32})(?:-([1-9][0-9]{0,4}))?$/
 const text = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** @throws CairnError TOO_LARGE */
-export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: ObjectFacts): Uint8Array {
+export function encodeFacts(object: ObjectFacts): Uint8Array {
+  const { etag, modifiedMs, type, headers, metadata, tags, version, retention } = object
   const [, md5, parts] = ETAG.exec(etag) ?? []
   if (md5 === undefined) throw new RangeError(`not an etag: ${etag}`)
   const facts = new Fields().bytes(1, fromHex(md5))
@@ -52,11 +83,24 @@ export function encodeFacts({ etag, modifiedMs, type, headers, metadata }: Objec
   if (type !== undefined) facts.bytes(4, toUtf8(type))
   addPairs(facts, 5, headers)
   addPairs(facts, 7, metadata)
+  addPairs(facts, 9, tags)
+  if (version !== undefined)
+    facts.bytes(11, fromHex(version.id === NULL_VERSION ? '' : version.id)).varint(12, version.rank)
+  if (retention !== undefined) facts.varint(13, retention.untilMs)
+  const flags = flagsOf(object)
+  if (flags !== 0) facts.varint(14, flags)
   const bytes = facts.end()
   if (bytes.length <= FACTS_BYTES_MAX) return bytes
   throw new CairnError('TOO_LARGE', `an object with ${bytes.length} bytes of headers and metadata`, {
     hint: `the limit is ${FACTS_BYTES_MAX} bytes: store the rest in a separate object`
   })
+}
+
+function flagsOf({ deleteMarker, retention, legalHold }: ObjectFacts): number {
+  const hold = legalHold === undefined ? 0 : legalHold ? FLAGS.holdOn : FLAGS.holdOff
+  return (
+    hold | (deleteMarker ? FLAGS.deleteMarker : 0) | (retention?.mode === 'governance' ? FLAGS.governance : 0)
+  )
 }
 
 /** Writes names and values as alternating fields, sorted so that the encoding is deterministic. */
@@ -71,21 +115,40 @@ export function decodeFacts(bytes: Uint8Array): ObjectFacts {
   const facts: ObjectFacts = { etag: '', modifiedMs: 0 }
   const headers: [string, string][] = []
   const metadata: [string, string][] = []
+  const tags: [string, string][] = []
+  let id = NULL_VERSION
   eachField(bytes, (field, value) => {
-    if (typeof value === 'number') {
-      if (field === 2) facts.etag += `-${value}`
-      else if (field === 3) facts.modifiedMs = value
-    } else if (field === 1) facts.etag = toHex(value)
+    if (typeof value === 'number') readNumber(facts, field, value, id)
+    else if (field === 1) facts.etag = toHex(value)
     else if (field === 4) facts.type = text.decode(value)
-    else if (field === 5) headers.push([text.decode(value), ''])
-    else if (field === 6) giveValue(headers, value)
-    else if (field === 7) metadata.push([text.decode(value), ''])
-    else if (field === 8) giveValue(metadata, value)
+    else if (field === 11) id = toHex(value) || NULL_VERSION
+    else if (field >= 5 && field <= 10) {
+      const pairs = field < 7 ? headers : field < 9 ? metadata : tags
+      if (field % 2 === 1) pairs.push([text.decode(value), ''])
+      else giveValue(pairs, value)
+    }
   })
   if (!ETAG.test(facts.etag)) badDag('an object of a bucket without an etag')
   if (headers.length > 0) facts.headers = Object.fromEntries(headers)
   if (metadata.length > 0) facts.metadata = Object.fromEntries(metadata)
+  if (tags.length > 0) facts.tags = Object.fromEntries(tags)
   return facts
+}
+
+/** @param id the version id, which precedes the rank */
+function readNumber(facts: ObjectFacts, field: number, value: number, id: string): void {
+  if (field === 2) facts.etag += `-${value}`
+  else if (field === 3) facts.modifiedMs = value
+  else if (field === 12) facts.version = { id, rank: value }
+  else if (field === 13) facts.retention = { mode: 'compliance', untilMs: value }
+  else if (field === 14) readFlags(facts, value)
+}
+
+function readFlags(facts: ObjectFacts, flags: number): void {
+  if (flags & FLAGS.deleteMarker) facts.deleteMarker = true
+  if (flags & FLAGS.governance && facts.retention)
+    facts.retention = { ...facts.retention, mode: 'governance' }
+  if (flags & (FLAGS.holdOn | FLAGS.holdOff)) facts.legalHold = (flags & FLAGS.holdOn) !== 0
 }
 
 function giveValue(pairs: [string, string][], value: Uint8Array): void {

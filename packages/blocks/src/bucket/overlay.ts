@@ -25,7 +25,7 @@ import {
   nodeBlock,
   type TreeNode
 } from './node.ts'
-import { decodeFacts, EMPTY_FILE, encodeFacts, type StoredObject, SYMLINK_TYPE } from './object.ts'
+import { decodeFacts, EMPTY_FILE, encodeFacts, NO_ETAG, type StoredObject, SYMLINK_TYPE } from './object.ts'
 import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
 
 /**
@@ -33,7 +33,6 @@ import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
  * exists.
  */
 const BASE_KEY = HIDDEN
-const NO_ETAG = '0'.repeat(32)
 /** The latest valid date, ms. Some file systems store later ones, which a listing could not format. */
 const DATE_MS_MAX = 8.64e15
 /** Entries whose blocks are prefetched to learn their type. */

@@ -52,18 +52,22 @@ export async function settle(
   return { changes: [...made.values()], refused }
 }
 
-/** @param etag the current object's ETag, if it exists */
-function failure(
-  key: string,
+/** Why the condition does not hold, if so. @param etag the object's ETag, if it exists */
+export function failedCondition(
   { ifMatch, ifNoneMatch }: Condition,
   etag: string | undefined
-): CairnError | undefined {
+): string | undefined {
   const matches = (wanted: string) => etag !== undefined && (wanted === '*' || wanted === etag)
   if ((ifMatch === undefined || matches(ifMatch)) && (ifNoneMatch === undefined || !matches(ifNoneMatch))) {
     return undefined
   }
-  const is = etag === undefined ? 'it does not exist' : `its etag is ${etag}`
-  return new CairnError('PRECONDITION_FAILED', `${JSON.stringify(key)} was not changed: ${is}`, {
+  return etag === undefined ? 'it does not exist' : `its etag is ${etag}`
+}
+
+function failure(key: string, condition: Condition, etag: string | undefined): CairnError | undefined {
+  const why = failedCondition(condition, etag)
+  if (why === undefined) return undefined
+  return new CairnError('PRECONDITION_FAILED', `${JSON.stringify(key)} was not changed: ${why}`, {
     hint: 'read the object again and retry'
   })
 }

@@ -140,7 +140,7 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
     kind: kindOf(means),
     file: sealedFile,
     create: async (secret) => await runTask(writer.create(await emptySealedBucket(secret))),
-    change: (change, secret) => runTask(writer.write([{ ...change, secret }]))
+    change: async (change, secret) => void (await runTask(writer.write([{ ...change, secret }])))
   }
 }
 

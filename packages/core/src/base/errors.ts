@@ -63,6 +63,12 @@ const KINDS = {
   PRECONDITION_FAILED: { status: 412, exit: 1, retryable: false },
   /** A bucket cannot be removed because it contains objects. */
   NOT_EMPTY: { status: 409, exit: 1, retryable: false },
+  /** A retention, a legal hold or versioning protects the object or bucket from this change. */
+  OBJECT_LOCKED: { status: 403, exit: 8, retryable: false },
+  /** The write would exceed the bucket's quota. */
+  QUOTA_EXCEEDED: { status: 507, exit: 9, retryable: false },
+  /** Object lock needs the time, and no second node has confirmed it. */
+  CLOCK_UNCONFIRMED: { status: 503, exit: 6, retryable: true },
   // Storage
   /** There is not enough free space or quota. */
   FULL: { status: 507, exit: 9, retryable: true },

@@ -21,13 +21,12 @@ export type BatchReply =
 
 /** Conditional callers per batch. Each takes one bit in the deduplication table. */
 export const CONDITIONAL_CALLERS_MAX = 50
-/** Set if the bits below it cannot express the outcome. The runs above it do, unless there are too many. */
+/** Callers per batch. At up to four bits each, their outcomes fit into the table's 512 characters. */
+export const CALLERS_MAX = 400
+/** Set if the bits below it cannot express the outcome. The palette above it does. */
 const EXTENDED = 1n << BigInt(CONDITIONAL_CALLERS_MAX + 1)
-/** A run of callers with the same result is one digit: its length times 16, plus the index of its kind. */
-const RUN_RADIX = 1n << 16n
-const RUN_CALLERS_MAX = 4_095
-/** Runs per batch. The table has 512 bytes, and each run takes four. */
-const RUNS_MAX = 12
+/** Bits of the palette, which is the set of the kinds that occur. */
+const PALETTE_BITS = 16n
 /** Stored by index, so new kinds go at the end. */
 const KINDS = [
   [undefined, ''],
@@ -36,7 +35,10 @@ const KINDS = [
   ['OBJECT_LOCKED', 'it is locked'],
   ['QUOTA_EXCEEDED', "the bucket's quota is used up"],
   ['CLOCK_UNCONFIRMED', 'the other nodes have not confirmed the time'],
-  ['BAD_REQUEST', 'the request is not valid for this bucket']
+  ['BAD_REQUEST', 'the request is not valid for this bucket'],
+  ['TOO_LARGE', 'its attributes are too large'],
+  ['enabled', ''],
+  ['suspended', '']
 ] as const
 const [APPLIED, FULL, PRECONDITION_FAILED] = [0, 1, 2]
 
@@ -46,7 +48,8 @@ export function outcomeBits<R>(
   callers: readonly R[],
   outcome: BatchOutcome
 ): bigint {
-  const kinds = outcome.map((error) => KINDS.findIndex(([code]) => code === error?.code))
+  const codes = outcome.map((one) => (typeof one === 'object' ? one.code : one))
+  const kinds = codes.map((one) => KINDS.findIndex(([code]) => code === one))
   let bits = kinds.includes(FULL) ? 1n : 0n
   let bit = 1n
   for (const [i, request] of callers.entries()) {
@@ -55,7 +58,7 @@ export function outcomeBits<R>(
     bit++
   }
   if (kindsOfBits(traits, callers, bits).every((kind, i) => kind === kinds[i])) return bits
-  return bits + EXTENDED + 2n * EXTENDED * encodeRuns(kinds)
+  return bits + EXTENDED + 2n * EXTENDED * encodePalette(kinds)
 }
 
 /** Undefined if the outcome was not recorded in full. */
@@ -64,10 +67,14 @@ export function outcomeFromBits<R>(
   callers: readonly R[],
   bits: bigint
 ): BatchOutcome | undefined {
-  const kinds = bits < EXTENDED ? kindsOfBits(traits, callers, bits) : decodeRuns(bits / (2n * EXTENDED))
+  const kinds =
+    bits < EXTENDED
+      ? kindsOfBits(traits, callers, bits)
+      : decodePalette(bits / (2n * EXTENDED), callers.length)
   if (kinds.length !== callers.length || kinds.some((kind) => kind >= KINDS.length)) return undefined
   return kinds.map((kind) => {
     const [code, why] = KINDS[kind] ?? []
+    if (code === 'enabled' || code === 'suspended') return code
     const hint = kind === FULL ? 'delete objects, or add capacity' : 'read the object again and retry'
     return code && CairnError.from({ code, message: `the object was not changed: ${why}`, hint })
   })
@@ -82,23 +89,25 @@ function kindsOfBits<R>(traits: RequestTraits<R>, callers: readonly R[], bits: b
   })
 }
 
-/** Returns 0 if a kind is unknown or there are too many runs. */
-function encodeRuns(kinds: readonly number[]): bigint {
-  const starts = [...kinds.keys()].filter((i) => kinds[i] !== kinds[i - 1])
-  if (kinds.includes(-1) || starts.length > RUNS_MAX || kinds.length > RUN_CALLERS_MAX) return 0n
-  return starts.reduceRight((later, start, run) => {
-    const length = (starts[run + 1] ?? kinds.length) - start
-    return later * RUN_RADIX + BigInt(16 * length + (kinds[start] as number))
-  }, 0n)
+const widthOf = (palette: readonly number[]): bigint => BigInt(Math.ceil(Math.log2(palette.length)))
+
+/** The palette, and above it each caller's index in it. Returns 0 if a kind is unknown or does not fit. */
+function encodePalette(kinds: readonly number[]): bigint {
+  if (kinds.includes(-1) || kinds.length > CALLERS_MAX) return 0n
+  const palette = [...new Set(kinds)].sort((a, b) => a - b)
+  const width = widthOf(palette)
+  const indexes = kinds.reduceRight((bits, kind) => (bits << width) | BigInt(palette.indexOf(kind)), 0n)
+  return palette.reduce((bits, kind) => bits | (1n << BigInt(kind)), indexes << PALETTE_BITS)
 }
 
-function decodeRuns(runs: bigint): number[] {
-  const kinds: number[] = []
-  for (let rest = runs; rest > 0n; rest /= RUN_RADIX) {
-    const digit = Number(rest % RUN_RADIX)
-    kinds.push(...Array<number>(digit >> 4).fill(digit & 15))
-  }
-  return kinds
+function decodePalette(bits: bigint, callers: number): number[] {
+  const palette = [...Array(Number(PALETTE_BITS)).keys()].filter((kind) => (bits >> BigInt(kind)) & 1n)
+  if (palette.length === 0) return []
+  const width = widthOf(palette)
+  return Array.from({ length: callers }, (_, i) => {
+    const index = BigInt.asUintN(Number(width), bits >> (PALETTE_BITS + width * BigInt(i)))
+    return palette[Number(index)] ?? KINDS.length
+  })
 }
 
 export function failedReply(cause: unknown): BatchReply {

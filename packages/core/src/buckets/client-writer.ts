@@ -26,7 +26,7 @@ export interface ClientWriter<Request, Update> {
   /** Returns false if the bucket exists. */
   create(empty: Update): Task<boolean>
   /** Ends once the request is committed. @throws its refusal, BUSY, TOO_FEW_REPLICAS */
-  write(request: Request): Task<void>
+  write(request: Request): Task<unknown>
 }
 
 /** @param emptyFor builds the first tree for a request that finds no bucket */

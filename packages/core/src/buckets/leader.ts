@@ -16,7 +16,7 @@ import type { BatchCommitter } from './commit.ts'
 import { tooManyWriters } from './compare-and-swap.ts'
 import type { RefVersion } from './dedup.ts'
 import { type BatchTransport, createForwarder, type ForwardedBatch } from './forwarding.ts'
-import type { BatchOutcome, RequestTraits } from './ports.ts'
+import type { BatchOutcome, RequestTraits, Versioning } from './ports.ts'
 import { createWriteQueue, type WriteQueue } from './queue.ts'
 
 /** Buckets whose latest version is cached, for stamping batches. */
@@ -58,7 +58,7 @@ export interface LeaderPorts<Request> {
 
 export interface BucketLeader<Request> {
   /** Ends once the request is committed. @throws its refusal, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
-  write(name: string, request: Request): Task<void>
+  write(name: string, request: Request): Task<Versioning | undefined>
   /** Answers another node. */
   serve(message: ForwardedBatch<Request>): Task<BatchReply>
 }
@@ -154,7 +154,7 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
 
   return {
     *write(name, request) {
-      yield* queueOf(name).write(request)
+      return yield* queueOf(name).write(request)
     },
     serve: ({ name, batch, relay }) => (relay ? deliver(name, batch, false) : commitHere(name, batch))
   }

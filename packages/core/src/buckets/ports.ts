@@ -36,8 +36,11 @@ export interface BucketRegister<Ref, Update> {
   swap(name: string, proposal: BucketProposal<Ref, Update>): Task<Ref>
 }
 
-/** For each caller, in order, why its request was refused. Undefined if it was applied. */
-export type BatchOutcome = readonly (CairnError | undefined)[]
+/** The bucket's versioning state when a request was applied. The caller's answer depends on it. */
+export type Versioning = 'enabled' | 'suspended'
+
+/** For each caller, in order, its refusal. If its request was applied, the versioning state, if any. */
+export type BatchOutcome = readonly (CairnError | Versioning | undefined)[]
 
 export interface PreparedCommit<Update> {
   readonly refused: BatchOutcome

@@ -5,8 +5,8 @@
  */
 import { CairnError } from '../base/errors.ts'
 import { startTask, suspend, type Task } from '../base/task.ts'
-import { type BatchReply, CONDITIONAL_CALLERS_MAX, type WriteBatch } from './batch.ts'
-import type { BatchOutcome, RequestTraits } from './ports.ts'
+import { type BatchReply, CALLERS_MAX, CONDITIONAL_CALLERS_MAX, type WriteBatch } from './batch.ts'
+import type { BatchOutcome, RequestTraits, Versioning } from './ports.ts'
 
 /** Queued changes per bucket. One S3 request deletes up to 1,000 objects. */
 const CHANGES_WAITING_MAX = 20_000
@@ -35,7 +35,7 @@ export interface WriteQueuePorts<Request> {
 
 export interface WriteQueue<Request> {
   /** Ends once the request is committed. @throws BUSY, or the reason for its refusal */
-  write(request: Request): Task<void>
+  write(request: Request): Task<Versioning | undefined>
   /** Adds a batch to this node's next commit. @throws BUSY */
   commit(batch: WriteBatch<Request>): Task<BatchReply>
 }
@@ -48,7 +48,7 @@ interface Waiter<Item, Result> {
 
 export function createWriteQueue<Request>(ports: WriteQueuePorts<Request>): WriteQueue<Request> {
   const { traits, node } = ports
-  const requests: Waiter<Request, CairnError | undefined>[] = []
+  const requests: Waiter<Request, BatchOutcome[number]>[] = []
   const batches: Waiter<WriteBatch<Request>, BatchReply>[] = []
   const busy = { submitting: false, committing: false }
   const waiting = { changes: 0, bytes: 0 }
@@ -93,8 +93,9 @@ export function createWriteQueue<Request>(ports: WriteQueuePorts<Request>): Writ
       waiting.changes += changes
       waiting.bytes += bytes
       try {
-        const refusal = yield* enqueue(requests, request)
-        if (refusal !== undefined) throw refusal
+        const outcome = yield* enqueue(requests, request)
+        if (typeof outcome === 'object') throw outcome
+        return outcome
       } finally {
         waiting.changes -= changes
         waiting.bytes -= bytes
@@ -113,10 +114,11 @@ function batchLength<Request>(
   requests: readonly { item: Request }[]
 ): number {
   let [changes, bytes, conditional] = [0, 0, 0]
-  const end = requests.findIndex(({ item }) => {
+  const end = requests.findIndex(({ item }, i) => {
     changes += traits.changes(item)
     bytes += traits.inlinedBytes(item)
     if (traits.isConditional(item)) conditional++
+    if (i === CALLERS_MAX) return true
     return changes > batchChangesMax || bytes > BATCH_BYTES_MAX || conditional > CONDITIONAL_CALLERS_MAX
   })
   return end < 0 ? requests.length : Math.max(1, end)

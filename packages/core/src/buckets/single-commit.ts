@@ -10,6 +10,7 @@ import { noSuchBucket, outcomeUnknown } from './batch.ts'
 import { compareAndSwap } from './compare-and-swap.ts'
 import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
 import type { BucketMetadata, BucketProposal, BucketRecord, BucketRegister, LiveBucket } from './ports.ts'
+import { isMarked, writtenByNodesOnly } from './ref-guard.ts'
 
 /** Metadata key with the ids of the latest client commits, newest first, as in 0.1.0, and its size limit. */
 const COMMIT_IDS = 'changes'
@@ -137,6 +138,7 @@ export function* commitClientTree<Ref extends BucketRecord, Update>(
     inFlight: tree.resent ? base : undefined,
     freesSpace: tree.freesSpace,
     *plan(ref) {
+      if (ref?.root !== undefined && isMarked(ref.metadata)) return writtenByNodesOnly(name)
       // The root alone is not enough: later writes can restore it.
       const { epoch, sequence } = ref ?? NO_VERSION
       const isAtBase = base === undefined || (base.epoch === epoch && base.sequence === sequence)

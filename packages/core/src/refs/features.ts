@@ -7,7 +7,7 @@ import type { Membership } from '../membership/state.ts'
 import type { Refs } from './state.ts'
 
 /** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
-const FEATURES = { 'bucket-deltas': 'd' } as const
+const FEATURES = { 'bucket-deltas': 'd', 'bucket-rules': 'r' } as const
 export type Feature = keyof typeof FEATURES
 
 /** The version that a node of this release gossips. */

@@ -35,7 +35,7 @@ export async function deleteObject(asked: S3Request): Promise<void> {
 /** @throws S3Error PreconditionFailed */
 async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): Promise<void> {
   const { key, etag } = doomed
-  if (!isConditional(doomed)) return buckets.change(bucket, [{ key }])
+  if (!isConditional(doomed)) return void (await buckets.change(bucket, [{ key }]))
   const object = await buckets.get(bucket, key)
   if (object === undefined) return
   if (!isMeant(object, doomed))

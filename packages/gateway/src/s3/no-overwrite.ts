@@ -1,6 +1,6 @@
 /**
- * The buckets of a key that cannot delete. Each write of an object carries a precondition that the key is
- * free, so the commit itself refuses an overwrite, whichever node leads it.
+ * The buckets of a key that cannot delete. Each write of an object carries the precondition that it destroys
+ * nothing, so the commit itself refuses an overwrite, unless versioning keeps the old object.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError } from '@cairn/core'
@@ -19,12 +19,15 @@ export function withoutOverwrites(buckets: Buckets): Buckets {
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
         // A client that asked for a free key itself expects PreconditionFailed.
-        const write = changes.find((change) => isObject(change) && change.ifNoneMatch !== '*')
+        const write = changes.find(
+          (change) => isObject(change) && change.object && change.ifNoneMatch !== '*'
+        )
         const existing = write && (await buckets.get(bucket, write.key))
         if (write === undefined || existing === undefined) throw error
         if (!isRepeat(write, existing)) throw refusal('overwrite', write.key)
         // The retry of an upload whose response was lost succeeds. Completing multipart uploads has its own.
         if (changes.length > 1 || write.ifMatch !== undefined) throw error
+        return {}
       }
     }
   }
@@ -32,8 +35,9 @@ export function withoutOverwrites(buckets: Buckets): Buckets {
 
 function guarded(change: Change): Change {
   if (!isObject(change)) return change
+  if (change.amend !== undefined) return change
   if (change.object === undefined) throw refusal('delete', change.key)
-  return { ...change, ifNoneMatch: '*' }
+  return { ...change, preserve: true }
 }
 
 function isRepeat({ object }: Change, existing: StoredObject): boolean {

@@ -169,6 +169,7 @@ export function loneNode({
       get: noBucket,
       page: noBucket,
       snapshot: noBucket,
+      usage: noBucket,
       updateSettings: noBucket,
       change: noBucket,
       replace: noBucket

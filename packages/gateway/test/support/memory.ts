@@ -1,6 +1,17 @@
 /** In-memory files and buckets with a node's interfaces, for fast S3 tests. */
 import { createHash } from 'node:crypto'
-import { cidOf, decodeSettings, encodeSettings, SETTINGS_KEY } from '@cairn/blocks'
+import {
+  type Applied,
+  type BucketSnapshot,
+  cidOf,
+  decodeSettings,
+  encodeSettings,
+  rulesMarkOf,
+  SETTINGS_KEY,
+  transact,
+  USAGE_KEY,
+  VERSIONS_PREFIX
+} from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, Files, Page, StoredObject } from '@cairn/node'
 import { CID } from 'multiformats/cid'
@@ -60,7 +71,8 @@ interface MemoryBucket {
   sorted: string[] | undefined
 }
 
-export function createMemoryBuckets(): Buckets {
+export function createMemoryBuckets(now = () => Date.now()): Buckets {
+  let commits: Promise<unknown> = Promise.resolve()
   const buckets = new Map<string, MemoryBucket>()
   const at = (name: string): MemoryBucket => {
     const bucket = buckets.get(name)
@@ -76,7 +88,9 @@ export function createMemoryBuckets(): Buckets {
     },
     encrypted: async () => undefined,
     async remove(name) {
-      if ([...at(name).objects.keys()].some((key) => !key.startsWith('\0')))
+      if (
+        [...at(name).objects.keys()].some((key) => !key.startsWith('\0') || key.startsWith(VERSIONS_PREFIX))
+      )
         throw new CairnError('NOT_EMPTY', `${name} has objects`)
       buckets.delete(name)
     },
@@ -93,28 +107,39 @@ export function createMemoryBuckets(): Buckets {
     },
     async updateSettings(name, update) {
       const facts = encodeSettings(update(decodeSettings(at(name).objects.get(SETTINGS_KEY))), Date.now())
+      if (rulesMarkOf(decodeSettings(facts)) !== undefined) await api.change(name, [{ key: USAGE_KEY }])
       await api.change(name, [
         { key: SETTINGS_KEY, object: { ...facts, cid: cidOf(new Uint8Array(0)), size: 0 } }
       ])
       return decodeSettings(facts)
     },
-    async change(name, changes) {
-      const bucket = at(name)
-      for (const change of changes) check(change, bucket.objects.get(change.key))
-      for (const { key, object } of changes) {
-        if (object === undefined) bucket.objects.delete(key)
-        else bucket.objects.set(key, { ...object, key })
-      }
-      bucket.sorted = undefined
+    change(name, changes) {
+      const committing = commits.then(() => commit(at(name), changes, now()))
+      commits = committing.catch(() => {}) // the caller gets the error
+      return committing
     }
   }
   return api
 }
 
-function check({ key, ifMatch, ifNoneMatch }: Change, object: StoredObject | undefined): void {
-  const holds = (etag: string): boolean => object !== undefined && (etag === '*' || etag === object.etag)
-  if ((ifMatch === undefined || holds(ifMatch)) && (ifNoneMatch === undefined || !holds(ifNoneMatch))) return
-  throw new CairnError('PRECONDITION_FAILED', `${key} is not what the change was made on condition of`)
+/** Runs the real rules. */
+async function commit(bucket: MemoryBucket, requested: readonly Change[], nowMs: number): Promise<Applied> {
+  const time = { earliestMs: nowMs, latestMs: nowMs }
+  const snapshot: BucketSnapshot = {
+    get: async (key) => bucket.objects.get(key),
+    page: async (options) => pageOf(bucket, options)
+  }
+  const {
+    changes,
+    outcomes: [outcome]
+  } = await transact(snapshot, [requested.map((change) => ({ ...change, time }))], nowMs)
+  if (CairnError.is(outcome)) throw outcome
+  for (const { key, object } of changes) {
+    if (object === undefined) bucket.objects.delete(key)
+    else bucket.objects.set(key, { ...object, key })
+  }
+  bucket.sorted = undefined
+  return outcome === undefined ? {} : { versioning: outcome }
 }
 
 function pageOf(bucket: MemoryBucket, options: Parameters<Buckets['page']>[1]): Page {

@@ -74,6 +74,7 @@ function bucketsIn({ blocks, buckets, get }: Lone, roots: Map<string, CID>): Buc
       )
       for (const { cid, bytes } of changed.blocks) blocks.set(keyOf(cid), bytes)
       roots.set(toRefName(name), changed.root)
+      return {}
     }
   }
 }

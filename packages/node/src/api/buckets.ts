@@ -2,16 +2,33 @@
  * Bucket API types. A bucket is a network-owned name viewed as objects under keys: files put under the name
  * are its objects, and the reverse.
  */
-import type { BucketSettings, Condition, Page, PageOptions as PageAsked, StoredObject } from '@cairn/blocks'
+import type {
+  Applied,
+  BucketSettings,
+  BucketUsage,
+  Condition,
+  Page,
+  PageOptions as PageAsked,
+  StoredObject,
+  VersionOptions
+} from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Files } from './files.ts'
 
-export type { BucketSettings, Condition, ObjectFacts, Page, StoredObject } from '@cairn/blocks'
+export type {
+  Applied,
+  BucketSettings,
+  BucketUsage,
+  Condition,
+  ObjectFacts,
+  Page,
+  StoredObject
+} from '@cairn/blocks'
 
-export interface Change extends Condition {
+export interface Change extends Condition, Omit<VersionOptions, 'time'> {
   key: string
-  /** The new object. Without it, the key is removed if it is there. */
-  object?: Omit<StoredObject, 'key'>
+  /** The new object. Without it or `amend`, the key is deleted: while versioning is on, by a marker. */
+  object?: Omit<StoredObject, 'key'> | undefined
   /** Inlined payload, as returned by `Files.put`. It is stored with the commit. */
   bytes?: Uint8Array
 }
@@ -76,15 +93,16 @@ export interface Buckets {
   snapshot(name: string, options?: GetOptions): Promise<OpenBucket>
   /**
    * Replaces the settings atomically, and returns the new ones. `update` is called again if another update
-   * intervenes, and may throw to refuse. @throws TOO_LARGE, BUSY, and as `change` does
+   * intervenes, and may throw to refuse. @throws TOO_LARGE, BUSY, WRONG_VERSION if versioning, object lock or
+   * a quota is enabled while a node may not know them, and as `change` does
    */
   updateSettings(name: string, update: (current: BucketSettings) => BucketSettings): Promise<BucketSettings>
   /**
    * Applies all changes atomically, or none if a precondition fails. Resolves once a quorum has them on disk.
    * Concurrent callers on any node share a commit and are applied in order. @throws PRECONDITION_FAILED,
-   * NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET
+   * NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET, OBJECT_LOCKED, QUOTA_EXCEEDED, CLOCK_UNCONFIRMED
    */
-  change(name: string, changes: readonly Change[]): Promise<void>
+  change(name: string, changes: readonly Change[]): Promise<Applied>
 }
 
 /** A change that a client has made to an encrypted bucket. The node need not be able to read it. */
@@ -105,6 +123,8 @@ export interface ChangedBucket {
 }
 
 export interface NodeBuckets extends Buckets {
+  /** The first call may scan a bucket that 0.1.0 wrote. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
+  usage(name: string): Promise<BucketUsage>
   /** @throws REF_STALE if the bucket has changed since, BAD_REQUEST, TOO_FEW_REPLICAS */
   replace(name: string, changed: ChangedBucket): Promise<void>
 }

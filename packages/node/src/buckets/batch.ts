@@ -1,7 +1,7 @@
 /** The commit path's batch and reply, with this node's type of request. */
+import type { RequestedChange } from '@cairn/blocks'
 import type { BatchReply, WriteBatch } from '@cairn/core'
-import type { Change } from '../api/buckets.ts'
 
-export type Request = readonly Change[]
+export type Request = readonly RequestedChange[]
 export type Batch = WriteBatch<Request>
 export type Reply = BatchReply

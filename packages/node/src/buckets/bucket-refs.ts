@@ -2,8 +2,8 @@
  * Reads and durable updates of a bucket's ref. An update stores and claims its new blocks, then swaps the
  * ref. It is acknowledged only once both are durable on a quorum.
  */
-import type { Block } from '@cairn/blocks'
-import { CairnError, noSuchBucket } from '@cairn/core'
+import { type Block, isInlined, linksOf } from '@cairn/blocks'
+import { CairnError, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -67,7 +67,10 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
         ack: 'quorum' as const,
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
-      return refs.set(name, { ...asked, root: roots.root, settle: true }, claimer, { added })
+      // A lifetime would end the bucket's versions and locks with it.
+      const lifetime = asked.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
+      const update = { ...asked, ...lifetime, root: roots.root, settle: true }
+      return refs.set(name, update, claimer, { added, bucket: true })
     }
   }
   return bucketRefs
@@ -85,7 +88,11 @@ export async function blocksOf(
 ): Promise<Pending[]> {
   const found = cidSet({ apart: true })
   const files: Pending[] = []
-  for (const { cid: root, bytes } of stored) {
+  // Content inside a CID has no block.
+  const roots = stored.flatMap((file): typeof stored =>
+    isInlined(file.cid) ? linksOf(file.cid, file.cid.multihash.digest).map(({ cid }) => ({ cid })) : [file]
+  )
+  for (const { cid: root, bytes } of roots) {
     if (bytes !== undefined) {
       // An inlined file is a single block.
       if (!found.has(root)) files.push({ cid: root, bytes, verified: true })

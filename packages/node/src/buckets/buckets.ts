@@ -2,8 +2,19 @@
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
  * quorum for the ref, so they are linearizable; writes take the commit path (`committer.ts`).
  */
-import { type Block, decodeSettings, emptyBucket, emptySealedBucket, SETTINGS_KEY } from '@cairn/blocks'
-import { CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
+import {
+  applyChanges,
+  type Block,
+  countersChange,
+  decodeSettings,
+  EMPTY_FILE,
+  emptyBucket,
+  emptySealedBucket,
+  NO_USAGE,
+  SETTINGS_KEY,
+  VERSIONS_PREFIX
+} from '@cairn/blocks'
+import { allNodesSupport, CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -13,8 +24,11 @@ import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
+import { withAgreedTime } from './locked-writes.ts'
+import { createPeerClocks } from './peer-clocks.ts'
 import { updateSettings } from './settings.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
+import { countedUsage, createUsageCounter } from './usage.ts'
 
 type BucketsDeps = Pick<
   Shell,
@@ -47,13 +61,21 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const folding = createFlattener(shell, contents, votes)
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
+  const write = withAgreedTime(committer.change, createPeerClocks(shell))
+  // In a network without a shared key, no other node can write this node's buckets.
+  const allObeyRules = () => !claimer.shared || allNodesSupport(shell.core, 'bucket-rules')
+  const prepareRules = async (name: string): Promise<void> => {
+    if (!allObeyRules()) throw notUpgraded()
+    await counter.count(name)
+  }
 
   const buckets: NodeBuckets = {
     async list() {
       return (await refs.list(claimer.id)).flatMap((ref) => bucketOf(ref) ?? [])
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
-      return await committer.create(toRefName(typed), () => newBucket(shell, encrypt))
+      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(allObeyRules()))
+      return await committer.create(toRefName(typed), empty)
     },
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
@@ -63,11 +85,23 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async remove(typed) {
       await committer.remove(toRefName(typed), async (tree) => {
-        if ((await tree.page({ limit: 1 })).entries.length === 0) return undefined
-        return new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
-          hint: 'delete its objects first'
-        })
+        for (const prefix of ['', VERSIONS_PREFIX]) {
+          if ((await tree.page({ prefix, limit: 1 })).entries.length === 0) continue
+          return new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
+            hint: `delete its ${prefix === '' ? 'objects' : 'noncurrent versions and delete markers'} first`
+          })
+        }
+        return undefined
       })
+    },
+    async usage(name) {
+      const ref = await votes.latest(toRefName(name))
+      const tree = await contents.open(ref)
+      const counted = await countedUsage(tree)
+      if (counted !== undefined) return counted
+      // Libraries of 0.1.0 write to an encrypted bucket without a node. Counting must not alter a directory.
+      const isCountable = tree.secret === undefined && tree.root.equals(ref.root) && allObeyRules()
+      return await (isCountable ? counter.count(name) : counter.scan(tree, `${tree.root}`))
     },
     async get(name, key, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
@@ -92,24 +126,39 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
         page: async ({ signal, ...options }) => (await contents.open(ref, signal)).page(options)
       }
     },
-    updateSettings: (name, update) => updateSettings(buckets, createFiles(shell), name, update),
-    async change(name, changes) {
-      await committer.change(toRefName(name), changes)
-    },
+    updateSettings: (name, update) =>
+      updateSettings({ ...buckets, plainFiles: createFiles(shell), prepareRules }, name, update),
+    change: async (name, changes) => await write(toRefName(name), changes),
     replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
+  const counter = createUsageCounter(buckets)
   return buckets
 }
 
-/** The root and blocks of an empty bucket. @throws CairnError WRONG_SECRET */
-async function newBucket(
-  { secrets }: BucketsDeps,
-  encrypt: boolean
-): Promise<{ root: CID; blocks: readonly Block[] }> {
-  if (!encrypt) {
-    const block = emptyBucket()
-    return { root: block.cid, blocks: [block] }
-  }
+function notUpgraded(): CairnError {
+  const message = 'versioning, object lock and quotas need every node on version 0.2.0 or later'
+  return new CairnError('WRONG_VERSION', message, {
+    hint: 'upgrade and start the other nodes; list their versions with: cairn peers'
+  })
+}
+
+interface NewBucket {
+  root: CID
+  blocks: readonly Block[]
+}
+
+async function newPlainBucket(isCounted: boolean): Promise<NewBucket> {
+  const block = emptyBucket()
+  if (!isCounted) return { root: block.cid, blocks: [block] }
+  return await applyChanges(
+    block.cid,
+    [countersChange({ usage: NO_USAGE }, EMPTY_FILE)],
+    async () => block.bytes
+  )
+}
+
+/** @throws CairnError WRONG_SECRET */
+async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> {
   const [secret] = await secrets()
   if (secret !== undefined) return await emptySealedBucket(secret)
   throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {

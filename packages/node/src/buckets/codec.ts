@@ -1,6 +1,20 @@
 /** Wire format of a forwarded batch and its reply. */
-import { checkKey, cidOf, decodeFacts, encodeFacts, FACTS_BYTES_MAX, keptAs, parseCid } from '@cairn/blocks'
 import {
+  type RequestedChange as Change,
+  checkKey,
+  cidOf,
+  decodeFacts,
+  encodeFacts,
+  FACTS_BYTES_MAX,
+  isVersionId,
+  keptAs,
+  NO_ETAG,
+  NULL_VERSION,
+  parseCid,
+  type VersionOptions
+} from '@cairn/blocks'
+import {
+  type BatchOutcome,
   bytes,
   CairnError,
   type Decoded,
@@ -12,9 +26,9 @@ import {
   REF_NAME_BYTES_MAX,
   struct,
   text,
+  u8,
   varint
 } from '@cairn/core'
-import type { Change } from '../api/buckets.ts'
 import { CARRIED_BYTES_MAX } from '../api/files.ts'
 import type { Batch, Reply } from './batch.ts'
 
@@ -26,12 +40,27 @@ const ETAG_BYTES_MAX = 4 * ETAG_CHARS_MAX
 const CHANGES_MAX = 20_000
 const MESSAGE_BYTES_MAX = 4_096
 
+const ID_CHARS_MAX = 32
+/** Bits of the options' flags. An amendment's other parts travel as an object's attributes. */
+const FLAGS = { ifSole: 1, preserve: 2, bypassGovernance: 4, newTags: 8, noRetention: 16 } as const
+/** The versioning state of an accepted change, by its number. */
+const VERSIONING = [undefined, 'enabled', 'suspended'] as const
+
+const optionsCodec = struct({
+  flags: u8,
+  newVersionId: optional(text(ID_CHARS_MAX)),
+  versionId: optional(text(ID_CHARS_MAX)),
+  ifUnchanged: optional(text(ID_CHARS_MAX)),
+  time: optional(struct({ earliestMs: varint, latestMs: varint })),
+  amend: optional(bytes(FACTS_BYTES_MAX))
+})
 const changeCodec = struct({
   key: text(KEY_BYTES_MAX),
   ifMatch: optional(text(ETAG_BYTES_MAX)),
   ifNoneMatch: optional(text(ETAG_BYTES_MAX)),
   object: optional(struct({ cid: text(CID_CHARS_MAX), size: varint, facts: bytes(FACTS_BYTES_MAX) })),
-  bytes: optional(bytes(CARRIED_BYTES_MAX))
+  bytes: optional(bytes(CARRIED_BYTES_MAX)),
+  options: optionsCodec
 })
 const versionCodec = struct({ epoch: varint, sequence: varint })
 const batchCodec = struct({
@@ -52,7 +81,7 @@ const errorCodec = struct({
 const replyCodec = struct({
   failed: optional(errorCodec),
   version: optional(versionCodec),
-  refused: list(optional(errorCodec), CHANGES_MAX)
+  outcome: list(struct({ refused: optional(errorCodec), versioning: u8 }), CHANGES_MAX)
 })
 
 /** @param relay the receiver passes the batch on to the leader */
@@ -61,7 +90,7 @@ export function encodeBatch(name: string, batch: Batch, relay: boolean): Uint8Ar
   return encode(batchCodec, { ...batch, name, callers, resent: Number(batch.resent), relay: Number(relay) })
 }
 
-function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: carried }: Change) {
+function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: carried, ...options }: Change) {
   const { cid, size } = object ?? {}
   const about = object && { cid: `${cid}`, size: size as number, facts: encodeFacts(object) }
   // An ETag that is too long matches nothing, however it ends.
@@ -70,17 +99,70 @@ function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: carried }: Ch
     ifMatch: ifMatch?.slice(0, ETAG_CHARS_MAX),
     ifNoneMatch: ifNoneMatch?.slice(0, ETAG_CHARS_MAX),
     object: about,
-    bytes: carried
+    bytes: carried,
+    options: optionsMessage(options)
   }
+}
+
+function optionsMessage(options: VersionOptions): Decoded<typeof optionsCodec> {
+  const { newVersionId, versionId, ifUnchanged, time, amend } = options
+  const { retention, ...facts } = amend ?? {}
+  const set = { ...options, newTags: amend?.tags !== undefined, noRetention: retention === 'none' }
+  const flags = (Object.keys(FLAGS) as (keyof typeof FLAGS)[]).reduce(
+    (sum, name) => sum | (set[name] ? FLAGS[name] : 0),
+    0
+  )
+  const amended = {
+    ...facts,
+    ...(typeof retention === 'object' && { retention }),
+    etag: NO_ETAG,
+    modifiedMs: 0
+  }
+  return { flags, newVersionId, versionId, ifUnchanged, time, amend: amend && encodeFacts(amended) }
+}
+
+function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): VersionOptions {
+  const flag = (name: keyof typeof FLAGS) => (flags & FLAGS[name]) !== 0 || undefined
+  const { tags, headers, retention, legalHold } = amend === undefined ? {} : decodeFacts(amend)
+  const amended = given({
+    tags: flag('newTags') && (tags ?? {}),
+    headers,
+    retention: flag('noRetention') ? ('none' as const) : retention,
+    legalHold
+  })
+  return given({
+    ...rest,
+    ifSole: flag('ifSole'),
+    preserve: flag('preserve'),
+    bypassGovernance: flag('bypassGovernance'),
+    amend: amend && amended
+  })
+}
+
+/** @throws CairnError BAD_REQUEST, TOO_LARGE */
+function checkOptions(change: Change): void {
+  const { newVersionId, versionId, ifUnchanged, object, amend } = change
+  const isValid =
+    [newVersionId, versionId, ifUnchanged].every((id) => id === undefined || isVersionId(id)) &&
+    newVersionId !== NULL_VERSION &&
+    [object?.retention, amend?.retention].every(
+      (one) =>
+        typeof one !== 'object' || (Number.isInteger(one.untilMs) && new Date(one.untilMs).getTime() >= 0)
+    )
+  if (!isValid)
+    throw new CairnError('BAD_REQUEST', `invalid version id or retention for ${JSON.stringify(change.key)}`)
+  if (amend !== undefined) optionsMessage(change)
 }
 
 /**
  * Checks each change, because one caller's mistake must not fail the whole batch.
- * @throws CairnError BAD_NAME, TOO_LARGE, BLOCK_CORRUPT
+ * @throws CairnError BAD_NAME, BAD_REQUEST, TOO_LARGE, BLOCK_CORRUPT
  */
 export function checkChanges(changes: readonly Change[]): void {
-  for (const { key, object, bytes: carried } of changes) {
+  for (const change of changes) {
+    const { key, object, bytes: carried } = change
     checkKey(key)
+    checkOptions(change)
     if (object !== undefined) encodeFacts(object)
     if (carried === undefined) continue
     if (carried.length > CARRIED_BYTES_MAX)
@@ -108,11 +190,13 @@ function changeOf({
   ifMatch,
   ifNoneMatch,
   object,
-  bytes: carried
+  bytes: carried,
+  options
 }: ReturnType<typeof changeMessage>): Change {
   return {
     key,
     ...given({ ifMatch, ifNoneMatch, bytes: carried }),
+    ...optionsOf(options),
     ...(object === undefined
       ? {}
       : { object: { cid: parseCid(object.cid), size: object.size, ...decodeFacts(object.facts) } })
@@ -124,8 +208,14 @@ export function encodeReply(reply: Reply): Uint8Array {
   return encode(replyCodec, {
     failed: reply.type === 'failed' ? errorMessage(reply.error) : undefined,
     version: committed?.version,
-    refused: committed?.outcome.map((error) => error && errorMessage(error)) ?? []
+    outcome: committed?.outcome.map(outcomeMessage) ?? []
   })
+}
+
+function outcomeMessage(outcome: BatchOutcome[number]) {
+  return typeof outcome === 'object'
+    ? { refused: errorMessage(outcome), versioning: 0 }
+    : { refused: undefined, versioning: VERSIONING.indexOf(outcome) }
 }
 
 function errorMessage({ code, message, hint }: CairnError) {
@@ -138,10 +228,13 @@ function errorMessage({ code, message, hint }: CairnError) {
 
 /** @throws CairnError BAD_MESSAGE */
 export function decodeReply(answer: Uint8Array): Reply {
-  const { failed, version, refused } = decode(replyCodec, answer)
+  const { failed, version, outcome } = decode(replyCodec, answer)
   if (failed !== undefined) return { type: 'failed', error: errorOf(failed) }
   if (version === undefined) return { type: 'expired' }
-  return { type: 'committed', version, outcome: refused.map((error) => error && errorOf(error)) }
+  const outcomes = outcome.map(({ refused, versioning }) =>
+    refused === undefined ? VERSIONING[versioning] : errorOf(refused)
+  )
+  return { type: 'committed', version, outcome: outcomes }
 }
 
 function errorOf({ hint, ...about }: Decoded<typeof errorCodec>): CairnError {

@@ -3,6 +3,7 @@
  * makes no decision about order, routing or retries, so it has no timer and no random call.
  */
 import {
+  type Applied,
   type Block,
   cidOf,
   isEncrypted,
@@ -10,9 +11,12 @@ import {
   keptAs,
   promiseTask,
   REQUEST_TRAITS,
+  type RequestedChange,
   runTask,
   systemRuntime,
-  transact
+  type Transaction,
+  transact,
+  withMarks
 } from '@cairn/blocks'
 import {
   BUCKET_CREATED,
@@ -25,11 +29,12 @@ import {
   commitRemoval,
   createBatchCommitter,
   createBucketLeader,
+  given,
   leaderView,
   type PreparedCommit
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Change, ChangedBucket } from '../api/buckets.ts'
+import type { ChangedBucket } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -44,7 +49,7 @@ type CommitterDeps = BucketRefsDeps & ForwardingDeps & Pick<Shell, 'id' | 'core'
 
 export interface Committer {
   /** Resolves once committed. @throws the refusal of the rules, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
-  change(name: string, changes: readonly Change[]): Promise<void>
+  change(name: string, changes: Request): Promise<Applied>
   /** Returns false if the bucket exists. @param empty builds its first tree */
   create(name: string, empty: () => Promise<{ root: CID; blocks: readonly Block[] }>): Promise<boolean>
   /** @param refusal why this version may not be deleted, if so */
@@ -62,6 +67,8 @@ export interface CommitterParts {
 
 interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
   readonly isOverBase?: boolean
+  /** Changes to the ref's metadata. */
+  readonly marks?: Transaction['marks']
 }
 
 export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Committer {
@@ -87,7 +94,7 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       shell.usable()
       const changes = asked.map(withBytes)
       checkChanges(changes)
-      await runTask(leader.write(name, changes))
+      return given({ versioning: await runTask(leader.write(name, changes)) })
     },
     create(name, build) {
       const empty = () => io(build().then(({ root, blocks }) => ({ root, nodes: blocks })))
@@ -117,14 +124,14 @@ async function prepare(
   const mismatches = requests.map((changes) => encryptionMismatch(tree, changes))
   const admitted = requests.map((changes, i) => (mismatches[i] === undefined ? changes : []))
   const transaction = await transact(tree, admitted, Date.now())
-  const refused = transaction.refused.map((error, i) => mismatches[i] ?? error)
+  const refused = transaction.outcomes.map((outcome, i) => mismatches[i] ?? outcome)
   const { root, blocks: nodes } = await trees.change(tree, transaction.changes)
   if (root.equals(tree.root)) return { refused, update: undefined }
   const stored = transaction.changes.flatMap(({ object, bytes }) =>
     object ? { cid: keptAs(object.cid), bytes } : []
   )
   const files = await blocksOf(shell, stored)
-  return { refused, update: { root, nodes, files, isOverBase: tree.isOverBase } }
+  return { refused, update: { root, nodes, files, isOverBase: tree.isOverBase, marks: transaction.marks } }
 }
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */
@@ -148,19 +155,29 @@ async function swap(
   const asked = { ifSequence: from?.sequence ?? 0, metadata }
   const before = from?.root
   if (to === 'removed') {
-    return await shell.refs.set(name, { ...asked, root: undefined, settle: true }, shell.claimer)
+    return await shell.refs.set(name, { ...asked, root: undefined, settle: true }, shell.claimer, {
+      bucket: true
+    })
   }
-  const { isOverBase, ...update }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
+  const {
+    isOverBase,
+    marks = {},
+    ...update
+  }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
   // Buckets retain no earlier versions, so that deleting frees space.
   const retention = before === undefined ? { keep: 0 } : {}
   const roots = { ...update, before: before ?? update.root, reserve }
-  const after = await refs.point(name, roots, { ...asked, ...retention })
+  const after = await refs.point(name, roots, {
+    ...asked,
+    ...retention,
+    metadata: withMarks(metadata, marks)
+  })
   if (isOverBase === true) onOverlay(name)
   return { ...after, root: update.root }
 }
 
 /** Turns an object inlined in its CID, such as an empty folder, into a one-block file. */
-function withBytes(change: Change): Change {
+function withBytes(change: RequestedChange): RequestedChange {
   const { object } = change
   if (object === undefined || !isInlined(object.cid)) return change
   const bytes = object.cid.multihash.digest

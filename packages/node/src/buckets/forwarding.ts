@@ -10,10 +10,10 @@ import { decodeBatch, decodeReply, encodeBatch, encodeReply } from './codec.ts'
 export type ForwardingDeps = Pick<Shell, 'transport' | 'rpcHandlers' | 'usable' | 'nameOf' | 'log'>
 
 /**
- * RPC subject. Nodes of 0.1.0 use another one, whose batches have no stamp and can be replayed. Neither
- * version answers the other's subject, so each commits its own batches.
+ * RPC subject. Older nodes use others: their batches can be replayed, and their commits skip the rules of
+ * versioning. Neither version answers the other's subject, so each commits its own batches.
  */
-const SUBJECT = 'bucket batch/2'
+const SUBJECT = 'bucket batch/3'
 const PING = Uint8Array.of(0)
 
 export function createBatchTransport(

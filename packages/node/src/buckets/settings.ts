@@ -1,7 +1,7 @@
 /** Read-modify-write of a bucket's settings, by compare-and-swap on their entry. */
 import { randomInt } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
-import { type BucketSettings, decodeSettings, encodeSettings, SETTINGS_KEY } from '@cairn/blocks'
+import { type BucketSettings, decodeSettings, encodeSettings, rulesMarkOf, SETTINGS_KEY } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
@@ -13,10 +13,16 @@ const BACKOFF_MS = 10
 
 async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
-/** Implements `Buckets.updateSettings`. @param plainFiles stores the entry's empty file in a plain bucket */
+export interface SettingsDeps extends Pick<Buckets, 'snapshot' | 'change'> {
+  /** Stores the entry's empty file in a plain bucket. */
+  plainFiles: Files
+  /** Prepares the bucket for versioning, object lock or a quota, or throws. */
+  prepareRules(name: string): Promise<void>
+}
+
+/** Implements `Buckets.updateSettings`. */
 export async function updateSettings(
-  buckets: Pick<Buckets, 'snapshot' | 'change'>,
-  plainFiles: Files,
+  { plainFiles, prepareRules, ...buckets }: SettingsDeps,
   name: string,
   update: (current: BucketSettings) => BucketSettings
 ): Promise<BucketSettings> {
@@ -27,6 +33,7 @@ export async function updateSettings(
     const next = update(current)
     if (JSON.stringify(next) === JSON.stringify(current)) return current
     const facts = encodeSettings(next, Date.now())
+    if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await prepareRules(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {
       carried: true
     })

@@ -9,6 +9,7 @@ import {
   CairnError,
   checkRefName,
   fromRefName,
+  guardRefUpdate,
   newRefWriter,
   noQuorum,
   onRefWriter,
@@ -257,7 +258,13 @@ async function update(
   while (next.type !== 'end') {
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
-      next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want) })
+      let draft = await draftOf(state, next.want)
+      if (draft.type === 'draft' && want.owner === state.shell().claimer.id)
+        draft = {
+          ...draft,
+          body: guardRefUpdate(draft.chain.at(-1)?.record, draft.body, means.bucket === true)
+        }
+      next = onRefWriter(writer, { type: 'drafted', draft })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
       next = onRefWriter(writer, { type: 'signed', record })

@@ -105,6 +105,8 @@ export interface Added extends WriteMode {
 export interface RefUpdateOptions {
   /** The blocks that the new root adds, if known. */
   added?: Added | undefined
+  /** The update obeys the bucket's own rules, so it may move or remove a bucket with versions or locks. */
+  bucket?: boolean
   /** Reports the progress of removing a name. */
   onProgress?: OnWork | undefined
 }

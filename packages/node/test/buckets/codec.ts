@@ -19,7 +19,21 @@ const batch: Batch = {
       { key: 'ü/🪨', object, bytes, ifNoneMatch: '*' },
       { key: 'gone', ifMatch: object.etag }
     ],
-    []
+    [],
+    [
+      {
+        key: 'v',
+        newVersionId: 'ab'.repeat(16),
+        preserve: true,
+        object: { ...object, tags: { a: '' }, legalHold: false }
+      },
+      { key: 'v', versionId: 'null', ifUnchanged: 'cd'.repeat(16), ifSole: true, bypassGovernance: true },
+      { key: 'v', time: { earliestMs: 1, latestMs: 2 }, amend: { tags: {}, retention: 'none' } },
+      {
+        key: 'v',
+        amend: { headers: { a: '' }, retention: { mode: 'governance', untilMs: 5 }, legalHold: true }
+      }
+    ]
   ]
 }
 /** Compares CIDs, bytes and errors by content. */
@@ -51,7 +65,7 @@ codec('a truncated batch, and inlined bytes of another file, are refused', () =>
 codec('every kind of reply survives the round trip', () => {
   const error = new CairnError('PRECONDITION_FAILED', 'the precondition failed', { hint: 'retry' })
   const replies: Reply[] = [
-    { type: 'committed', version: batch.base, outcome: [undefined, error] },
+    { type: 'committed', version: batch.base, outcome: [undefined, 'suspended', error] },
     { type: 'failed', error },
     { type: 'expired' }
   ]

@@ -1,0 +1,48 @@
+/** Valid changes of versioning, object lock and quota, and the marks that they put on the bucket's ref. */
+import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
+import { isInlined } from '../dag/cid.ts'
+import type { MadeChange } from './preconditions.ts'
+import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
+import { type Counters, USAGE_KEY } from './usage.ts'
+import { Refusal } from './write-set.ts'
+
+/** The strictest feature in use that writers of 0.1.0 would break. */
+export function rulesMarkOf({ objectLock, versioning, quota }: BucketSettings): RulesMark | undefined {
+  return objectLock ? 'lock' : versioning ? 'versioning' : quota ? 'quota' : undefined
+}
+
+/** @throws Refusal BAD_REQUEST */
+export function checkSettingsChange(
+  before: BucketSettings,
+  after: BucketSettings,
+  counters: Counters | undefined
+): void {
+  const refuse = (why: string): never => {
+    throw new Refusal('BAD_REQUEST', `the bucket's settings were not changed: ${why}`)
+  }
+  if (before.versioning && !after.versioning) refuse('versioning can be suspended, but not turned off')
+  if (before.objectLock && !after.objectLock) refuse('object lock cannot be turned off')
+  if (after.objectLock && after.versioning !== 'enabled') refuse('object lock needs versioning to be enabled')
+  const isCounted = counters !== undefined && counters.cursor === undefined
+  if (rulesMarkOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
+}
+
+/** The keys of the ref's metadata that change with these entries. An undefined value removes its key. */
+export function refMarksOf(changes: readonly MadeChange[]): Record<string, string | undefined> {
+  const marks: Record<string, string | undefined> = {}
+  for (const { key, object } of changes) {
+    if (key === SETTINGS_KEY) marks[RULES_MARK] = rulesMarkOf(decodeSettings(object))
+    // Only in an encrypted bucket do the counters link to a stored file.
+    if (key === USAGE_KEY && object !== undefined && !isInlined(object.cid)) marks[COUNTED_MARK] = '1'
+  }
+  return marks
+}
+
+/** The ref's metadata after a commit with these marks. */
+export function withMarks(
+  metadata: Readonly<Record<string, string>>,
+  marks: Readonly<Record<string, string | undefined>>
+): Record<string, string> {
+  const entries = Object.entries({ ...metadata, ...marks })
+  return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined))
+}

@@ -1,0 +1,54 @@
+/** The agreed time, and the guard on the ref of a bucket with rules. */
+import fc from 'fast-check'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { CairnError } from '../../src/base/errors.ts'
+import { agreeOnTime } from '../../src/buckets/agreed-time.ts'
+import { guardRefUpdate, RULES_MARK } from '../../src/buckets/ref-guard.ts'
+
+const lock = suite('object lock in the core')
+
+lock('one wrong clock neither ends a retention early nor starts one in the past', () => {
+  const check = fc.property(fc.nat(2_000), fc.integer({ min: 1, max: 4 }), (wrongMs, right) => {
+    const agreed = agreeOnTime([wrongMs, ...Array<number>(right).fill(1_000)], 9)
+    assert.ok(agreed !== undefined && agreed.earliestMs <= 1_000 && agreed.latestMs >= 1_000)
+    if (right > 1) assert.equal(agreed, { earliestMs: 1_000, latestMs: 1_000 })
+  })
+  fc.assert(check, { seed: 1 })
+})
+
+lock('a single clock counts only in a network of one node', () => {
+  assert.equal(agreeOnTime([5], 1), { earliestMs: 5, latestMs: 5 })
+  assert.is(agreeOnTime([5], 2), undefined)
+})
+
+const bucket = (mark: string) => ({
+  name: 'vault',
+  root: Uint8Array.of(1) as Uint8Array | undefined,
+  lifetimeMs: 0,
+  metadata: [{ key: RULES_MARK, value: mark }]
+})
+
+lock('only a commit moves a marked ref, and only a commit removes a locked one', () => {
+  const isRefused = (mark: string, change: Partial<ReturnType<typeof bucket>>, isCommit = false): boolean => {
+    try {
+      guardRefUpdate(bucket(mark), { ...bucket(mark), ...change }, isCommit)
+      return false
+    } catch (error) {
+      if (!CairnError.is(error, 'OBJECT_LOCKED')) throw error
+      return true
+    }
+  }
+  for (const mark of ['quota', 'versioning', 'lock', 'of a later release']) {
+    for (const change of [{ root: Uint8Array.of(2) }, { lifetimeMs: 1 }, { metadata: [] }, bucket('none')])
+      assert.equal([isRefused(mark, change), isRefused(mark, change, true)], [true, false])
+    assert.not(isRefused(mark, { metadata: [...bucket(mark).metadata, { key: 'note', value: '' }] }))
+    assert.is(isRefused(mark, { root: undefined }), mark !== 'quota' && mark !== 'versioning')
+  }
+})
+
+lock('a removed bucket leaves no mark for the next use of its name', () => {
+  assert.equal(guardRefUpdate(bucket('lock'), { ...bucket('lock'), root: undefined }, true).metadata, [])
+})
+
+lock.run()

@@ -1,0 +1,75 @@
+/** Reading of several nodes' wall clocks, for object lock. `agreeOnTime` decides what they prove. */
+import {
+  type AgreedTime,
+  agreeOnTime,
+  CairnError,
+  decode,
+  encode,
+  isLiving,
+  members,
+  type PeerId,
+  varint
+} from '@cairn/core'
+import { within } from '../base/within.ts'
+import type { Shell } from '../shell/shell.ts'
+
+export type PeerClocksDeps = Pick<Shell, 'id' | 'core' | 'transport' | 'rpcHandlers'>
+
+const SUBJECT = 'bucket clock/1'
+/** Peers whose clocks are read. With this node's own, the median of five survives two wrong clocks. */
+const PEERS_MAX = 4
+/** Wait for a peer's answer, ms. */
+const ANSWER_MS = 5_000
+/** How long a reading is advanced by the monotonic clock before the peers are asked again, ms. */
+const READING_MS = 10_000
+
+export interface PeerClocks {
+  /** @throws CairnError CLOCK_UNCONFIRMED */
+  agreedTime(): Promise<AgreedTime>
+}
+
+/** @param wallMs this node's clock */
+export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = () => Date.now()): PeerClocks {
+  /** The agreed time minus the monotonic clock. */
+  let reading: { offsets: Promise<AgreedTime>; untilMs: number } | undefined
+  shell.rpcHandlers.set(SUBJECT, async () => encode(varint, Math.max(0, wallMs())))
+
+  const peers = () =>
+    members(shell.core.membership).filter(({ id, state }) => id !== shell.id && state !== 'left')
+  /** The peer's clock minus the monotonic clock. Undefined if it is silent or does not know the RPC. */
+  const offsetOf = async (peer: PeerId): Promise<number | undefined> => {
+    const asking = shell.transport.ask(peer, SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
+      if (!CairnError.is(error)) throw error
+    })
+    const answer = await within(ANSWER_MS, asking)
+    return answer ? decode(varint, answer) - performance.now() : undefined
+  }
+  const readClocks = async (): Promise<AgreedTime> => {
+    const all = peers()
+    const asked = all.filter(({ state }) => isLiving(state)).slice(0, PEERS_MAX)
+    const offsets = (await Promise.all(asked.map(({ id }) => offsetOf(id)))).filter(
+      (one) => one !== undefined
+    )
+    const agreed = agreeOnTime([wallMs() - performance.now(), ...offsets], all.length + 1)
+    if (agreed !== undefined) return agreed
+    throw new CairnError(
+      'CLOCK_UNCONFIRMED',
+      'object lock needs the time, and no second node has confirmed it',
+      {
+        hint: 'retry when another node is online'
+      }
+    )
+  }
+  return {
+    async agreedTime() {
+      if (reading === undefined || performance.now() >= reading.untilMs)
+        reading = { offsets: readClocks(), untilMs: performance.now() + READING_MS }
+      const { earliestMs, latestMs } = await reading.offsets.catch((error: unknown) => {
+        reading = undefined
+        throw error
+      })
+      const nowMs = performance.now()
+      return { earliestMs: Math.floor(earliestMs + nowMs), latestMs: Math.ceil(latestMs + nowMs) }
+    }
+  }
+}
