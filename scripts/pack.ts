@@ -1,6 +1,7 @@
 /**
- * `npm run pack`: builds the published package, `dist/cairn-store-VERSION.tgz`. It installs with npm, pnpm
- * and yarn, and does not depend on the clone.
+ * `npm run pack`: builds the published packages, `dist/cairn-store-VERSION.tgz` and
+ * `dist/cairn-client-VERSION.tgz`. They install with npm, pnpm and yarn, and do not depend on the clone. The
+ * path of the first is printed on standard output, for scripts.
  *
  *   npm run pack -- --repository https://example.org/us/cairn.git    source URL; default: git's origin
  *   npm run pack -- --out DIR
@@ -13,6 +14,7 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { commitFolder } from './pack/branch.ts'
+import { layClient } from './pack/client.ts'
 import { layCode, layFolder } from './pack/folder.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -36,6 +38,14 @@ function origin(): string | undefined {
   }
 }
 
+/** Returns the name of the tarball. */
+function pack(folder: string): string {
+  const args = ['pack', folder, '--pack-destination', out, '--ignore-scripts', '--silent']
+  return execFileSync('npm', args, { cwd: out, shell: process.platform === 'win32' })
+    .toString()
+    .trim()
+}
+
 if (values.here) {
   await layCode({ root, folder: root, withTypes: true })
   process.exit()
@@ -50,14 +60,8 @@ if (repository === undefined) {
 }
 mkdirSync(out, { recursive: true })
 await layFolder({ root, folder, withTypes: true, repository })
-const packed = execFileSync(
-  'npm',
-  ['pack', folder, '--pack-destination', out, '--ignore-scripts', '--silent'],
-  {
-    cwd: out,
-    shell: process.platform === 'win32'
-  }
-)
-const file = packed.toString().trim()
+const file = pack(folder)
+await layClient({ root, folder: join(out, 'client'), withTypes: true, repository })
+process.stderr.write(`the client alone: ${join(out, pack(join(out, 'client')))}\n`)
 if (values.branch !== undefined) commitFolder(root, folder, values.branch, file.replace(/\.tgz$/, ''))
 process.stdout.write(`${join(out, file)}\n`)

@@ -15,6 +15,7 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loneNode } from '../packages/gateway/test/support/lone.ts'
+import { layClient } from '../scripts/pack/client.ts'
 import { layFolder } from '../scripts/pack/folder.ts'
 import { listening } from './client/support/listening.ts'
 import { ROOT } from './structure/tree.ts'
@@ -35,6 +36,7 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   try {
     const installed = join(folder, 'node_modules', 'cairn-store')
     await layFolder({ root: ROOT, folder: installed, withTypes: false })
+    await layClient({ root: ROOT, folder: join(folder, 'node_modules', 'cairn-client'), withTypes: false })
     await symlink(join(ROOT, 'packages/store/node_modules'), join(installed, 'node_modules'))
     for (const [, name = '', text = ''] of PAGE.matchAll(PROGRAM)) await writeFile(join(folder, name), text)
     await work(folder)
@@ -100,7 +102,7 @@ application('an unsupported Node version gets a clear error', () =>
 application('the initial browser bundle is small', () =>
   inFolder(async (folder) => {
     const { outputFiles, metafile } = await build({
-      stdin: { contents: "export { createClient } from 'cairn-store'", resolveDir: folder },
+      stdin: { contents: "export { createClient } from 'cairn-client'", resolveDir: folder },
       ...{ bundle: true, splitting: true, minify: true, format: 'esm', write: false, metafile: true },
       ...{ absWorkingDir: folder, outdir: 'public' }
     })

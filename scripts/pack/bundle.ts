@@ -11,6 +11,7 @@ import { direct } from './direct.ts'
 /** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
 
+const OLDER_RUNTIMES = join(import.meta.dirname, 'older-runtimes.ts')
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i
 /** The packages that the CLI uses. */
 export const INDEXES = ['core', 'blocks', 'client', 'store', 'node', 'gateway']
@@ -103,28 +104,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
       outdir: join(folder, 'dist', 'code'),
       plugins: [page, ...(node.plugins ?? [])]
     }),
-    build({
-      ...common,
-      // Separate entry points, so that a web page need not load the recovery phrase word list.
-      entryPoints: Object.fromEntries(
-        [
-          'index',
-          'unstorage',
-          'keyv',
-          'client',
-          'encryption/phrase',
-          'encryption/link',
-          'names/keys',
-          'copies'
-        ].map((name) => [name, source(`client/src/${name}.ts`)])
-      ),
-      splitting: true,
-      plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],
-      outdir: join(folder, 'dist', 'web'),
-      absWorkingDir: root,
-      platform: 'browser',
-      target: 'es2022'
-    }),
+    bundleForWeb(root, folder),
     // The web UI is embedded as text. This build only lists its inputs, for their licences.
     build({
       ...common,
@@ -140,6 +120,52 @@ export async function bundle(root: string, folder: string): Promise<string> {
   // The version check must run first, but the bundler puts imports of shared chunks before it.
   const index = join(folder, 'dist', 'code', 'index.js')
   writeFileSync(index, `import './refuse-old.js'\n${readFileSync(index, 'utf8')}`)
+  return licencesOf(
+    root,
+    built.map(({ metafile }) => metafile as Metafile)
+  )
+}
+
+function bundleForWeb(root: string, folder: string) {
+  return build({
+    ...common,
+    // Separate entry points, so that a web page need not load the recovery phrase word list.
+    entryPoints: Object.fromEntries(
+      [
+        'index',
+        'unstorage',
+        'keyv',
+        'client',
+        'encryption/phrase',
+        'encryption/link',
+        'names/keys',
+        'copies'
+      ].map((name) => [name, join(root, 'packages/client/src', `${name}.ts`)])
+    ),
+    splitting: true,
+    inject: [OLDER_RUNTIMES],
+    plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],
+    outdir: join(folder, 'dist', 'web'),
+    absWorkingDir: root,
+    platform: 'browser',
+    target: 'es2022'
+  })
+}
+
+/** Like `bundle`, for the client alone and for Node 20. */
+export async function bundleClient(root: string, folder: string): Promise<string> {
+  const built = await Promise.all([
+    build({
+      ...common,
+      absWorkingDir: root,
+      entryPoints: [join(root, 'packages/client/src/index.ts')],
+      outdir: join(folder, 'dist', 'code'),
+      platform: 'node',
+      target: 'node20.12',
+      inject: [OLDER_RUNTIMES]
+    }),
+    bundleForWeb(root, folder)
+  ])
   return licencesOf(
     root,
     built.map(({ metafile }) => metafile as Metafile)

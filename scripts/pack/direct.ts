@@ -4,23 +4,25 @@
  * node. For browsers, rarely used client code goes into a single lazy chunk, because code shared between
  * several chunks would be loaded eagerly.
  */
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
-/** Client files that are loaded lazily, by rarely used calls. */
-const LATER_FILES = [
-  'client/src/lazy-calls.ts',
-  'client/src/names/ref-write.ts',
-  'client/src/names/overlap.ts',
-  'client/src/names/ed25519-fallback.ts',
-  'client/src/upload/car.ts',
-  'client/src/upload/expect.ts',
-  'client/src/encryption/encrypt-upload.ts',
-  'blocks/src/dag/hashes.web.ts',
-  'blocks/src/digests/hashes.web.ts'
-]
-const LATER = /\bimport\('\.[^']+'\)/g
+const LATER = /(?<!typeof )\bimport\('(\.[^']+)'\)/g
+
+/** The client's dynamic imports. Each becomes a namespace of the lazy chunk, named by its index. */
+function laterFiles(root: string): string[] {
+  const found = ['client', 'blocks'].flatMap((name) => {
+    const folder = join(root, 'packages', name, 'src')
+    const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+      .filter((path) => path.endsWith('.ts') && !path.endsWith('.node.ts'))
+      .map((path) => join(folder, path))
+    return sources.flatMap((source) =>
+      [...readFileSync(source, 'utf8').matchAll(LATER)].map(([, path = '']) => join(dirname(source), path))
+    )
+  })
+  return [...new Set(found)].sort()
+}
 
 /** Marks this plugin's own lookups, to prevent recursion. */
 const OWN = Symbol('own')
@@ -59,6 +61,7 @@ export interface Cut {
 
 export function direct({ root, indexes: names, forPages }: Cut): Plugin {
   const folderOf = (name: string): string => join(root, 'packages', name, 'src')
+  const later = forPages ? laterFiles(root) : []
   const indexes = new Map(names.map((name) => [name, sourcesOf(join(folderOf(name), 'index.ts'))]))
   const from = (verb: string, list: string, of: string): string =>
     valuesIn(list)
@@ -88,7 +91,9 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
       })
       onResolve({ filter: /^later$/ }, ({ path }) => ({ path, namespace: 'later' }))
       onLoad({ filter: /^/, namespace: 'later' }, () => ({
-        contents: LATER_FILES.map((path) => `export * from './${path}'`).join('\n'),
+        contents: later
+          .map((path, index) => `export * as file${index} from ${JSON.stringify(path)}`)
+          .join('\n'),
         resolveDir: join(root, 'packages')
       }))
       onLoad({ filter: /packages\/[a-z]+\/src\/.*\.ts$/ }, ({ path }) => {
@@ -98,7 +103,9 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
         )
         // Bundle LevelDB's JavaScript, which saves loading thirty files at each start.
         const level = text.replace("load('classic-level')", "require('classic-level')")
-        return { contents: forPages ? text.replace(LATER, "import('later')") : level, loader: 'ts' }
+        const lazily = (_: string, file: string): string =>
+          `import('later').then((all) => all.file${later.indexOf(join(dirname(path), file))})`
+        return { contents: forPages ? text.replace(LATER, lazily) : level, loader: 'ts' }
       })
     }
   }

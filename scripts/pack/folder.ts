@@ -20,10 +20,19 @@ export async function layFolder({ root, folder, withTypes, repository }: Laid): 
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
   await layCode({ root, folder, withTypes })
-  const about = JSON.stringify(manifest(root, repository), undefined, 2)
-  writeFileSync(join(folder, 'package.json'), `${about}\n`)
+  layTexts(root, folder, 'cli', manifest(root, repository))
+}
+
+/** Writes the manifest, the licences and the README of a workspace package. */
+export function layTexts(root: string, folder: string, readmeOf: string, about: object): void {
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(about, undefined, 2)}\n`)
   for (const name of LICENCES) copyFileSync(join(root, name), join(folder, name))
-  copyFileSync(join(root, 'packages', 'cli', 'README.md'), join(folder, 'README.md'))
+  copyFileSync(join(root, 'packages', readmeOf, 'README.md'), join(folder, 'README.md'))
+}
+
+/** Builds the type declarations of all packages. */
+export function compile(root: string): void {
+  execFileSync(join(root, 'node_modules', '.bin', 'tsc'), ['-b'], { cwd: root, stdio: 'inherit' })
 }
 
 /** Writes only the build output, to `dist` in a folder. The folder may be the repository root. */
@@ -31,8 +40,8 @@ export async function layCode({ root, folder, withTypes }: Omit<Laid, 'repositor
   const notices = await bundle(root, folder)
   writeFileSync(join(folder, 'dist', 'LICENSES-OF-LIBRARIES'), notices)
   if (withTypes) {
-    execFileSync(join(root, 'node_modules', '.bin', 'tsc'), ['-b'], { cwd: root, stdio: 'inherit' })
-    copyTypes(root, folder)
+    compile(root)
+    copyTypes(root, folder, 'cli/dist/library.d.ts')
   }
   const command = join(folder, 'dist', 'code', 'cairn.js')
   writeFileSync(command, `#!/usr/bin/env node\n${readFileSync(command, 'utf8')}`)

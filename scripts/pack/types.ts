@@ -9,8 +9,11 @@ interface Manifest {
   exports: Record<string, { types: string }>
 }
 
-/** Copies `packages/cli/dist/library.d.ts` and its transitive imports. Returns its path within `folder`. */
-export function copyTypes(root: string, folder: string): string {
+/** The declarations use `PromiseWithResolvers`, also in programs that target an earlier edition. */
+const NEEDED_LIB = '/// <reference lib="es2024.promise" />\n'
+
+/** Copies the declarations of an entry point below `packages` and of the adapters, with their imports. */
+export function copyTypes(root: string, folder: string, entry: string): void {
   const packages = join(root, 'packages')
   const placeOf = (path: string): string => relative(packages, path).replace('/dist/', '/')
   const seen = new Set<string>()
@@ -26,12 +29,11 @@ export function copyTypes(root: string, folder: string): string {
     })
     const to = join(folder, 'dist', 'types', placeOf(path))
     mkdirSync(dirname(to), { recursive: true })
-    writeFileSync(to, text.replace(/^\/\/# sourceMappingURL=.*$/m, ''))
+    const lib = text.includes('PromiseWithResolvers') ? NEEDED_LIB : ''
+    writeFileSync(to, lib + text.replace(/^\/\/# sourceMappingURL=.*$/m, ''))
   }
   for (const store of ['unstorage', 'keyv']) copy(join(packages, 'client', 'dist', `${store}.d.ts`))
-  const first = join(packages, 'cli', 'dist', 'library.d.ts')
-  copy(first)
-  return `dist/types/${placeOf(first)}`
+  copy(join(packages, entry))
 }
 
 /** Resolves an import to its declaration file, or to undefined for Node's modules and libraries. */

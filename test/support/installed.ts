@@ -35,11 +35,11 @@ export function envOf(folder: string, path = process.env.PATH): NodeJS.ProcessEn
   return cleanEnv({ ...home, PATH: path ?? '' })
 }
 
-/** Installs a tarball with npm, keeping its cache in the folder. Returns the path of the CLI. */
-export async function installWithNpm(folder: string, tarball: string): Promise<string> {
+/** Installs tarballs with npm, keeping its cache in the folder. Returns the path of the CLI. */
+export async function installWithNpm(folder: string, ...tarballs: string[]): Promise<string> {
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--cache', join(folder, 'npm')]
-  const { code, stderr } = await ended('npm', ['install', tarball, ...flags], {
+  const { code, stderr } = await ended('npm', ['install', ...tarballs, ...flags], {
     cwd: folder,
     env: envOf(folder)
   })

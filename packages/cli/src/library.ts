@@ -12,3 +12,34 @@ export async function createNode(options: NodeOptions): Promise<CairnNode> {
   const { createNode: create } = await import('@cairn/node')
   return create(options)
 }
+
+export interface ServeNodeOptions {
+  /** The address to listen on. Loopback by default. */
+  host?: string
+  /** A free port by default. */
+  port?: number
+  /** Origins of web pages that may use the API, such as `https://example.org`. */
+  origins?: readonly string[]
+  /** Host names accepted in addition to loopback names and `host`. */
+  hosts?: readonly string[]
+  /** Whether reads need no token. By default only on loopback. */
+  freeReads?: boolean
+}
+
+export interface ServedNode {
+  /** For `createClient({ url, token: node.token })`. */
+  url: string
+  /** Closes the server. The node keeps running. */
+  close(): Promise<void>
+}
+
+/**
+ * Serves an embedded node's HTTP API and web UI. A client's `stop` or `leave` closes the server and stops the
+ * node. @throws PORT_IN_USE
+ */
+export async function serveNode(node: CairnNode, options: ServeNodeOptions = {}): Promise<ServedNode> {
+  const { serveNode: serve } = await import('@cairn/gateway')
+  const onStop = (): void => void close().finally(() => node.stop())
+  const { url, close } = await serve(node, { ...options, onStop })
+  return { url, close }
+}

@@ -20,7 +20,7 @@ export interface PbNode {
 /** Minimum encoded length of a link: an identity CID of an empty leaf, with its tag and length. */
 const LINK_BYTES_MIN = 6
 
-export const utf8 = new TextEncoder()
+export const utf8: InstanceType<typeof TextEncoder> = new TextEncoder()
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export function badDag(what: string, cause?: unknown): never {

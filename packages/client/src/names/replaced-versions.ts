@@ -74,8 +74,8 @@ export async function retainReplaced(
   let bytes = 0
   const origin = foreign === true ? { foreign } : {}
   try {
-    const { overlapOf: stayingOf } = await import('./overlap.ts')
-    const staying = await stayingOf(fetchBlock, { before: root, now }, signal)
+    const { overlapOf } = await import('./overlap.ts')
+    const staying = await overlapOf(fetchBlock, { before: root, now }, signal)
     bytes = staying.bytes
     if (foreign !== true) {
       if (!isToSpare({ ...staying, spared: 0 })) return undefined

@@ -8,7 +8,9 @@ export interface NodeOptions {
    * Creates a network with this replication factor. It is private unless `open` is set. With `rules`, such as
    * `SEAT_RULES`, it is permissionless.
    */
-  create?: { open: boolean; replicas?: number | undefined; rules?: SeatRules | undefined } | undefined
+  create?:
+    | { open?: boolean | undefined; replicas?: number | undefined; rules?: SeatRules | undefined }
+    | undefined
   /**
    * Joins a network by invite or node address. If several are given, one reachable entry suffices, and all
    * must belong to the same network.

@@ -37,7 +37,7 @@ const options = z.strictObject({
   home: z.string().min(1),
   create: z
     .strictObject({
-      open: z.boolean(),
+      open: z.boolean().optional(),
       replicas: z.int().min(1).max(REPLICAS_MAX).optional(),
       rules: z.custom<SeatRules>((rules) => typeof rules === 'object' && rules !== null).optional()
     })

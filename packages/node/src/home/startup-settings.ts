@@ -43,7 +43,7 @@ export function stableListen(listen: readonly string[], addresses: readonly stri
 
 /** The network to create for a new data directory, or undefined if the node will join one. */
 export function networkToMake({ create, join, mdns, home }: NodeOptions): Network | undefined {
-  if (create !== undefined) return newNetwork(create)
+  if (create !== undefined) return newNetwork({ ...create, open: create.open ?? false })
   const alone = home === MEMORY_HOME ? { replicas: 1 } : {}
   return join === undefined && mdns !== true ? newNetwork({ open: false, ...alone }) : undefined
 }
@@ -51,7 +51,7 @@ export function networkToMake({ create, join, mdns, home }: NodeOptions): Networ
 /** Adds a note if `create` asks for a different network than the data directory already has. */
 export function noteIgnored({ create }: NodeOptions, known: Network | undefined, notes: string[]): void {
   if (known === undefined || create === undefined) return
-  const { open, replicas = known.replicas, rules } = create
+  const { open = false, replicas = known.replicas, rules } = create
   const isOther =
     (open && !known.open) ||
     replicas !== known.replicas ||

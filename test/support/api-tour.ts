@@ -1,0 +1,199 @@
+/**
+ * Calls every method of the client once, in any runtime. The library is passed in, so that the packed builds
+ * can be tested. The tour fails if it misses a method. It stops the node at the end.
+ */
+import type * as Library from '@cairn/client'
+import type { Bucket, Client } from '@cairn/client'
+
+type Cairn = typeof Library
+
+function same(actual: unknown, expected: unknown): void {
+  const [a, b] = [actual, expected].map((value) => JSON.stringify(value))
+  if (a !== b) throw new Error(`expected ${b}, got ${a}`)
+}
+
+const codeOf = (call: Promise<unknown>): Promise<unknown> =>
+  call.then(
+    () => 'no error',
+    (error: { code?: string }) => error.code ?? String(error)
+  )
+
+/** Wraps an API so that `uncalled` holds the paths of the methods that were not called yet. */
+function recorded<T extends object>(api: T, path: string, uncalled: Set<string>): T {
+  const entries = Object.entries(api).map(([name, member]) => {
+    const id = `${path}.${name}`
+    if (typeof member !== 'function') return [name, recorded(member, id, uncalled)]
+    uncalled.add(id)
+    const call = (...args: unknown[]): unknown => {
+      uncalled.delete(id)
+      return member(...args)
+    }
+    return [name, call]
+  })
+  return Object.fromEntries(entries)
+}
+
+export async function tour(cairn: Cairn, options: { url: string; token: string }): Promise<string> {
+  const uncalled = new Set<string>()
+  const secrets = [cairn.secretOf(cairn.phraseOf(cairn.newSeed()))]
+  const client = recorded(cairn.createClient({ ...options, secrets }), 'client', uncalled)
+  await files(client)
+  await names(client)
+  await keys(recorded(client.bucket('plain'), 'bucket', uncalled), false)
+  await keys(client.bucket('encrypted'), true)
+  await encryption(cairn, client, options)
+  await access(client)
+  await health(client)
+  await client.stop()
+  same([...uncalled], [])
+  return 'the tour is complete'
+}
+
+async function files(client: Client): Promise<void> {
+  const large = Uint8Array.from({ length: 3_000_000 }, (_, i) => i % 251)
+  const { cid } = await client.put(new Blob([large]), {
+    digests: ['md5', 'sha1', 'sha256', 'sha512']
+  })
+  same(
+    (await (await client.get(cid)).bytes()).every((byte, i) => byte === large[i]),
+    true
+  )
+  same((await client.stat(cid)).size, large.length)
+  const digest = `sha256:${(await client.digests(cid))[0]?.digests?.sha256}`
+  same((await client.find(digest)).length, 1)
+  same(await codeOf(client.put('x', { expect: digest })), 'DIGEST_MISMATCH')
+  const other = await client.put('blake', { hash: 'blake3' })
+  const block = await client.getBlock(other.cid)
+  same(new TextDecoder().decode(block), 'blake')
+  client.done(block)
+
+  const tree = await client.putDir([{ path: 'a/b.txt', content: 'b' }])
+  same(
+    (await client.ls(tree.cid)).map(({ name }) => name),
+    ['a']
+  )
+  same(
+    (await client.walk(tree.cid)).map(({ path }) => path.join('/')),
+    ['', 'a', 'a/b.txt']
+  )
+  same(`${(await client.putDir(client.getTree(tree.cid))).cid}`, `${tree.cid}`)
+  same(`${(await client.car.import(await client.car.export(tree.cid))).cid}`, `${tree.cid}`)
+  same(await (await client.get(await client.locate(`${tree.cid}/a/b.txt`))).text(), 'b')
+  same(await (await fetch((await client.link(other.cid)).url)).text(), 'blake')
+
+  await client.pins.add(other.cid, { name: 'again' })
+  await client.pins.rm(other.cid, { all: true })
+  same(
+    (await client.pins.list()).some((pin) => pin.root.equals(other.cid)),
+    false
+  )
+}
+
+async function names(client: Client): Promise<void> {
+  const [first, second] = [await client.put('first'), await client.put('second')]
+  await client.refs.set('story', first.cid)
+  await client.spare('story', second.cid)
+  await client.refs.set('story', second.cid, { ifMatch: first.cid })
+  same(await (await client.get('story')).text(), 'second')
+  same((await client.refs.get('story', { latest: true })).sequence, 2)
+  same((await client.refs.list({ name: 'story' })).length, 1)
+  same(`${(await client.refs.resolve('story@1')).root}`, `${first.cid}`)
+  same(`${await client.place('story')}`, `${second.cid}`)
+  same((await client.meant('story')).ref?.name, 'story')
+  same((await client.nameState('story'))?.encrypted, false)
+  same(await client.kept('never'), undefined)
+  same((await client.refs.owners()).includes(await client.refs.owner()), true)
+  for await (const { sequence } of client.refs.watch('story')) {
+    same(sequence, 2)
+    break
+  }
+
+  await client.mirrors.waitFor(await client.mirrors.add('story'))
+  same((await client.mirrors.get('story')).name, 'story')
+  same((await client.mirrors.list()).length, 1)
+  await client.mirrors.promote('story', { name: 'sequel' })
+  same(await (await client.get('sequel')).text(), 'second')
+  await client.mirrors.add('sequel')
+  await client.mirrors.rm('sequel')
+  await client.refs.rm('story')
+  same(await codeOf(client.get('story')), 'NOT_FOUND')
+}
+
+async function keys(bucket: Bucket, encrypt: boolean): Promise<void> {
+  same(await bucket.create({ encrypt }), true)
+  await bucket.put('a/1', 'one')
+  same(await codeOf(bucket.put('a/1', 'two', { ifNoneMatch: '*' })), 'PRECONDITION_FAILED')
+  same(await (await bucket.get('a/1'))?.text(), 'one')
+  same(
+    (await bucket.list({ prefix: 'a/' })).map(({ key }) => key),
+    ['a/1']
+  )
+  await bucket.rm('a/1')
+  same(await bucket.info('a/1'), undefined)
+}
+
+async function encryption(
+  cairn: Cairn,
+  client: Client,
+  options: { url: string; token: string }
+): Promise<void> {
+  const { cid } = await client.put('private', { encrypt: true })
+  same(await client.isEncrypted(cid), true)
+  same(await (await client.get(cid)).text(), 'private')
+  const link = await client.share(cid)
+  const guest = cairn.createClient({ ...options, secrets: [link.secret] })
+  same(await (await guest.get(link.cid)).text(), 'private')
+
+  const owner = cairn.createClient({ ...options, key: await cairn.refKey(cairn.newSeed()) })
+  await owner.put('signed', { ref: { name: 'mine' } })
+  same(await (await owner.get('mine')).text(), 'signed')
+}
+
+async function access(client: Client): Promise<void> {
+  await client.tokens.rm((await client.tokens.add({ may: ['put'] })).id)
+  same(await client.tokens.list(), [])
+  await client.s3Keys.rm((await client.s3Keys.add()).id)
+  same(await client.s3Keys.list(), [])
+  await client.origins.rm(await client.origins.add('https://example.org'))
+  same((await client.origins.list()).includes('https://example.org'), false)
+  const { cid } = await client.put('unwanted')
+  await client.refused.add([cid])
+  same((await client.refused.list()).length, 1)
+  await client.refused.rm([cid])
+  same((await client.page()).startsWith('http'), true)
+  same((await client.invite()).length > 40, true)
+}
+
+async function health(client: Client): Promise<void> {
+  const { id, name } = await client.node()
+  const { cid } = await client.put('watched')
+  same((await client.waitFor(cid, { replicas: 1 })).verdict, 'healthy')
+  same((await client.status(cid)).verdict, 'healthy')
+  same(
+    (await client.peers()).map((peer) => peer.id),
+    [id]
+  )
+  same(
+    (await client.whatIf([`node:${name}`])).network.verdict,
+    (await client.safetyWithout([`node:${id}`])).verdict
+  )
+  same((await client.scrub()).damaged, 0)
+  const reports = [client.scrubNetwork(), client.prove(cid), client.usage(), client.gc(), client.lending()]
+  same(
+    (await Promise.all([...reports, client.outlook()])).every((report) => Object.keys(report).length > 0),
+    true
+  )
+  const signal = AbortSignal.abort()
+  same(
+    await client
+      .events({ signal })
+      .next()
+      .then(
+        ({ done }) => done,
+        ({ name }) => name === 'AbortError'
+      ),
+    true
+  )
+  same(await codeOf(client.forget(id)), 'BAD_REQUEST')
+  same(await codeOf(client.leave()), 'LAST_COPY')
+}
