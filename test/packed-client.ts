@@ -44,17 +44,19 @@ interface Api {
   token: string
 }
 
-test.before(async () => {
+async function install(): Promise<void> {
   const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
-  const store = execFileSync(process.execPath, pack, { stdio: 'pipe' }).toString().trim()
+  const store = execFileSync(process.execPath, pack, { stdio: ['ignore', 'pipe', 'inherit'] }).toString().trim()
   const client = store.replace('cairn-store-', 'cairn-client-')
   for (const place of [alone, both]) mkdirSync(place)
   await Promise.all([installWithNpm(alone, client), installWithNpm(both, client, store)])
   for (const place of [alone, both]) cpSync(join(ROOT, 'examples'), place, { recursive: true })
   const entryPoints = [join(ROOT, 'test/support/api-tour.ts')]
   await build({ entryPoints, outdir: alone, format: 'esm' })
-})
-test.after(() => rmSync(folder, { recursive: true, force: true }))
+}
+
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+await install()
 
 async function withNode(origins: string[], use: (api: Api) => Promise<void>): Promise<void> {
   const node = await createNode({ home: ':memory:' })
