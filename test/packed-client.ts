@@ -46,7 +46,9 @@ interface Api {
 
 async function install(): Promise<void> {
   const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
-  const store = execFileSync(process.execPath, pack, { stdio: ['ignore', 'pipe', 'inherit'] }).toString().trim()
+  const store = execFileSync(process.execPath, pack, { stdio: ['ignore', 'pipe', 'inherit'] })
+    .toString()
+    .trim()
   const client = store.replace('cairn-store-', 'cairn-client-')
   for (const place of [alone, both]) mkdirSync(place)
   await Promise.all([installWithNpm(alone, client), installWithNpm(both, client, store)])
