@@ -18,6 +18,8 @@ recovery(
     const client = clientOf([survivor])
     const { cid } = await client.put('content')
     for (const name of ['one', 'two']) await client.refs.set(name, cid)
+    await client.refs.set('removed', cid)
+    await client.refs.rm('removed')
     assert.match((await run('recover')).stderr, 'Nothing to recover.')
     await kill(lost)
     const dead = async () => (await client.peers()).filter(({ state }) => state === 'dead').length
@@ -38,7 +40,7 @@ recovery(
     )
     const shown = await run('recover')
     assert.is.not(shown.exit, 0)
-    assert.match(shown.stdout, /one[\s\S]*two/)
+    assert.match(shown.stdout, /\(directory of names\)[\s\S]*one[\s\S]*two/)
     const done = await run('recover', '--yes')
     assert.is(done.exit, 0, done.stderr)
     for (const name of ['one', 'two']) {
@@ -46,6 +48,13 @@ recovery(
       assert.equal([String(root), epoch], [String(cid), 1])
     }
     assert.is((await client.refs.set('three', cid)).sequence, 1)
+    assert.is((await client.refs.set('removed', cid)).epoch, 1)
+    assert.equal((await client.status()).nameProblems, [])
+    const names = (await client.refs.list({ all: true })).map(({ name }) => name)
+    assert.not.ok(
+      names.some((name) => name.includes('directory')),
+      names.join()
+    )
     assert.match((await run('ref', 'resolve', 'one')).stderr, 'one has no fork')
   })
 )

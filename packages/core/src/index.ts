@@ -106,9 +106,11 @@ export {
 export * from './placement/placement.ts'
 export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
+export { needsReconfiguration } from './refs/configuration.ts'
+export { directoryPhase } from './refs/directory.ts'
 export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
 export { quorumCount } from './refs/quorum-read.ts'
-export { bestRef, type RefOptions } from './refs/refs.ts'
+export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
   digestRoots,
@@ -154,7 +156,7 @@ export {
   wantsNothingSpared
 } from './refs/rules/replaced-versions.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
-export { KEYS_BUCKET } from './refs/rules/system-names.ts'
+export { DIRECTORY_NAME, KEYS_BUCKET } from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
 export {
   newRefWriter,
@@ -165,7 +167,7 @@ export {
   type RefWriter
 } from './refs/rules/writer.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export { checkRefState, joinStates, livingSlotCarriers, recordsInState } from './refs/table.ts'
+export { checkRefState, isStoredBy, joinStates, livingSlotCarriers, recordsInState } from './refs/table.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
 export { type RefProblem, refProblems } from './safety/quorums.ts'

@@ -129,11 +129,12 @@ export function withSeats(
 
 /** Restores the persisted seats, and returns the members to dial. */
 export function restorePersisted(
-  { rounds, self, refs: { roster } }: Core,
+  { rounds, self, refs: { roster, directory } }: Core,
   { members }: CoreEvent & { type: 'remember' },
   nowMs: number
 ): KeptMember[] {
   if (roster !== undefined) restoreRoster(roster, members, roster.nodes.get(self)?.weight ?? 1)
+  if (directory !== undefined) Object.assign(directory, { hasRoster: true, checked: undefined })
   if (rounds === undefined) return [...members]
   const seats = members.map(({ id, knownMs = 0, range }) => ({ id, knownMs, range }))
   const away = members.flatMap(({ id, awayMs, tookPartMs = 0 }) => {

@@ -54,6 +54,7 @@ import {
   resolveSettings,
   stableListen
 } from './home/startup-settings.ts'
+import { awaitHandover } from './names/join-handover.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { isPublic } from './net/admission.ts'
 import type { BulkServer } from './net/bulk-server.ts'
@@ -179,11 +180,14 @@ async function start(
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
   const claimer = await claimerOf(network, home.identity)
-  const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined }
+  const joins = created === undefined && claimer.shared
+  if (known === undefined) settings.expectsDirectory = joins || undefined
+  const directory = { joined: settings.expectsDirectory === true }
+  const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
   const core = coreOf({ options, settings, network, home, transport, store, refs: refOptions, founds })
-  if (known === undefined) await home.saveNetwork(network)
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.addresses()) })
+  if (known === undefined) await home.saveNetwork(network)
 
   shell = runningShell({
     lending: lendingOf({ home, settings, log, ending }),
@@ -214,6 +218,8 @@ async function start(
   shell.dispatch({ type: 'remember', members })
   shell.dispatch({ type: 'join', addresses })
   await startParticipating(shell, ending)
+  const unfinished = joins ? await awaitHandover(shell) : undefined
+  if (unfinished !== undefined) notes.push(unfinished)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
   return createCairnNode(shell, { notes, closed: ending.closed, disk, stop: ending.end, secrets })
 }

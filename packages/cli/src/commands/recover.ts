@@ -1,9 +1,14 @@
 /** `cairn recover`: forced reconfiguration of every name of the network that has lost its quorum for good. */
 import type { Client, Ref } from '@cairn/client'
-import { CairnError, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, DIRECTORY_NAME, fromRefName, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
 import { plural, safe } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+
+const LABELS = new Map([
+  [KEYS_BUCKET, '(S3 keys)'],
+  [DIRECTORY_NAME, '(directory of names)']
+])
 
 export function addRecover(root: Command, program: Program): void {
   root
@@ -26,8 +31,9 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   )
   const offlineVoters = ({ electorate }: Ref) => electorate.filter(({ peer }) => !online.has(peer))
   const all = await client.refs.list({ all: true, signal })
-  const lost = all.filter((ref) => 2 * offlineVoters(ref).length >= ref.electorate.length)
   const owners: string[] = await client.refs.owners(signal)
+  const listed = all.filter((ref) => 2 * offlineVoters(ref).length >= ref.electorate.length)
+  const lost = [...(await unlisted(client, signal)), ...listed]
   const ours = lost.filter(({ owner }) => owners.includes(owner))
   for (const { name, owner } of lost.filter((ref) => !ours.includes(ref))) {
     out.warn(`${safe(name)} has no quorum and belongs to ${owner}: run cairn ref recover with that key`)
@@ -35,26 +41,45 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const isConfirmed = command.opts<{ yes?: boolean }>().yes === true
   // Offline nodes go first, so that the new configurations leave them out.
   const gone = new Map(ours.flatMap(offlineVoters).map(({ peer, name }) => [peer, name]))
-  if (isConfirmed) await forgetAll(client, [...gone.keys()])
-  const rows = []
-  for (const ref of ours) {
-    const { name, owner, sequence } = ref
-    if (isConfirmed) await client.refs.set(name, 'same', { recover: true, signal })
-    const offline = offlineVoters(ref).map((voter) => voter.name)
-    rows.push({ name, owner, sequence, offline, recovered: isConfirmed })
+  if (isConfirmed) {
+    await forgetAll(client, [...gone.keys()])
+    for (const { name } of ours) await client.refs.set(name, 'same', { recover: true, signal })
+    // Removed names are only reported once their voters are forgotten. They could not be used again.
+    for (const { name, owner } of await unlisted(client, signal)) {
+      if (owners.includes(owner)) await client.refs.set(name, 'same', { recover: true, signal })
+    }
   }
+  const rows = ours.map((ref) => {
+    const { name, owner, sequence } = ref
+    const offline = offlineVoters(ref).map((voter) => voter.name)
+    return { name, owner, sequence, offline, recovered: isConfirmed }
+  })
   await out.list(rows, ['NAME', '>SEQ', 'OFFLINE VOTERS'], ({ name, sequence, offline }) => [
-    name === KEYS_BUCKET ? '(S3 keys)' : safe(name),
+    LABELS.get(name) ?? safe(name),
     String(sequence),
     safe(offline.join(', '))
   ])
+  const names = plural(ours.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
+  const hasDirectory = ours.some(({ name }) => name === DIRECTORY_NAME)
   if (ours.length === 0) out.note('Nothing to recover.')
-  else if (isConfirmed) out.note(`Recovered ${plural(ours.length, 'name')}.`)
+  else if (isConfirmed) out.note(`Recovered ${names}${hasDirectory ? ' and the directory of names' : ''}.`)
   else {
     throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
       hint: `start ${safe([...gone.values()].join(', '))}; if they are lost for good, run cairn recover --yes`
     })
   }
+}
+
+/** The refs without a quorum that no listing has: the directory and removed names. */
+async function unlisted(client: Client, signal: AbortSignal | undefined): Promise<Ref[]> {
+  const { nameProblems = [] } = await client.status()
+  const refs: Ref[] = []
+  for (const { name, owner, problem } of nameProblems) {
+    const ref =
+      problem === 'no-quorum' ? await client.refs.get(fromRefName(name), { owner, signal }) : undefined
+    if (ref !== undefined && ref.root === undefined) refs.push(ref)
+  }
+  return refs
 }
 
 async function forgetAll(client: Client, ids: readonly string[]): Promise<void> {

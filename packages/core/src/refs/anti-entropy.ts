@@ -13,10 +13,10 @@ import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry, writeE
 import type { RefRecord } from './rules/record.ts'
 import {
   carriedIds,
-  carriersOf,
   digestOf,
   dropRef,
   type HeldRef,
+  isStoredBy,
   livingCarriers,
   type RefTable
 } from './table.ts'
@@ -182,7 +182,7 @@ function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: Scen
 /** Whether this node must carry a ref: by placement, as a voter, or to remember its own vote. */
 function isBound(table: RefTable, holders: Holders, { entry, ballot }: HeldRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
-  return carriersOf(table, holders, entry.id).includes(table.self)
+  return isStoredBy(table, holders, entry.id, table.self)
 }
 
 export function onAntiEntropyMessage(
@@ -217,8 +217,7 @@ function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer
   const known = spread.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known
   const ids = carriedIds(table).filter((id) => {
-    const carriers = carriersOf(table, holders, id)
-    return carriers.includes(peer) && carriers.includes(table.self)
+    return isStoredBy(table, holders, id, peer) && isStoredBy(table, holders, id, table.self)
   })
   const lines = ids.map((id) => `${id} ${digestOf(table, table.carried.get(id) as HeldRef)}`)
   const digest = toHex(table.crypto.sha256(toUtf8(lines.join('\n'))).subarray(0, 8))

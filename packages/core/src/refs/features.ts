@@ -3,11 +3,11 @@
  * such as `0.2.0+d`, which every release forwards unchanged. A feature may be used once all nodes of the
  * roster are known to have it, online or not. The answer can turn false again when an older node joins.
  */
+import type { PeerId } from '../base/block.ts'
 import type { Membership } from '../membership/state.ts'
-import type { Refs } from './state.ts'
 
 /** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
-const FEATURES = { 'bucket-deltas': 'd', 'bucket-rules': 'r' } as const
+const FEATURES = { 'bucket-deltas': 'd', 'bucket-rules': 'r', 'name-directory': 'n' } as const
 export type Feature = keyof typeof FEATURES
 
 /** The version that a node of this release gossips. */
@@ -20,16 +20,22 @@ export function withoutFeatures(version: string): string {
   return version.split('+')[0] as string
 }
 
+export function hasFeature(version: string, feature: Feature): boolean {
+  return version.split('+')[1]?.includes(FEATURES[feature]) === true
+}
+
+interface Network {
+  refs: { roster: { nodes: ReadonlyMap<PeerId, unknown> } | undefined }
+  membership: Pick<Membership, 'table'>
+}
+
 /** False in a network without a roster, and while a node has not been heard of since this one started. */
-export function allNodesSupport(
-  { refs: { roster }, membership }: { refs: Pick<Refs, 'roster'>; membership: Pick<Membership, 'table'> },
-  feature: Feature
-): boolean {
+export function allNodesSupport({ refs: { roster }, membership }: Network, feature: Feature): boolean {
   if (roster === undefined) return false
   const { known } = membership.table
   // A node that is leaving is off the roster, but still serves.
   const leaving = [...known].flatMap(([id, { member }]) => (member.state === 'leaving' ? [id] : []))
   return [...roster.nodes.keys(), ...leaving].every((id) =>
-    known.get(id)?.member.version.split('+')[1]?.includes(FEATURES[feature])
+    hasFeature(known.get(id)?.member.version ?? '', feature)
   )
 }

@@ -16,6 +16,7 @@ import {
   varint
 } from '../base/codec.ts'
 import { SHA256_BYTES } from '../base/crypto.ts'
+import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { START_BYTES } from './rules/ballot.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
@@ -31,6 +32,7 @@ const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBy
 const REFUSALS = ['not-asked', 'stale', 'rival', 'unfounded', 'unproven'] as const
 
 export const REF_MESSAGES = {
+  ...DIRECTORY_MESSAGES,
   /** Requests a vote for a record. `chain` holds its predecessors with their receipts. */
   'ref-propose': tagged(80, {
     token: varint,

@@ -7,6 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
 import type { RefMessage } from './messages.ts'
+import { isListed } from './rules/directory.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, recordsOf, writeEntry } from './rules/entry.ts'
 import { standsAlone } from './rules/promotion.ts'
@@ -175,9 +176,11 @@ export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] 
   return actions
 }
 
-function isDue({ table, upkeep, roster }: Refs, holders: Holders, record: RefRecord): boolean {
+function isDue({ table, upkeep, roster, directory }: Refs, holders: Holders, record: RefRecord): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
-  if (root === undefined || (owner !== table.self && owner !== upkeep.shared)) return false
+  if (id === directory?.id || (owner !== table.self && owner !== upkeep.shared)) return false
+  // A removed name stays in the directory, and its voters decide whether it exists.
+  if (root === undefined && (directory === undefined || !isListed(record))) return false
   const isPin = owner !== table.self && metadata.some(({ key }) => key === PIN_MARK)
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.

@@ -1,7 +1,7 @@
 /**
  * Quorum reads, for callers and for drafting the next record. A linearizable read asks the nearest majority
  * of the voters, and all others as soon as one is late. A ref is only reported absent, or created, once a
- * majority of its first voters has answered.
+ * majority of the directory's registrars has answered; until there is a directory, of its first voters.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -9,7 +9,9 @@ import { type Holders, livingMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
+import { draftDirectory, isDirectoryUnknown, isRosterInForce } from './directory.ts'
 import type { RefMessage } from './messages.ts'
+import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
 import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import type { QuorumCount } from './rules/errors.ts'
@@ -19,6 +21,7 @@ import { type QuorumRead, type RefAction, type RefEvent, type RefScene, type Ref
 import {
   carriersOf,
   copiesOf,
+  directoryRecord,
   electorateOf,
   firstVoters,
   knownRef,
@@ -72,13 +75,17 @@ export function draft(refs: Refs, scene: RefScene, event: RefEvent & { type: 're
   const { request, want } = event
   const id = refId(want, refs.table.crypto.sha256)
   const entry = knownRef(refs.table, id)?.entry
-  if (refs.mine.has(id) && entry?.best !== undefined && entry.rivals.length === 0) {
-    return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, entry, want) }]
+  const isCurrent = refs.mine.has(id) && entry?.best !== undefined && entry.rivals.length === 0
+  // All nodes are asked about a missing directory when its first record is registered.
+  if (isCurrent || (id === refs.directory?.id && entry?.best === undefined)) {
+    return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, entry ?? noEntry(id), want) }]
   }
   return gather(refs, scene, { request, id, latest: true, want })
 }
 
-function drafted(refs: Refs, { holders }: RefScene, entry: RefEntry, want: RefWant): Draft {
+function drafted(refs: Refs, scene: RefScene, entry: RefEntry, want: RefWant): Draft | { type: 'unknown' } {
+  if (entry.id === refs.directory?.id) return draftDirectory(refs, scene, entry, want)
+  const { holders } = scene
   const { network, replicas } = refs.table
   const { roster } = refs
   const { id, best, rivals } = entry
@@ -89,8 +96,8 @@ function drafted(refs: Refs, { holders }: RefScene, entry: RefEntry, want: RefWa
     const most = Math.max(copies, replicas)
     if (want.recover === true) return nextConfiguration({ holders, roster }, id, most, [])
     const current = before ?? rivals[0]?.record.electorate
-    if (current === undefined) return firstConfiguration(roster, id, most)
-    return nextConfiguration({ holders, roster }, id, most, current)
+    if (current === undefined && isRosterInForce(refs)) return firstConfiguration(roster, id, most)
+    return nextConfiguration({ holders, roster }, id, most, current ?? firstConfiguration(roster, id, most))
   }
   return draftRef(entry, want, { network, replicas, electorate })
 }
@@ -119,18 +126,54 @@ function gather(
 
 /** Asks the nodes that should know the ref, by what has been learned so far. */
 function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
-  const { id, request: token, asked } = open
+  const { id, asked } = open
   const { holders, nowMs } = scene
   const should = livingCarriers(refs.table, holders, id)
   if (isAbsent(refs, open)) {
     const living = new Set(livingMembers(holders))
     const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
+    first.push(...startLookup(refs, open))
     should.push(...first.filter((peer) => living.has(peer) && peer !== refs.table.self))
   }
   const others = [...new Set(should)].filter((peer) => !asked.has(peer))
   const next = fewest(refs, scene, open, others) ?? others
   for (const peer of next) asked.set(peer, nowMs)
-  return next.map((to) => ({ type: 'send', to, message: { type: 'ref-ask', token, id } }))
+  return next.map((to) => question(refs, open, to))
+}
+
+/**
+ * Returns the registrars. Under a new directory record they are all asked again, because a new one may have
+ * answered before it had adopted the name.
+ */
+function startLookup({ table }: Refs, open: QuorumRead): PeerId[] {
+  const directory = directoryRecord(table)
+  if (directory === undefined) return []
+  const registrars = registrarGroups(directory).flat()
+  if (open.lookup?.under === directory.hash) return registrars
+  open.lookup = { under: directory.hash, answered: new Set([table.self]) }
+  for (const peer of registrars.filter((one) => one !== table.self)) {
+    open.asked.delete(peer)
+    open.heard.delete(peer)
+  }
+  return registrars
+}
+
+function question(refs: Refs, open: QuorumRead, to: PeerId): RefAction {
+  const { id, request: token, lookup } = open
+  const message: RefMessage = isLookedUpAt(refs, open, to)
+    ? { type: 'ref-lookup', token, id, under: lookup?.under }
+    : { type: 'ref-ask', token, id }
+  return { type: 'send', to, message }
+}
+
+function isLookedUpAt(refs: Refs, open: QuorumRead, peer: PeerId): boolean {
+  const directory = directoryRecord(refs.table)
+  return directory !== undefined && isAbsent(refs, open) && isRegistrar(directory, peer)
+}
+
+/** Whether this node has learned of a directory record since the read last asked. */
+function isLookupOutdated(refs: Refs, open: QuorumRead): boolean {
+  return isAbsent(refs, open) && open.lookup?.under !== directoryRecord(refs.table)?.hash
 }
 
 /**
@@ -170,6 +213,7 @@ function widen(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
 export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs, holders } = scene
   const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, scene, open) : []
+  if (isLookupOutdated(refs, open)) more.push(...askMore(refs, scene, open))
   if (nowMs >= open.untilMs) {
     const isLate = (peer: PeerId) => !open.heard.has(peer) && holders.standing.get(peer)?.living === true
     const mayCome = open.latest && !isQuorum(refs, scene, open) && [...open.asked.keys()].some(isLate)
@@ -182,18 +226,17 @@ export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAc
 function askAgain(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs } = scene
   if (!open.latest && isQuorum(refs, scene, open)) return finishGather(refs, scene, open, false)
-  const { id, request: token, asked, heard } = open
+  const { asked, heard } = open
   open.againAtMs = askAgainAt(open, ASK_AGAIN_MS, nowMs)
   const silent = [...asked.keys()].filter((peer) => !heard.has(peer))
-  const again = silent.map((to): RefAction => ({ type: 'send', to, message: { type: 'ref-ask', token, id } }))
-  return [...again, ...askMore(refs, scene, open)]
+  return [...silent.map((to) => question(refs, open, to)), ...askMore(refs, scene, open)]
 }
 
 export function onTold(
   refs: Refs,
   scene: RefScene,
   from: PeerId,
-  message: RefMessage & { type: 'ref-told' }
+  message: RefMessage & { type: 'ref-told' | 'ref-looked-up' }
 ): RefAction[] {
   const open = refs.gathers.get(message.token)
   const askedMs = open?.asked.get(from)
@@ -203,7 +246,9 @@ export function onTold(
     recordLatency(refs.loads, from, scene.nowMs - askedMs)
     recordGap(refs.pace, scene.nowMs - askedMs)
   }
-  open.heard.add(from)
+  const isLookedUp = message.type === 'ref-looked-up' && message.under === open.lookup?.under
+  if (isLookedUp) open.lookup?.answered.add(from)
+  if (isLookedUp || !isLookedUpAt(refs, open, from)) open.heard.add(from)
   return [...taken, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
 }
 
@@ -231,9 +276,16 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, { id, heard
  */
 export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
   const known = knownRef(refs.table, id)?.entry.best?.record.electorate
-  const voters = known ?? rosterVoters(refs, id) ?? slotCarriers(refs.table, holders, id)
-  const online = voters.filter((peer) => holders.standing.get(peer)?.living === true).length
-  return { online, voters: voters.length, isKnown: known !== undefined }
+  const count = (voters: readonly PeerId[]) => {
+    const online = voters.filter((peer) => holders.standing.get(peer)?.living === true).length
+    return { online, voters: voters.length, isKnown: known !== undefined }
+  }
+  const directory = known === undefined ? directoryRecord(refs.table) : undefined
+  const groups = directory === undefined ? [] : registrarGroups(directory).map(count)
+  const lost = groups.find(({ online, voters }) => 2 * online <= voters)
+  const registrars = lost ?? (isRosterInForce(refs) ? undefined : groups[0])
+  if (registrars !== undefined) return { ...registrars, isDirectory: true }
+  return count(known ?? rosterVoters(refs, id) ?? slotCarriers(refs.table, holders, id))
 }
 
 /**
@@ -241,21 +293,28 @@ export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCou
  * committed first record.
  */
 function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
-  const { id, heard } = open
-  if (isAbsent(refs, open)) {
-    if (scene.apart) return false
-    const voters = rosterVoters(refs, id)
-    if (voters === undefined) return excludesSmallQuorum(refs, scene, open)
-    const answered = voters.filter((peer) => peer === refs.table.self || heard.has(peer))
-    return answered.length >= majorityOf(voters)
-  }
-  const group = votersNow(refs, scene, id)
-  return group.filter((peer) => heard.has(peer)).length >= majorityOf(group)
+  if (isAbsent(refs, open)) return !scene.apart && provesAbsence(refs, scene, open)
+  return hasMajorities([votersNow(refs, scene, open.id)], (peer) => open.heard.has(peer))
+}
+
+function provesAbsence(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
+  const { table } = refs
+  const { id, heard, lookup } = open
+  if (refs.roster === undefined) return excludesSmallQuorum(refs, scene, open)
+  if (isDirectoryUnknown(refs) || isLookupOutdated(refs, open)) return false
+  const directory = directoryRecord(table)
+  const registrars = directory === undefined ? [] : registrarGroups(directory)
+  if (!hasMajorities(registrars, (peer) => lookup?.answered.has(peer) === true)) return false
+  // A registrar may know only the proposal of a name that its voters have long since committed.
+  const voters = (knownRef(table, id)?.entry.rivals ?? []).flatMap(({ record }) => record.voters)
+  const first = isRosterInForce(refs) ? [firstConfiguration(refs.roster, id, table.replicas)] : []
+  return hasMajorities([...voters, ...first], (peer) => peer === table.self || heard.has(peer))
 }
 
 function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, asked, heard } = open
   if (mayWait && scene.young && open.want === undefined && isAbsent(refs, open)) return []
+  if (mayWait && isDirectoryUnknown(refs) && isAbsent(refs, open)) return []
   const quorum = isQuorum(refs, scene, open)
   const all = [...asked.keys()].every((peer) => heard.has(peer))
   const held = knownRef(refs.table, id)

@@ -8,6 +8,7 @@ import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
+import { onAdopted, onAdoptionKept, onNamed, onNames } from './adoption.ts'
 import {
   antiEntropyDeadline,
   antiEntropyTick,
@@ -15,15 +16,21 @@ import {
   onAntiEntropyMessage,
   startListing
 } from './anti-entropy.ts'
+import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
+import type { DirectoryMessage } from './directory-messages.ts'
+import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
 import type { RefMessage } from './messages.ts'
-import { advance, onRefused, onUpdateKept, onVote, propose, renewals } from './proposer.ts'
+import { advance, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
 import { draft, gatherTick, onTold, read } from './quorum-read.ts'
+import { lookedUp, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import { createNodeRoster, removeFromRoster } from './roster.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
+import type { RefWant } from './rules/draft.ts'
 import { type KnownRef, writeEntry } from './rules/entry.ts'
-import type { RefRecord } from './rules/record.ts'
+import { type RefRecord, refId } from './rules/record.ts'
 import { PROOF_WAIT_MS } from './rules/rollback-detection.ts'
+import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { nextOf } from './rules/update.ts'
 import {
   keepDue,
@@ -33,6 +40,7 @@ import {
   type RefScene,
   type RefStage,
   type Refs,
+  take,
   takeUnasked
 } from './state.ts'
 import { createRefTable, holdRef, knownRef, loadRef, type RefTable } from './table.ts'
@@ -57,6 +65,11 @@ export interface RefOptions {
   shared?: PeerId | undefined
   /** Whether this is a private network, whose nodes stay on a roster until they leave or are forgotten. */
   hasRoster?: boolean
+  /**
+   * Runs the directory of names, if there is a roster. `joined`: this node was added to its network by a
+   * version that has the directory.
+   */
+  directory?: { joined: boolean } | undefined
 }
 
 export function createRefs(
@@ -64,8 +77,10 @@ export function createRefs(
   table: Pick<RefTable, 'self' | 'crypto' | 'replicas'>,
   nowMs: number
 ): Refs {
+  const directory = directoryOf(options, table, nowMs)
   const refs: Refs = {
-    table: createRefTable({ ...table, network: options.network }),
+    table: createRefTable({ ...table, network: options.network, directoryId: directory?.id }),
+    directory,
     spread: createAntiEntropy(nowMs),
     upkeep: createRefGc(options.shared, nowMs),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
@@ -92,6 +107,25 @@ export function createRefs(
   return refs
 }
 
+function directoryOf(
+  { shared: owner, hasRoster, directory }: RefOptions,
+  { crypto }: Pick<RefTable, 'crypto'>,
+  nowMs: number
+): NameDirectory | undefined {
+  if (owner === undefined || hasRoster !== true || directory === undefined) return undefined
+  const id = refId({ owner, name: DIRECTORY_NAME }, crypto.sha256)
+  return createNameDirectory({ id, owner, ...directory }, nowMs)
+}
+
+/** The update that a `renew-ref` asks for: it changes nothing but the voters. */
+export function reconfigurationOf(refs: Refs, { owner, name }: Pick<RefWant, 'owner' | 'name'>): RefWant {
+  const best = bestRef(refs, refId({ owner, name }, refs.table.crypto.sha256))
+  // Pending proposals under the shared key may be superseded.
+  const want = { owner, name, settle: owner !== refs.table.self }
+  const isRemoved = best !== undefined && best.root === undefined
+  return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
+}
+
 /** The latest committed record that this node knows. */
 export function bestRef({ table }: Refs, id: string): RefRecord | undefined {
   return knownRef(table, id)?.entry.best?.record
@@ -105,7 +139,7 @@ export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAct
     case 'ref-draft':
       return draft(refs, scene, event)
     case 'ref-propose':
-      return propose(refs, scene, event)
+      return registerAndPropose(refs, scene, event)
     case 'ref-list':
       return startListing(refs.spread, refs.table, spreadScene(refs, scene), event)
     case 'ref-kept':
@@ -184,6 +218,41 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
       }
       return actions
     }
+    default:
+      return refs.directory === undefined
+        ? []
+        : receiveForDirectory(refs, scene, refs.directory, { from, message })
+  }
+}
+
+function receiveForDirectory(
+  refs: Refs,
+  scene: RefStage,
+  directory: NameDirectory,
+  { from, message }: { from: PeerId; message: DirectoryMessage }
+): RefAction[] {
+  switch (message.type) {
+    case 'ref-lookup':
+      return post(refs, scene, from, lookedUp(refs, directory, message))
+    case 'ref-register':
+      return onRegister(refs, scene, directory, { from, message })
+    case 'ref-looked-up':
+      return [
+        ...take(refs, scene, directory.id, message.directory),
+        ...onRegistered(refs, scene, directory, { from, message }),
+        ...onTold(refs, scene, from, message)
+      ]
+    case 'ref-find-directory':
+      return post(refs, scene, from, onFindDirectory(refs, scene, directory))
+    case 'ref-no-directory':
+      onNoDirectory(directory, from, message)
+      return []
+    case 'ref-names':
+      return onNames(refs, scene, directory, { from, message })
+    case 'ref-named':
+      return onNamed(refs, scene, directory, { from, message })
+    case 'ref-adopted':
+      return onAdopted(refs, scene, directory, { from, message })
   }
 }
 
@@ -207,6 +276,7 @@ export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
     const { shared } = refs.spread
     for (const peer of shared.keys()) if (!standing.has(peer)) shared.delete(peer)
   }
+  if (refs.directory !== undefined) actions.push(...nameDirectoryTick(refs, scene, refs.directory))
   actions.push(...refGcTick(refs.upkeep, refs.table, scene))
   actions.push(...keepDue(refs, nowMs))
   return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadScene(refs, scene))]
@@ -223,6 +293,7 @@ export function refsDeadline(refs: Refs): number {
     next = Math.min(next, untilMs, againAtMs, widenAtMs)
   }
   for (const { proof } of refs.proofs.values()) next = Math.min(next, proof.againAtMs)
+  if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
   const [keepAtMs = next] = refs.unkept.values()
   return Math.min(next, keepAtMs)
 }
@@ -235,6 +306,14 @@ function kept(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-kept' 
     case 'taken':
       if (event.failed !== undefined) return []
       return post(refs, scene, after.to, { type: 'ref-taken', token: after.token })
+    case 'reply':
+      return event.failed === undefined ? post(refs, scene, after.to, after.message) : []
+    case 'directory':
+      if (refs.directory !== undefined && event.failed === undefined) refs.directory.durable = after.hash
+      return []
+    case 'adopted':
+      onAdoptionKept(refs, after.hash, event.failed === undefined)
+      return []
     case 'update':
       return onUpdateKept(refs, scene, after, event)
     case 'vote':

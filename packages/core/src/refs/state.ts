@@ -8,6 +8,7 @@ import type { Holders } from '../placement/holders.ts'
 import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
+import type { NameDirectory } from './directory-state.ts'
 import type { RefGc, Tidied, UpkeepAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
@@ -18,9 +19,9 @@ import type { RefRecord } from './rules/record.ts'
 import type { Proof } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import {
-  carriersOf,
   type HeldRef,
   holdRef,
+  isStoredBy,
   knownRef,
   learn,
   type RefTable,
@@ -57,9 +58,9 @@ export type RefAction =
   | UpkeepAction
   /**
    * Replace the ref's stored state. With `awaited`, answer `ref-kept` once it is durable; otherwise the write
-   * may be delayed.
+   * may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
    */
-  | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean }
+  | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
   /**
    * Store the boot counter and the first boot after a restore, once all earlier ref writes are durable. The
    * next start increments the counter.
@@ -72,7 +73,7 @@ export type RefAction =
   | { type: 'ref-read-over'; request: number; entry: RefEntry; quorum: boolean; begun: readonly RefRecord[] }
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
-  /** Reconfigure this ref by an update to the same root. */
+  /** Reconfigure this ref by the update that `reconfigurationOf` describes. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
   /** The committed state of a ref has changed. */
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
@@ -86,6 +87,8 @@ export interface QuorumRead {
   /** When each node was first asked, ms. */
   readonly asked: Map<PeerId, number>
   readonly heard: Set<PeerId>
+  /** For an unknown name: the registrars that have answered under the directory record with this hash. */
+  lookup?: { under: string; answered: Set<PeerId> }
   /** When to ask beyond the first majority. Undefined once that has happened. */
   widenAtMs: number | undefined
   againAtMs: number
@@ -98,6 +101,9 @@ export type AfterKept =
   /** `voted`: the same write holds this node's vote for it. */
   | { type: 'update'; request: number; id: string; hash: string; voted: boolean }
   | { type: 'taken'; to: PeerId; token: number }
+  | { type: 'reply'; to: PeerId; message: RefMessage }
+  /** The directory record with this hash is durable; if `adopted`, so are all names. */
+  | { type: 'directory' | 'adopted'; hash: string }
 
 export interface Waiting {
   readonly proof: Proof
@@ -108,6 +114,8 @@ export interface Refs {
   readonly table: RefTable
   /** Undefined in a public network, where nodes come and go without notice. */
   readonly roster: NodeRoster | undefined
+  /** Undefined where there is no roster. */
+  readonly directory: NameDirectory | undefined
   readonly spread: AntiEntropy
   readonly upkeep: RefGc
   /** Boot counter of this run. */
@@ -161,7 +169,8 @@ export function keep(refs: Refs, held: HeldRef, after?: AfterKept): RefAction[] 
   refs.unkept.delete(held.entry.id)
   if (after !== undefined) refs.kept.set(token, after)
   const awaited = after !== undefined
-  return [{ type: 'keep-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited }]
+  const barrier = after?.type === 'adopted' ? { barrier: true } : {}
+  return [{ type: 'keep-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited, ...barrier }]
 }
 
 /** Schedules a write that nobody waits for. */
@@ -216,7 +225,8 @@ export function learnRecords(
   const before = held.entry.best?.record
   const forks = held.entry.forks.length
   if (!learn(refs.table, held, records)) return undefined
-  const { best } = held.entry
+  const { id, best } = held.entry
+  if (id === refs.table.directoryId) return []
   if (best === undefined || (best.record === before && held.entry.forks.length === forks)) return []
   const changed = { record: best.record, forks: held.entry.forks.map(({ record }) => record) }
   return [{ type: 'ref-changed', ...changed }]
@@ -236,7 +246,7 @@ export function takeUnasked(
   const known = knownRef(table, id) ?? holdRef(table, id, false)
   const taken = takeRecords(refs, scene, known, records)
   const wasCarried = known.carried
-  if (!wasCarried && !carriersOf(table, scene.holders, id).includes(table.self)) return taken
+  if (!wasCarried && !isStoredBy(table, scene.holders, id, table.self)) return taken
   const held = holdRef(table, id, true)
   if (after !== undefined) return [...taken, ...keep(refs, held, after)]
   if (!wasCarried) keepSoon(refs, scene, held)

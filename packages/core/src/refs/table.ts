@@ -13,6 +13,7 @@ import { evictOldest } from '../base/lru.ts'
 import { actingHolders, type Holders, livingMembers, onlyCounted } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { type Ballot, BOOTS_MAX, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
+import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
   emptyEntry,
   entryDigest,
@@ -64,6 +65,8 @@ export interface RefTable {
   readonly crypto: Crypto
   /** The network's replication factor, which places refs that are not known yet. */
   readonly replicas: number
+  /** The id of the ref that names the directory's registrars. Undefined if there can be no directory. */
+  readonly directoryId?: string | undefined
   readonly carried: Map<string, HeldRef>
   readonly read: Map<string, HeldRef>
   /** Ref ids by the hashes of recent records. */
@@ -75,7 +78,7 @@ export interface RefTable {
 }
 
 export function createRefTable(
-  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas'>
+  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId'>
 ): RefTable {
   const none = { carried: new Map(), read: new Map(), recent: new Map() }
   return { ...options, ...none, version: 0, order: undefined }
@@ -191,7 +194,8 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 /**
  * Returns the ref, adding it to the table if necessary. `carry` stores it on disk. @throws CairnError FULL
  */
-export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
+export function holdRef(table: RefTable, id: string, isCarried: boolean): HeldRef {
+  const carry = isCarried || id === table.directoryId
   const known = knownRef(table, id)
   if (known !== undefined && (known.carried || !carry)) return known
   const held = known ?? { entry: emptyEntry(id), ballot: newBallot(), carried: carry }
@@ -200,7 +204,7 @@ export function holdRef(table: RefTable, id: string, carry: boolean): HeldRef {
     evictOldest(table.read, READ_REFS_MAX)
     return held
   }
-  if (table.carried.size >= REFS_MAX)
+  if (table.carried.size >= REFS_MAX && id !== table.directoryId)
     throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} refs`)
   table.read.delete(id)
   held.carried = true
@@ -268,6 +272,24 @@ export function carriersOf(table: RefTable, holders: Holders, id: string): reado
   const peers = [...new Set([...slotCarriers(table, holders, id), ...voters, ...rivals])]
   held.carriers = { view: holders.version, peers }
   return peers
+}
+
+/** The latest committed record of the directory that this node knows. */
+export function directoryRecord({ carried, directoryId }: RefTable): RefRecord | undefined {
+  return directoryId === undefined ? undefined : carried.get(directoryId)?.entry.best?.record
+}
+
+/**
+ * Whether a node must store the ref: as a carrier, or as a registrar, which gets updates only by
+ * anti-entropy. Every node stores the directory's own record.
+ */
+export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: PeerId): boolean {
+  if (id === table.directoryId || carriersOf(table, holders, id).includes(peer)) return true
+  const directory = directoryRecord(table)
+  const entry = knownRef(table, id)?.entry
+  return (
+    directory !== undefined && entry !== undefined && isRegistrar(directory, peer) && isListedEntry(entry)
+  )
 }
 
 /**

@@ -3,8 +3,10 @@
  * majority of its voters are online. Pins are exempt, because reading them needs no quorum.
  */
 import type { PeerId } from '../base/block.ts'
+import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { majorityOf, PIN_MARK } from '../refs/rules/record.ts'
+import { PIN_MARK } from '../refs/rules/record.ts'
+import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
 
 export interface RefProblem {
   owner: PeerId
@@ -14,20 +16,30 @@ export interface RefProblem {
   offline: PeerId[]
 }
 
+/** @param isGone whether a node has left or was forgotten. Only such voters count against a removed name. */
 export function refProblems(
   refs: Iterable<{ entry: RefEntry }>,
-  isOnline: (peer: PeerId) => boolean
+  isOnline: (peer: PeerId) => boolean,
+  isGone: (peer: PeerId) => boolean = () => false
 ): RefProblem[] {
   const problems: RefProblem[] = []
   for (const { entry } of refs) {
     if (entry.best === undefined) continue
-    const { owner, name, root, electorate, metadata } = entry.best.record
+    const { record } = entry.best
+    const { owner, name, root, electorate, metadata } = record
     if (metadata.some(({ key }) => key === PIN_MARK)) continue
-    const offline = electorate.filter((peer) => !isOnline(peer))
-    const ref = { owner, name, voters: electorate.length, offline }
-    const hasQuorum = electorate.length - offline.length >= majorityOf(electorate)
-    if (!hasQuorum && root !== undefined) problems.push({ ...ref, problem: 'no-quorum' })
-    if (entry.forks.length > 0) problems.push({ ...ref, problem: 'fork' })
+    const isDirectory = name === DIRECTORY_NAME && root === undefined
+    const groups = isDirectory ? registrarGroups(record) : [electorate]
+    const lost = groups.find((group) => !hasMajorities([group], isOnline))
+    const voters = lost ?? electorate
+    const ref = { owner, name, voters: voters.length, offline: voters.filter((peer) => !isOnline(peer)) }
+    if (
+      lost !== undefined &&
+      (root !== undefined || isDirectory || !hasMajorities([lost], (peer) => !isGone(peer)))
+    )
+      problems.push({ ...ref, problem: 'no-quorum' })
+    // The directory has no content that a fork could hold: its names are merged by anti-entropy.
+    if (entry.forks.length > 0 && !isDirectory) problems.push({ ...ref, problem: 'fork' })
   }
   return problems
 }

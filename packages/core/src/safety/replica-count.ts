@@ -10,6 +10,7 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
+import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import {
@@ -88,6 +89,9 @@ export const tallyCodec: Codec<Tally> = {
   read(from) {
     const told = wireCodec.read(from)
     const behind = told.short.filter(({ copies }) => copies >= ENOUGH)
+    if (told.short.slice(told.short.length - behind.length).some(({ copies }) => copies < ENOUGH)) {
+      throw new CairnError('BAD_MESSAGE', 'malformed message: replica counts are out of order')
+    }
     const enough = behind.map((one) => ({ ...one, copies: one.copies - ENOUGH }))
     return { ...told, short: told.short.filter(({ copies }) => copies < ENOUGH), enough }
   }

@@ -27,6 +27,14 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-list', token: 1, owner: OWNER, after: id },
     { type: 'ref-listed', token: 1, records: entry.records, next: undefined },
     { type: 'ref-over', token: 1, id, hash: 'b'.repeat(64) },
+    { type: 'ref-lookup', token: 1, id, under: id },
+    { type: 'ref-register', token: 1, directory: entry, entry },
+    { type: 'ref-looked-up', token: 1, id, under: undefined, directory: entry, entry },
+    { type: 'ref-find-directory' },
+    { type: 'ref-no-directory', isOlderNetwork: true, isRosterUpgraded: false },
+    { type: 'ref-names', token: 1, directory: entry, after: id, wanted: [id] },
+    { type: 'ref-named', token: 1, ids: [id], entries: [entry] },
+    { type: 'ref-adopted', directory: entry },
     { type: 'ref-over-too', token: 1 }
   ]
   assert.is(new Set(all.map(({ type }) => type)).size, Object.keys(REF_MESSAGES).length)

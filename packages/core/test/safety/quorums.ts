@@ -2,6 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KnownRef, RefEntry } from '../../src/refs/rules/entry.ts'
 import { PIN_MARK, type RefRecord } from '../../src/refs/rules/record.ts'
+import { DIRECTORY_NAME } from '../../src/refs/rules/system-names.ts'
 import { refProblems } from '../../src/safety/quorums.ts'
 import { peer } from '../support/data.ts'
 
@@ -26,6 +27,22 @@ quorums('pins and removed names need no quorum', () => {
   assert.equal(problems(3, 1, { metadata: [{ key: PIN_MARK, value: '' }] }), [])
   assert.equal(problems(3, 1, { root: undefined }), [])
 })
+
+quorums('a removed name is reported once its quorum is gone for good', () => {
+  const record = { name: 'a', root: undefined, metadata: [], electorate: [peer(0)] } as unknown as RefRecord
+  const entry: RefEntry = { id: '', best: { record, receipts: new Map() }, rivals: [], forks: [] }
+  const never = () => false
+  assert.is(refProblems([{ entry }], never, () => true).length, 1)
+})
+
+quorums(
+  'the directory needs a majority of its old registrars too, until the new ones have taken over',
+  () => {
+    const directory = { name: DIRECTORY_NAME, root: undefined }
+    assert.equal(problems(3, 2, { ...directory, voters: [[0, 1, 2].map(peer)] }, true), [])
+    assert.equal(problems(3, 2, { ...directory, voters: [[0, 2].map(peer)] }), ['no-quorum'])
+  }
+)
 
 quorums('a fork is reported although all voters are online', () => {
   assert.equal(problems(3, 3, {}, true), ['fork'])

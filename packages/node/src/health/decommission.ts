@@ -4,7 +4,15 @@
  * both the check and the wait.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, counted, type Departure, mayLeave, members, type RefProblem } from '@cairn/core'
+import {
+  CairnError,
+  counted,
+  type Departure,
+  DIRECTORY_NAME,
+  mayLeave,
+  members,
+  type RefProblem
+} from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
 import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -99,11 +107,12 @@ async function handOverVotes(shell: DecommissionDeps): Promise<void> {
   // A configuration drops only voters that are off the roster. If this node stays, it rejoins the roster.
   shell.dispatch({ type: 'ref-forget-nodes', ids: [shell.id] })
   for (const { owner, name } of dependentNames(shell)) {
-    if (owner !== shell.claimer.id) continue
+    if (owner !== shell.claimer.id || name === DIRECTORY_NAME) continue
     await shell.refs.set(name, { root: 'same', settle: true }, shell.claimer).catch((error: Error) => {
       shell.log('warn', `could not replace the voters of ${titleOf(name)}: ${error.message}`)
     })
   }
+  await handOverDirectory(shell)
   const titles = dependentNames(shell).map(({ name }) => titleOf(name))
   if (titles.length === 0) return
   shell.dispatch({ type: 'stay' })
@@ -112,6 +121,23 @@ async function handOverVotes(shell: DecommissionDeps): Promise<void> {
   throw new CairnError('TOO_FEW_REPLICAS', `${shell.nameOf(shell.id)} can't leave: ${what}`, {
     hint: 'add a node and update these names first, or give up their quorum: cairn leave --force'
   })
+}
+
+/** Waits until registrars that do not need this node have adopted all names, or the time is up. */
+async function handOverDirectory(shell: DecommissionDeps): Promise<void> {
+  const isNeeded = () => dependentNames(shell).some(({ name }) => name === DIRECTORY_NAME)
+  const directory = { owner: shell.claimer.id, name: DIRECTORY_NAME }
+  for (const untilMs = performance.now() + STALL_MS; isNeeded() && performance.now() < untilMs; ) {
+    shell.usable()
+    // Both fail while a change of registrars is under way. The caller reports a directory that is left.
+    await shell.refs.set(DIRECTORY_NAME, { root: 'same', settle: true }, shell.claimer).catch(ifNoQuorum)
+    await wait(LOOK_MS)
+    await shell.refs.get(directory, { latest: true }).catch(ifNoQuorum)
+  }
+}
+
+function ifNoQuorum(error: unknown): void {
+  if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
 }
 
 /** Names that have a quorum now, and would have none without this node. */

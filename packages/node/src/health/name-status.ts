@@ -8,10 +8,12 @@ import {
   type Codec,
   counted,
   DATA_LIMITS,
+  DIRECTORY_NAME,
   decode,
   encode,
   fromRefName,
   isLiving,
+  isStoredBy,
   KEYS_BUCKET,
   list,
   members,
@@ -68,7 +70,13 @@ export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] 
   const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
   const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
   for (const { id, state } of members(shell.core.membership)) if (state === 'left') gone.add(id)
-  const all = refProblems(shell.core.refs.table.carried.values(), (peer) => online.has(peer))
+  const { refs, holders } = shell.core
+  // A former voter keeps the record that replaced it and gets no later ones, so it cannot judge the name.
+  const current = [...refs.table.carried.values()].filter(({ entry }) => {
+    return entry.forks.length > 0 || isStoredBy(refs.table, holders, entry.id, shell.id)
+  })
+  const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false
+  const all = refProblems(current, (peer) => online.has(peer), isGone)
   // Only its owner can update or recover a name that belongs to one node's key.
   return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
 }
@@ -125,6 +133,7 @@ function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {
 
 export function titleOf(name: string): string {
   if (name === KEYS_BUCKET) return 'the S3 keys'
+  if (name === DIRECTORY_NAME) return 'the directory of names'
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 

@@ -54,7 +54,8 @@ const settingsFile = z.object({
   incarnation: z.int().min(0),
   local: z.boolean().optional(),
   lend: z.object({ hourBytes: z.int().optional(), dayBytes: z.int().optional() }).optional(),
-  hidden: z.boolean().optional()
+  hidden: z.boolean().optional(),
+  expectsDirectory: z.boolean().optional()
 })
 
 const membersFile = z.object({
@@ -110,6 +111,8 @@ export interface Settings {
   lend?: LendingLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined
+  /** Whether it joined its network with a version that has the directory of names. */
+  expectsDirectory?: boolean | undefined
 }
 
 /** A previously seen node and its addresses. */

@@ -42,6 +42,8 @@ export interface RefFiles {
   keep(id: string, bytes: Uint8Array): Promise<void>
   /** Schedules a write that nobody waits for. */
   note(id: string, bytes: Uint8Array): void
+  /** Resolves once all earlier states are durable. */
+  flush(): Promise<void>
   drop(id: string): Promise<void>
   /** Stores the boot counter and the first boot after a restore, once all earlier writes are durable. */
   keepBoot(boot: number, restored: number | undefined): Promise<void>
@@ -66,6 +68,8 @@ export async function openRefFiles(
   const pathOf = (id: string) => join(directory, `${id}.ref`)
   /** States that are not in the files yet. */
   let behind = new Map<string, Uint8Array>()
+  /** The latest states of the refs that had an unlogged write since their last checkpoint. */
+  const unlogged = new Map<string, Uint8Array>()
   /** Refs that were handed over and not carried again since. Their files are about to be deleted. */
   const dropped = new Set<string>()
   let timer: NodeJS.Timeout | undefined
@@ -76,6 +80,7 @@ export async function openRefFiles(
   const writeFiles = async (isLast = false): Promise<void> => {
     const forget = isLast || journal.isLong() ? journal.turn() : undefined
     const batch = behind
+    const written = [...batch]
     behind = new Map()
     try {
       for (const [id, bytes] of batch) {
@@ -88,6 +93,7 @@ export async function openRefFiles(
       throw error
     }
     await syncDirectory(directory)
+    for (const [id, bytes] of written) if (unlogged.get(id) === bytes) unlogged.delete(id)
     await forget?.()
   }
   const later = (afterMs: number): void => {
@@ -114,11 +120,19 @@ export async function openRefFiles(
     options: { network, boot, restored, start: randomBytes(START_BYTES).toString('hex'), states, lost },
     keep(id, bytes) {
       note(id, bytes)
+      if (unlogged.has(id)) unlogged.set(id, bytes)
       return journal.add(id, bytes)
     },
-    note,
+    note(id, bytes) {
+      note(id, bytes)
+      unlogged.set(id, bytes)
+    },
+    async flush() {
+      await Promise.all([...unlogged].map(([id, bytes]) => journal.add(id, bytes)))
+    },
     async drop(id) {
       behind.delete(id)
+      unlogged.delete(id)
       dropped.add(id)
       await journal.add(id, DROPPED)
       await serial(async () => {

@@ -30,7 +30,8 @@ export async function resolveSettings(
     incarnation: kept?.incarnation ?? 0,
     ...given({ lend: options.lend ?? kept?.lend }),
     ...(local === undefined ? {} : { local }),
-    ...(kept?.hidden === true ? { hidden: true } : {})
+    ...(kept?.hidden === true ? { hidden: true } : {}),
+    ...given({ expectsDirectory: kept?.expectsDirectory })
   }
 }
 

@@ -8,6 +8,7 @@ import {
   bestRef,
   CairnError,
   checkRefName,
+  DIRECTORY_NAME,
   fromRefName,
   guardRefUpdate,
   newRefWriter,
@@ -22,6 +23,7 @@ import {
   type RefStep,
   type RefWant,
   readRef,
+  reconfigurationOf,
   refFailure,
   refId,
   signRef,
@@ -223,6 +225,9 @@ interface Change {
 
 async function setRef(state: State, name: string, { asked, by, means }: Change): Promise<RefUpdate> {
   const shell = state.shell()
+  if (name === DIRECTORY_NAME && asked.root !== 'same') {
+    throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
+  }
   const want = wantOf(by.id, checkRefName(name), asked)
   const result = await update(state, want, { crypto: by.crypto, ...means })
   if (result.type === 'acknowledged') return updateOf(shell, result)
@@ -303,14 +308,14 @@ async function vote(
 }
 
 function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
-  // Pending proposals under the shared key may be superseded.
-  const shared = owner !== state.shell().id
-  const { crypto } = shared ? state.shell().claimer : state.shell()
-  return update(state, { owner, name, root: 'same', settle: shared }, { crypto })
+  const shell = state.shell()
+  const { crypto } = owner === shell.id ? shell : shell.claimer
+  return update(state, reconfigurationOf(shell.core.refs, { owner, name }), { crypto })
 }
 
-async function keep({ shell, files }: State, { token, id, bytes }: Told<'keep-ref'>): Promise<void> {
+async function keep({ shell, files }: State, { token, id, bytes, barrier }: Told<'keep-ref'>): Promise<void> {
   try {
+    if (barrier === true) await files.flush()
     await files.keep(id, bytes)
     shell().dispatch({ type: 'ref-kept', token, atMs: Date.now() })
   } catch (error) {

@@ -15,11 +15,13 @@ import {
   createCore,
   decodeMessage,
   encodeMessage,
+  enqueue,
   type HeldClaim,
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
-  toUtf8
+  toUtf8,
+  withFeatures
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
 import { factsOf, seals } from '../engine/members.ts'
@@ -57,6 +59,9 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const id = peerOf(node)
       const capacity = options.capacity?.(node) ?? 2 ** 40
       const facts = { ...factsOf(node), capacity, zone: options.zone?.(node) }
+      const role = roleOf(options, node, life)
+      const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
+      if (directory !== undefined) facts.version = withFeatures('0.2.0')
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
       const incarnation = options.incarnation?.(node, life) ?? life
@@ -64,8 +69,12 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const { seats } = options
       const isPublic = seats && { seats, founds: node === 0 && life === 0 }
       if (seats !== undefined) facts.addresses.push(addressOf(node))
-      const core = createCore({ ...about, ...isPublic, refs: refsOf(refs, node) }, nowMs)
+      const core = createCore({ ...about, ...isPublic, refs: { ...refsOf(refs, node), directory } }, nowMs)
       cores[node] = core
+      if (role !== undefined) {
+        const members = refs.remembered.get(node) ?? []
+        enqueue(cluster.queue, cluster.nowMs, () => feed(cluster, node, { type: 'remember', members }))
+      }
       // Real clocks return fractions of a millisecond, which must never reach a message.
       const clockOf = (atMs: number) => (seats === undefined ? atMs : atMs + 0.125)
       return {
@@ -105,6 +114,11 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   }
   startNodes(cluster)
   return cluster
+}
+
+function roleOf({ directory = false }: ClusterOptions, node: number, life: number) {
+  if (typeof directory === 'function') return directory(node, life)
+  if (directory) return node === 0 ? 'founder' : 'joined'
 }
 
 /** A node's address in a public network, each in its own address range. */
@@ -225,6 +239,7 @@ function perform(cluster: Cluster, node: number, action: CoreAction): void {
 
 const ACTS: Acts = {
   send: noteWords,
+  keep: ({ refs }, node, { members }) => void refs.remembered.set(node, members),
   'send-blocks': (cluster, node, action) => sendBlocks(cluster, node, action),
   'fetch-blocks': fetchBlocks,
   'cancel-fetch': ({ cancelled, nodes }, node, { transfer }) =>

@@ -1,6 +1,7 @@
 /** Simulated ref storage, and writers and readers that drive a core as a node and a client do. */
 
 import {
+  DIRECTORY_NAME,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -11,6 +12,7 @@ import {
   type RefResult,
   type RefStep,
   type RefWant,
+  reconfigurationOf,
   signRef
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
@@ -33,7 +35,7 @@ export function createRefWorld(nodes: number): RefWorld {
     onSigned: () => undefined,
     onHold: (_node: number, _record: RefRecord, propose: () => void) => propose()
   }
-  return { disks, starts: 0, asked: new Map(), ...told, keepsLate: false }
+  return { disks, remembered: new Map(), starts: 0, asked: new Map(), ...told, keepsLate: false }
 }
 
 /** A node's persisted ref state at startup. */
@@ -72,8 +74,11 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
       disk.boot = Math.max(disk.boot, action.boot)
       disk.restored = action.restored
       return
-    case 'ref-changed':
     case 'renew-ref':
+      if (action.name === DIRECTORY_NAME) reconfigure(cluster, node, action)
+      else cluster.refs.onRef(node, action)
+      return
+    case 'ref-changed':
     case 'tidy-ref':
       cluster.refs.onRef(node, action)
       return
@@ -134,6 +139,14 @@ export function setRef(
     }
   }
   go(step)
+}
+
+/** Performs a `renew-ref`. The core asks again if it fails. */
+export function reconfigure(cluster: Cluster, node: number, ref: Pick<RefWant, 'owner' | 'name'>): void {
+  later(cluster, node, 0, () => {
+    const { refs } = cluster.cores[node] as Cluster['cores'][0]
+    setRef(cluster, node, reconfigurationOf(refs, ref), () => undefined)
+  })
 }
 
 /** Reads a ref through a node. */

@@ -40,6 +40,12 @@ export interface ClusterOptions extends MembersOptions {
   lie?: 'wrong' | 'asks'
   /** Makes it a public network, which node 0 founds. Each node has an address range of its own. */
   seats?: SeatRules
+  /**
+   * Runs the directory of names, and makes nodes remember each other across restarts. A `founder` (or a
+   * node of an older network) may create the directory, a `joined` one expects it, and an `outdated` one runs
+   * 0.1.0. With `true`, node 0 founds the network and the others are to join it.
+   */
+  directory?: boolean | ((node: number, life: number) => 'founder' | 'joined' | 'outdated')
 }
 
 export interface Put {
@@ -170,6 +176,8 @@ export interface MirrorWorld {
 
 export interface RefWorld {
   readonly disks: { boot: number; restored: number | undefined; states: Map<string, Uint8Array> }[]
+  /** The members that each node has stored for its next run. */
+  readonly remembered: Map<number, (CoreEvent & { type: 'remember' })['members']>
   /** The number of starts of all nodes so far. */
   starts: number
   readonly asked: Map<number, { node: number; life: number; tell: (action: RefAction) => void }>

@@ -16,8 +16,8 @@ const CONFIG = { repairDelayMs: 3_000, forgetMs: 20_000 }
 export const OUTAGE_MS = 40_000
 const ID = refId({ owner: SHARED, name: 'photos' }, hash256)
 
-export function fiveNodes(seed: number): Cluster {
-  const cluster = simulateCluster({ seed, nodes: NODES.length, link: LAN, config: CONFIG })
+export function fiveNodes(seed: number, directory = true): Cluster {
+  const cluster = simulateCluster({ seed, nodes: NODES.length, link: LAN, config: CONFIG, directory })
   for (const node of NODES.slice(1)) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
   runTo(cluster, 5_000)
   return cluster
@@ -44,8 +44,8 @@ export function readName(cluster: Cluster, node: number): number | 'absent' | 'u
 }
 
 /** Two nodes are cut off while the others create a name. They must not deny it, or create it again. */
-export function minorityCreation(seed: number): string | undefined {
-  const cluster = fiveNodes(seed)
+export function minorityCreation(seed: number, directory = true): string | undefined {
+  const cluster = fiveNodes(seed, directory)
   const first = Math.floor(seeded(seed)() * NODES.length)
   const minority = [first, (first + 1 + (seed % 4)) % NODES.length]
   const majority = NODES.filter((node) => !minority.includes(node))

@@ -4,6 +4,7 @@
  */
 
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
+import { directoryChurn, divergedRosters } from '../experiments/directory.ts'
 import { leases } from '../experiments/leases.ts'
 import { minorityCreation, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
@@ -28,7 +29,9 @@ export const EXPERIMENTS = {
   slander: byzantineGossip,
   leases,
   swarm: surviveSwarm,
-  minorityCreation,
+  minorityCreation: (seed) => minorityCreation(seed, false),
+  divergedRosters,
+  directoryChurn,
   twoVotersLost
 } satisfies Record<string, (seed: number) => string | undefined>
 
@@ -41,6 +44,27 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/src/refs/roster.ts',
     find: "if (state === 'left') removeFromRoster",
     put: "if (state === 'left' || state === 'dead') removeFromRoster"
+  },
+  {
+    name: 'the roster decides whether a name exists',
+    experiment: 'divergedRosters',
+    file: 'core/src/refs/table.ts',
+    find: 'return directoryId === undefined ? undefined : carried.get(directoryId)?.entry.best?.record',
+    put: 'return undefined'
+  },
+  {
+    name: 'a new name is not registered',
+    experiment: 'directoryChurn',
+    file: 'core/src/refs/registration.ts',
+    find: '(record.id === directory.id || directoryRecord(table) !== undefined)',
+    put: 'record.id === directory.id'
+  },
+  {
+    name: 'new registrars take over without adopting the names',
+    experiment: 'directoryChurn',
+    file: 'core/src/refs/adoption.ts',
+    find: 'if (!needsAdoption(record)) return true',
+    put: 'return true'
   },
   {
     name: 'a name has only N voters',

@@ -21,8 +21,8 @@ quorums('a name survives the loss of any two of five nodes', () => {
   for (let seed = 1; seed <= 5; seed++) assert.is(twoVotersLost(seed), undefined, `seed ${seed}`)
 })
 
-quorums('after a cold start two of five nodes create only pins, until the others are forgotten', () => {
-  const cluster = fiveNodes(1)
+quorums('without a directory, two of five nodes create only pins until the others are forgotten', () => {
+  const cluster = fiveNodes(1, false)
   const members = [0, 1, 2, 3, 4].map((node) => ({ id: peerOf(node), addresses: [peerOf(node)] }))
   for (const node of members.keys()) kill(cluster, node)
   for (const node of [0, 1]) {

@@ -10,15 +10,15 @@ export interface QuorumCount {
   readonly voters: number
   /** False if this node has no record of the name, and so cannot tell whether it exists. */
   readonly isKnown: boolean
+  /** Whether the counts are those of the directory, which decides whether an unknown name exists. */
+  readonly isDirectory?: boolean
 }
 
 /** The error for a missing quorum. `outcome` completes the sentence, such as "nothing was changed". */
 export function noQuorum(written: string, outcome: string, count?: QuorumCount): CairnError {
   const online = count === undefined ? '' : ` (${countText(count)})`
-  const remedy =
-    count?.isKnown === false
-      ? 'cairn forget NODE for each of them'
-      : `cairn ref recover ${refNameArgument(written)}`
+  const unknown = count?.isDirectory === true ? 'cairn recover' : 'cairn forget NODE for each of them'
+  const remedy = count?.isKnown === false ? unknown : `cairn ref recover ${refNameArgument(written)}`
   return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(written)}${online}: ${outcome}`, {
     hint: `retry when more nodes are online; if they are lost for good, run ${remedy}`
   })

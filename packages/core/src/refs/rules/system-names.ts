@@ -1,2 +1,5 @@
 /** The bucket that holds the S3 access keys. Listings for users leave it out. */
 export const KEYS_BUCKET = '.cairn-s3'
+
+/** The ref that names the registrars of the directory. It never has a root, so no listing includes it. */
+export const DIRECTORY_NAME = '.cairn-directory'

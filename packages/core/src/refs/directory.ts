@@ -1,0 +1,183 @@
+/**
+ * Life cycle of the directory of names: finding it, creating it once, and replacing its registrars. A record
+ * that changes the registrars gets a successor only after the new ones have adopted all names.
+ */
+import type { PeerId } from '../base/block.ts'
+import type { Holders } from '../placement/holders.ts'
+import { advanceAdoption, isAdopted } from './adoption.ts'
+import { needsReconfiguration, nextConfiguration } from './configuration.ts'
+import type { DirectoryMessage } from './directory-messages.ts'
+import type { NameDirectory } from './directory-state.ts'
+import type { RefMessage } from './messages.ts'
+import { advanceRegistration, directoryBytes } from './registration.ts'
+import { createNodeRoster, type NodeRoster } from './roster.ts'
+import { hasMajorities, isOpening, needsAdoption, OPENING } from './rules/directory.ts'
+import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
+import type { RefEntry } from './rules/entry.ts'
+import type { RefRecord } from './rules/record.ts'
+import { DIRECTORY_NAME } from './rules/system-names.ts'
+import type { RefAction, RefScene, RefStage, Refs } from './state.ts'
+import { directoryRecord } from './table.ts'
+
+/** Interval between checks while work is pending, ms. */
+const CHECK_MS = 1_000
+/** Nodes asked for the directory per check: a few, or many once their answers can create it. */
+const ASKED_FEW = 3
+const ASKED_MAX = 64
+/** Delay per position before the next node tries to write a record that is due, ms. */
+const TURN_MS = 2_000
+/** Longest backoff between one node's attempts, ms. */
+const ATTEMPT_MAX_MS = 30_000
+
+const isOnline =
+  ({ standing }: Holders) =>
+  (peer: PeerId) =>
+    standing.get(peer)?.living === true
+
+/** The roster without the nodes that are too old to be registrars. */
+function eligible({ roster = createNodeRoster() }: Refs): NodeRoster {
+  if (roster.outdated.size === 0) return roster
+  return { ...roster, nodes: new Map([...roster.nodes].filter(([id]) => !roster.outdated.has(id))) }
+}
+
+/** Whether every node of the roster is online and runs a version that has the directory. */
+function isRosterUpgraded({ roster }: Refs, holders: Holders): boolean {
+  return [...(roster?.nodes.keys() ?? [])].every((id) => isOnline(holders)(id) && !roster?.outdated.has(id))
+}
+
+/** Whether a name's absence needs a majority of its first voters by the roster, as before the directory. */
+export function isRosterInForce({ table }: Refs): boolean {
+  const record = directoryRecord(table)
+  return record === undefined || isOpening(record)
+}
+
+/** Whether the network may have a directory that this node has not received yet. */
+export function isDirectoryUnknown({ table, directory, roster }: Refs): boolean {
+  if (directory === undefined || directory.isOlderNetwork) return false
+  return directoryRecord(table) === undefined && roster?.outdated.size === 0
+}
+
+/**
+ * `absent`: the network has no directory yet. `unknown`: this node cannot tell. `changing`: a change of
+ * registrars is due or under way. `settled`: the registrars are those that the roster calls for.
+ */
+export type DirectoryPhase = 'absent' | 'unknown' | 'no-quorum' | 'changing' | 'settled'
+
+export function directoryPhase(refs: Refs, holders: Holders): DirectoryPhase {
+  const record = directoryRecord(refs.table)
+  if (record === undefined) return isDirectoryUnknown(refs) ? 'unknown' : 'absent'
+  if (!hasMajorities([record.electorate], isOnline(holders))) return 'no-quorum'
+  return needsAdoption(record) || hasBetterRegistrars(refs, holders, record) ? 'changing' : 'settled'
+}
+
+function hasBetterRegistrars(refs: Refs, holders: Holders, record: RefRecord): boolean {
+  return needsReconfiguration({ holders, roster: eligible(refs) }, record, refs.table.replicas)
+}
+
+/** Whether all other nodes have answered that they have no directory. A node that joined needs some. */
+function mayCreate(refs: Refs, scene: RefScene, { hasRoster, joined, without }: NameDirectory): boolean {
+  const { nodes, removed } = refs.roster ?? createNodeRoster()
+  if (!hasRoster || scene.young || (joined && nodes.size + removed.size < 2)) return false
+  const others = [...nodes.keys()].filter((peer) => peer !== refs.table.self)
+  return isRosterUpgraded(refs, scene.holders) && others.every((peer) => without.has(peer))
+}
+
+/** The next directory record. Of a caller's request only `settle` and `recover` count. */
+export function draftDirectory(
+  refs: Refs,
+  scene: RefScene,
+  entry: RefEntry,
+  { owner, name, settle, recover = false }: RefWant
+): Draft | { type: 'unknown' } {
+  const { table, directory } = refs
+  const { network, replicas } = table
+  const before = entry.best?.record
+  if (directory === undefined) return { type: 'unknown' }
+  const isAllowed = before === undefined ? mayCreate(refs, scene, directory) : isAdopted(directory, before)
+  // A rival shows that its writer has found the same condition met.
+  if (!isAllowed && !recover && entry.rivals.length === 0) return { type: 'unknown' }
+  const metadata = before === undefined || recover ? [{ key: OPENING, value: '1' }] : []
+  const view = { holders: scene.holders, roster: eligible(refs) }
+  const electorate = () =>
+    nextConfiguration(view, entry.id, replicas, recover ? [] : (before?.electorate ?? []))
+  const want = { owner, name, root: undefined, keep: 0, replicas, metadata, settle, recover }
+  return draftRef(entry, want, { network, replicas, electorate })
+}
+
+export function directoryDeadline({ checkAtMs, registrations }: NameDirectory): number {
+  return [...registrations.values()].reduce((next, { againAtMs }) => Math.min(next, againAtMs), checkAtMs)
+}
+
+export function nameDirectoryTick(refs: Refs, scene: RefStage, directory: NameDirectory): RefAction[] {
+  const { nowMs, holders } = scene
+  const { registrations, checked } = directory
+  const actions = [...registrations.values()].flatMap((one) =>
+    advanceRegistration(refs, scene, directory, one)
+  )
+  const record = directoryRecord(refs.table)
+  const now = { view: holders.version, roster: refs.roster?.version ?? 0, hash: record?.hash }
+  const isSame = checked?.view === now.view && checked.roster === now.roster && checked.hash === now.hash
+  if (isSame && nowMs < directory.checkAtMs) return actions
+  if (!isSame) directory.attempt = undefined
+  directory.checked = now
+  const isIdle = directoryPhase(refs, holders) === 'settled'
+  directory.checkAtMs = isIdle ? Number.POSITIVE_INFINITY : nowMs + CHECK_MS
+  if (isIdle) return actions
+  const work = record === undefined ? find(refs, scene, directory) : advanceAdoption(refs, scene, directory)
+  return [...actions, ...work, ...writeIfDue(refs, scene, directory)]
+}
+
+/** Asks other nodes for the directory, in turn. */
+function find(refs: Refs, { holders, nowMs }: RefScene, directory: NameDirectory): RefAction[] {
+  if (nowMs < directory.findAtMs) return []
+  const others = [...eligible(refs).nodes.keys()].filter((peer) => {
+    return peer !== refs.table.self && isOnline(holders)(peer) && !directory.without.has(peer)
+  })
+  const isMany = directory.isOlderNetwork && isRosterUpgraded(refs, holders)
+  const length = Math.min(others.length, isMany ? ASKED_MAX : ASKED_FEW)
+  if (length > 0) directory.findAtMs = nowMs + CHECK_MS
+  return Array.from({ length }, () => {
+    const to = others[directory.nextAsked++ % others.length] as PeerId
+    return { type: 'send', to, message: { type: 'ref-find-directory' } }
+  })
+}
+
+export function onFindDirectory(refs: Refs, { holders }: RefScene, directory: NameDirectory): RefMessage {
+  if (directoryRecord(refs.table) !== undefined) {
+    return { type: 'ref-take', token: undefined, entry: directoryBytes(refs, directory) }
+  }
+  const isUpgraded = directory.hasRoster && isRosterUpgraded(refs, holders)
+  return { type: 'ref-no-directory', isOlderNetwork: !isDirectoryUnknown(refs), isRosterUpgraded: isUpgraded }
+}
+
+export function onNoDirectory(
+  directory: NameDirectory,
+  from: PeerId,
+  message: DirectoryMessage & { type: 'ref-no-directory' }
+): void {
+  directory.isOlderNetwork ||= message.isOlderNetwork
+  if (!message.isRosterUpgraded || directory.without.has(from)) return
+  directory.without.add(from)
+  directory.checked = undefined
+}
+
+/** Requests the next directory record. The nodes that could write it take turns, so that one usually does. */
+function writeIfDue(refs: Refs, scene: RefScene, directory: NameDirectory): RefAction[] {
+  const { nowMs } = scene
+  const position = writersOf(refs, scene, directory).indexOf(refs.table.self)
+  if (position < 0) return []
+  directory.attempt ??= { atMs: nowMs + position * TURN_MS, waitMs: TURN_MS }
+  const { atMs, waitMs } = directory.attempt
+  if (nowMs < atMs) return []
+  directory.attempt = { atMs: nowMs + waitMs, waitMs: Math.min(2 * waitMs, ATTEMPT_MAX_MS) }
+  return [{ type: 'renew-ref', owner: directory.owner, name: DIRECTORY_NAME }]
+}
+
+function writersOf(refs: Refs, scene: RefScene, directory: NameDirectory): PeerId[] {
+  const { holders } = scene
+  const record = directoryRecord(refs.table)
+  if (record === undefined)
+    return mayCreate(refs, scene, directory) ? [...eligible(refs).nodes.keys()].sort() : []
+  const isDue = directoryPhase(refs, holders) === 'changing' && isAdopted(directory, record)
+  return isDue ? record.electorate.filter(isOnline(holders)) : []
+}

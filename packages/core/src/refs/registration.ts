@@ -1,0 +1,168 @@
+/**
+ * Registration of new names. A record without a committed ancestor is stored by a majority of the registrars
+ * before any voter sees it. It is only proposed if its voters include those of every rival that they report.
+ * So any two such proposals share a group of voters, whatever rosters their writers had.
+ */
+import type { PeerId } from '../base/block.ts'
+import type { DirectoryMessage } from './directory-messages.ts'
+import type { NameDirectory, Registration } from './directory-state.ts'
+import { propose } from './proposer.ts'
+import { hasMajorities, isListed, isSameGroup, registrarGroups, unanimous } from './rules/directory.ts'
+import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
+import type { RefRecord } from './rules/record.ts'
+import {
+  askAgainAt,
+  PATIENCE_MS,
+  PROPOSE_AGAIN_MS,
+  PROPOSE_TIMEOUT_MS,
+  UPDATES_MAX,
+  type UpdateOutcome
+} from './rules/update.ts'
+import { keep, post, type RefAction, type RefStage, type Refs, take, takeRecords } from './state.ts'
+import { directoryRecord, holdRef, knownRef, readTold } from './table.ts'
+
+/** Bytes of a message that are left for the directory record and its receipts. */
+const DIRECTORY_BYTES_MAX = 20 * 1024
+export const NO_ENTRY: RefEntryBytes = { records: [] }
+
+/** The directory record with its receipts, for a message. */
+export function directoryBytes({ table }: Refs, { id }: NameDirectory): RefEntryBytes {
+  const best = table.carried.get(id)?.entry.best
+  return writeEntry({ id, best, rivals: [], forks: [] }, DIRECTORY_BYTES_MAX)
+}
+
+/** Proposes a record, after registering it if it would create a name. */
+export function registerAndPropose(
+  refs: Refs,
+  scene: RefStage,
+  proposal: Registration['proposal']
+): RefAction[] {
+  const { directory } = refs
+  const { request, record } = proposal
+  if (directory === undefined || !createsName(refs, directory, record)) return propose(refs, scene, proposal)
+  if (directory.registrations.size >= UPDATES_MAX) {
+    const reason = `this node is already creating ${UPDATES_MAX} names`
+    return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
+  }
+  const { nowMs } = scene
+  const open: Registration = {
+    proposal,
+    under: undefined,
+    heard: new Set(),
+    startedMs: nowMs,
+    againAtMs: nowMs
+  }
+  directory.registrations.set(request, open)
+  return advanceRegistration(refs, scene, directory, open)
+}
+
+function createsName({ table }: Refs, directory: NameDirectory, record: RefRecord): boolean {
+  if (knownRef(table, record.id)?.entry.best !== undefined || record.epoch > 0) return false
+  return isListed(record) && (record.id === directory.id || directoryRecord(table) !== undefined)
+}
+
+/** Completes a registration, gives it up, or asks the registrars that have not answered. */
+export function advanceRegistration(
+  refs: Refs,
+  scene: RefStage,
+  directory: NameDirectory,
+  open: Registration
+): RefAction[] {
+  const { table, roster } = refs
+  const { proposal, heard, startedMs } = open
+  const { request, record } = proposal
+  const { nowMs, holders } = scene
+  if (directory.registrations.get(request) !== open) return []
+  const current = directoryRecord(table)
+  if (current?.hash !== open.under) {
+    // A registrar that answered under an earlier record may have adopted more names since.
+    heard.clear()
+    open.under = current?.hash
+    open.againAtMs = nowMs
+  }
+  // The directory's own first record is registered with every node.
+  const groups = current === undefined ? unanimous(roster?.nodes.keys() ?? []) : registrarGroups(current)
+  const end = (outcome: UpdateOutcome | undefined): RefAction[] => {
+    directory.registrations.delete(request)
+    return outcome === undefined
+      ? propose(refs, scene, proposal)
+      : [{ type: 'ref-updated', request, outcome }]
+  }
+  const { best, rivals = [] } = knownRef(table, record.id)?.entry ?? {}
+  const refused: UpdateOutcome = { type: 'refused', record, receipts: [], refusals: [] }
+  if (best !== undefined) return end(best.record.hash === record.hash ? undefined : refused)
+  if (hasMajorities(groups, (peer) => heard.has(peer))) {
+    return end(rivals.every((rival) => includesVoters(record, rival.record)) ? undefined : refused)
+  }
+  if (nowMs < open.againAtMs) return []
+  const silent = [...new Set(groups.flat())].filter((peer) => !heard.has(peer))
+  const mayCome = hasMajorities(groups, (peer) => holders.standing.get(peer)?.living === true)
+  if (nowMs >= startedMs + (mayCome ? PATIENCE_MS : PROPOSE_TIMEOUT_MS)) {
+    return end({ type: 'too-few', record, receipts: [], silent })
+  }
+  open.againAtMs = askAgainAt(open, PROPOSE_AGAIN_MS, nowMs)
+  const message: DirectoryMessage = {
+    type: 'ref-register',
+    token: request,
+    directory: directoryBytes(refs, directory),
+    entry: { records: [{ record: record.bytes, receipts: [] }] }
+  }
+  return silent.flatMap((to) => post(refs, scene, to, message))
+}
+
+function includesVoters(record: RefRecord, rival: RefRecord): boolean {
+  return rival.voters.every((group) => record.voters.some((own) => isSameGroup(own, group)))
+}
+
+/** A registrar's answer to a lookup. */
+export function lookedUp(
+  refs: Refs,
+  directory: NameDirectory,
+  { token, id, under }: { token: number; id: string; under: string | undefined }
+): DirectoryMessage {
+  const entry = knownRef(refs.table, id)?.entry
+  const isSame = directoryRecord(refs.table)?.hash === under
+  return {
+    type: 'ref-looked-up',
+    ...{ token, id, under },
+    directory: isSame ? NO_ENTRY : directoryBytes(refs, directory),
+    entry: entry === undefined ? NO_ENTRY : writeEntry(entry, ENTRY_BYTES_MAX - DIRECTORY_BYTES_MAX)
+  }
+}
+
+/** Stores a record as a rival, without voting for it, and answers once it is durable. */
+export function onRegister(
+  refs: Refs,
+  scene: RefStage,
+  directory: NameDirectory,
+  { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-register' } }
+): RefAction[] {
+  const { table } = refs
+  const actions = take(refs, scene, directory.id, message.directory)
+  const under = readTold(table, message.directory)[0]?.record.hash
+  const [known] = readTold(table, message.entry)
+  if (known === undefined) return actions
+  // A node that forgot in a crash that it is a registrar would hand the name over and drop it.
+  const hash = directoryRecord(table)?.hash
+  if (hash !== undefined && hash !== directory.durable) {
+    actions.push(...keep(refs, holdRef(table, directory.id, true), { type: 'directory', hash }))
+  }
+  const { id } = known.record
+  const held = holdRef(table, id, true)
+  actions.push(...takeRecords(refs, scene, held, [known]))
+  const reply = lookedUp(refs, directory, { token: message.token, id, under })
+  return [...actions, ...keep(refs, held, { type: 'reply', to: from, message: reply })]
+}
+
+export function onRegistered(
+  refs: Refs,
+  scene: RefStage,
+  directory: NameDirectory,
+  { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-looked-up' } }
+): RefAction[] {
+  const open = directory.registrations.get(message.token)
+  if (open?.proposal.record.id !== message.id) return []
+  const taken = take(refs, scene, message.id, message.entry)
+  if (message.under === open.under) open.heard.add(from)
+  return [...taken, ...advanceRegistration(refs, scene, directory, open)]
+}
