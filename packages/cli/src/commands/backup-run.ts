@@ -28,6 +28,7 @@ export interface BackupFlags {
   preserve?: boolean
   hardLinks?: boolean
   owners?: boolean
+  xattrs?: boolean
   replicas?: number
   keep?: number
   keepLast?: number

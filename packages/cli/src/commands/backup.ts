@@ -104,6 +104,7 @@ function backupFlags(command: Command): Command {
     .option('--no-preserve', 'store file contents only')
     .option('--hard-links', 'record hard links, for cairn get --hard-links')
     .option('--owners', 'record numeric owners, for cairn get --owners')
+    .option('--xattrs', 'record extended attributes, for cairn get --xattrs')
     .addOption(replicasOption())
 }
 

@@ -12,7 +12,7 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
-import { applyMetadata, hasMetadata, type MetadataFlags } from '../trees/posix-metadata.ts'
+import { applyMetadata, hasMetadata, type MetadataFlags, wantsMetadata } from '../trees/posix-metadata.ts'
 import { writeContent } from './cat.ts'
 
 interface GetFlags extends MetadataFlags {
@@ -44,6 +44,7 @@ export function addGet(root: Command, program: Program): void {
     .option('--force', 'overwrite existing files that differ')
     .option('--hard-links', 'restore the hard links that a backup recorded')
     .option('--owners', 'restore the owners that a backup recorded (usually needs root)')
+    .option('--xattrs', 'restore the extended attributes that a backup recorded')
     .action(
       act(program, get, {
         stdoutIsContent: (command) => toStdout(command.opts<GetFlags>()),
@@ -117,11 +118,12 @@ export async function targetOf(output: string | undefined, name: string, type: s
 }
 
 async function restoreMetadata({ out }: Session, target: string, flags: MetadataFlags): Promise<void> {
-  if (flags.hardLinks === true || flags.owners === true) {
+  if (wantsMetadata(flags)) {
     const skipped = await applyMetadata(target, flags)
-    if (skipped > 0) out.warn(`could not restore the link or owner of ${plural(skipped, 'entry', 'entries')}`)
+    if (skipped > 0)
+      out.warn(`could not restore the link, owner or attributes of ${plural(skipped, 'entry', 'entries')}`)
   } else if (await hasMetadata(target)) {
-    out.note('This backup records hard links or owners. To restore them, add --hard-links or --owners.')
+    out.note('This backup has more metadata. To restore it, add --hard-links, --owners or --xattrs.')
   }
 }
 

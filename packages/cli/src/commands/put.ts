@@ -21,7 +21,7 @@ import { parseAck, parseHash, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
-import { withMetadata } from '../trees/posix-metadata.ts'
+import { wantsMetadata, withMetadata } from '../trees/posix-metadata.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 import { warnOfReadableStates } from './readable-states.ts'
@@ -107,7 +107,7 @@ export async function putPath(
   const { encrypt, turnsOn } = await encryptionFor(session, flags)
   const client = await session.client()
   const startedMs = performance.now()
-  const taken = selectFiles(flags)
+  const taken = selectFiles(flags, path)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
   const { name, upload, total, cache } = await begin({
     client,
@@ -191,7 +191,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     },
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
-  const tree = flags.hardLinks === true || flags.owners === true ? withMetadata(walk, path, flags) : walk
+  const tree = wantsMetadata(flags) ? withMetadata(walk, path, flags, session.out.warn) : walk
   const update = given({ onFile: cache?.onFile, kept })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.

@@ -1,11 +1,13 @@
 /** File selection for a put (hidden, excluded and unreadable entries), and the report of what was skipped. */
+
 import type { BigIntStats } from 'node:fs'
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
 import { plural, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
 import type { MetadataFlags } from './posix-metadata.ts'
+import { losesXattrs } from './xattrs.ts'
 
 export interface SelectionFlags extends MetadataFlags {
   hidden?: boolean
@@ -34,18 +36,18 @@ const UNREAD_NAMED_MAX = 20
 /** The most unreadable entries recorded for `--json`, at about 200 bytes each. */
 const UNREAD_MAX = 100_000
 
-export function selectFiles({
-  hidden = false,
-  exclude = [],
-  preserve = false,
-  strict = false,
-  ...recorded
-}: SelectionFlags): FileSelection {
+/** @param root the walked path, to notice extended attributes that are not stored */
+export function selectFiles(
+  { hidden = false, exclude = [], preserve = false, strict = false, ...recorded }: SelectionFlags,
+  root?: string
+): FileSelection {
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   let modes = 0
   let hardLinks = 0
   let foreignOwners = 0
+  let xattrs = 0
+  const dropsXattrs = preserve && recorded.xattrs !== true && root !== undefined
   const uid = process.getuid?.()
   const onUnread = (path: string, { message }: Error): void => {
     if (unread.length < UNREAD_MAX)
@@ -59,7 +61,8 @@ export function selectFiles({
       onLeftOut(item) {
         if (basename(item.path) !== IGNORE_FILE) leftOut.push(item)
       },
-      onRead(_path, stats) {
+      onRead(path, stats) {
+        if (dropsXattrs && losesXattrs(join(root, ...path))) xattrs++
         if (hasModeOfItsOwn(stats)) modes++
         if (stats.nlink > 1n) hardLinks++
         if (uid !== undefined && stats.uid !== BigInt(uid)) foreignOwners++
@@ -82,6 +85,7 @@ export function selectFiles({
       if (preserve && foreignOwners > 0 && recorded.owners !== true) {
         out.note(`owners are not stored: ${plural(foreignOwners, 'file')} will belong to the restoring user`)
       }
+      if (xattrs > 0) out.note(`extended attributes are not stored: ${plural(xattrs, 'file')} will lose them`)
       if (unread.length > 0) out.warn(unreadText(unread))
     }
   }

@@ -1,8 +1,9 @@
 /**
- * Hard links and numeric owners, which UnixFS cannot express. A backup records them in one JSON file at the
- * root of its tree, and `get` applies that on request. The file is untrusted: applying it never follows a
- * symlink, leaves the target, or replaces a file by one with other content.
+ * Hard links, numeric owners and extended attributes, which UnixFS cannot express. A backup records them in
+ * one JSON file at the root of its tree, and `get` applies that on request. The file is untrusted: applying
+ * it never follows a symlink, leaves the target, or replaces a file by one with other content.
  */
+
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { lchown, link, lstat, lutimes, readFile, rename, rm } from 'node:fs/promises'
@@ -10,16 +11,26 @@ import { dirname, join } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
 import { diskPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
+import { plural } from '../output/format.ts'
 import { ifThere } from '../session/text-file.ts'
+import { readXattrs, writeXattrs, type Xattrs } from './xattrs.ts'
 
 export const METADATA_FILE = '.cairn-metadata.json'
 const VERSION = 1
 /** The most entries in a tree whose metadata is recorded, at about 200 bytes each in memory. */
 const ENTRIES_MAX = 2_000_000
+/** Limit on all extended attributes of a tree, as JSON. */
+const XATTR_BYTES_MAX = 128 * 1024 * 1024
+const FLAGS = '--hard-links, --owners and --xattrs'
 
 export interface MetadataFlags {
   hardLinks?: boolean | undefined
   owners?: boolean | undefined
+  xattrs?: boolean | undefined
+}
+
+export function wantsMetadata({ hardLinks, owners, xattrs }: MetadataFlags): boolean {
+  return hardLinks === true || owners === true || xattrs === true
 }
 
 /** Paths are relative to the root, which is the empty path. */
@@ -29,26 +40,33 @@ interface Metadata {
   links: string[][]
   /** Paths by `uid:gid`. */
   owners: Record<string, string[]>
+  /** Extended attributes by path. */
+  xattrs?: Record<string, Xattrs>
 }
 
-/** Passes a walk of `root` through, and appends the metadata file if the root is a directory. */
+/**
+ * Passes a walk of `root` through, and appends the metadata file if the root is a directory.
+ * @param warn reports, once, the entries whose extended attributes could not be read
+ */
 export async function* withMetadata(
   walk: AsyncIterable<TreeEntry>,
   root: string,
-  flags: MetadataFlags
+  flags: MetadataFlags,
+  warn: (text: string) => void
 ): AsyncGenerator<TreeEntry, void> {
   const [inodes, owners] = [new Map<string, string[]>(), new Map<string, string[]>()]
   const add = (groups: Map<string, string[]>, key: string, path: string) =>
     groups.get(key)?.push(path) ?? groups.set(key, [path])
-  let entries = 0
+  const xattrs = new Map<string, Xattrs>()
+  let [entries, xattrBytes, unread] = [0, 0, 0]
   for await (const entry of walk) {
     const path = entry.path.join('/')
     if (path === '' && entry.type !== 'directory') {
-      throw new CairnError('BAD_REQUEST', `--hard-links and --owners need a folder, and ${root} is a file`)
+      throw new CairnError('BAD_REQUEST', `${FLAGS} need a folder, and ${root} is a file`)
     }
     if (path === METADATA_FILE) continue // left by an earlier restore
     if (++entries > ENTRIES_MAX) {
-      throw new CairnError('BAD_REQUEST', `--hard-links and --owners support at most ${ENTRIES_MAX} entries`)
+      throw new CairnError('BAD_REQUEST', `${FLAGS} support at most ${ENTRIES_MAX} entries`)
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
     const stats = await ifThere(lstat(diskPath(`${root}/${path}`), { bigint: true }))
@@ -56,10 +74,29 @@ export async function* withMetadata(
     if (flags.hardLinks === true && stats?.isFile() === true && stats.nlink > 1n) {
       add(inodes, `${stats.dev} ${stats.ino}`, path)
     }
+    if (flags.xattrs === true && stats !== undefined && !stats.isSymbolicLink()) {
+      const found = readXattrs(`${root}/${path}`)
+      if (found === undefined) unread++
+      else if (Object.keys(found).length > 0) {
+        xattrs.set(path, found)
+        xattrBytes += JSON.stringify(found).length
+      }
+      if (xattrBytes > XATTR_BYTES_MAX) {
+        throw new CairnError(
+          'TOO_LARGE',
+          `the extended attributes exceed ${XATTR_BYTES_MAX} bytes in total`,
+          {
+            hint: 'back up the subfolders separately'
+          }
+        )
+      }
+    }
     yield entry
   }
+  if (unread > 0) warn(`could not read the extended attributes of ${plural(unread, 'entry', 'entries')}`)
   const links = [...inodes.values()].filter((group) => group.length > 1)
   const metadata: Metadata = { v: VERSION, links, owners: Object.fromEntries(owners) }
+  if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
   yield { type: 'file', path: [METADATA_FILE], content: [Buffer.from(`${JSON.stringify(metadata)}\n`)] }
 }
 
@@ -70,11 +107,11 @@ export async function hasMetadata(target: string): Promise<boolean> {
 
 /**
  * Applies the metadata file of a restored folder. Returns the number of entries that were skipped because
- * they are missing or differ from their link partner.
+ * they are missing, differ from their link partner, or refuse an extended attribute.
  * @throws CairnError NOT_FOUND without a metadata file, BAD_DAG for an invalid one; EPERM from `chown`
  */
 export async function applyMetadata(target: string, flags: MetadataFlags): Promise<number> {
-  const { links, owners } = await readMetadata(target)
+  const { links, owners, xattrs = {} } = await readMetadata(target)
   let skipped = 0
   for (const [first = '', ...others] of flags.hardLinks === true ? links : []) {
     const digest = await digestWithin(target, first)
@@ -90,20 +127,29 @@ export async function applyMetadata(target: string, flags: MetadataFlags): Promi
       else await lchown(diskPath(join(target, path)), uid, gid)
     }
   }
+  // After the owners, because a change of owner clears capabilities.
+  for (const [path, values] of Object.entries(flags.xattrs === true ? xattrs : {})) {
+    const isPlain = (await statsWithin(target, path))?.isSymbolicLink() === false
+    if (!isPlain || !(await writeXattrs(join(target, path), values))) skipped++
+  }
   return skipped
 }
 
 async function readMetadata(target: string): Promise<Metadata> {
   if (!(await hasMetadata(target))) {
-    throw new CairnError('NOT_FOUND', 'the files were restored, but no hard links or owners were recorded', {
-      hint: 'they need a whole backup that was made with --hard-links or --owners'
+    throw new CairnError('NOT_FOUND', 'the files were restored, but the backup has no further metadata', {
+      hint: `${FLAGS} need a whole backup that was made with them`
     })
   }
   const path = join(target, METADATA_FILE)
   const text = await readFile(diskPath(path), 'utf8')
   try {
     const metadata = JSON.parse(text) as Metadata
-    const groups = [...metadata.links, ...Object.values(metadata.owners)]
+    const groups = [
+      ...metadata.links,
+      ...Object.values(metadata.owners),
+      ...Object.values(metadata.xattrs ?? {}).map(Object.values)
+    ]
     const hasPaths = groups.every((group) => group.every((one) => typeof one === 'string'))
     const hasIds = Object.keys(metadata.owners).every((owner) => /^\d{1,10}:\d{1,10}$/.test(owner))
     if (metadata.v !== VERSION || !hasPaths || !hasIds) throw new TypeError('unexpected structure')

@@ -1,6 +1,8 @@
-/** Hard links and owners survive a backup and restore, and their record cannot reach outside the target. */
-import { chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+/** Links, owners and attributes survive a backup, and their record cannot reach outside the target. */
+
+import { chmod, chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { getAttribute, setAttribute } from '@napi-rs/xattr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { applyMetadata, METADATA_FILE } from '../../src/trees/posix-metadata.ts'
@@ -17,7 +19,7 @@ test('a backup records them, and get restores them on request, repeatedly', asyn
     const saved = await cairn('backup', tree, '--name', 'b', '--hard-links', '--owners', '--encrypt')
     assert.is(saved.exit, 0, saved.stderr)
     assert.not.match(saved.stderr, 'are not stored')
-    assert.match((await cairn('get', 'b', '-o', back)).stderr, 'add --hard-links or --owners')
+    assert.match((await cairn('get', 'b', '-o', back)).stderr, 'add --hard-links, --owners or --xattrs')
     assert.is((await stat(join(back, 'a.txt'))).nlink, 1)
     for (const round of ['first', 'again']) {
       const got = await cairn('get', 'b', '-o', back, '--hard-links', '--owners')
@@ -28,6 +30,24 @@ test('a backup records them, and get restores them on request, repeatedly', asyn
         assert.ok(Math.abs(is.mtimeMs - was.mtimeMs) < 1, path)
       }
     }
+  })
+})
+
+test('extended attributes are reported if dropped, and restored on request', async () => {
+  await inScope(async ({ cairn, folder }) => {
+    const [tree, back] = [join(folder, 'tree'), join(folder, 'back')]
+    const value = Buffer.of(0, 255, 10)
+    for (const path of ['a.txt', 'sub']) await setAttribute(join(tree, path), 'user.note', value)
+    await chmod(join(tree, 'a.txt'), 0o444)
+    const dropped = await cairn('backup', tree, '--name', 'b')
+    assert.match(dropped.stderr, 'extended attributes are not stored: 1 file')
+    const saved = await cairn('backup', tree, '--name', 'b', '--xattrs')
+    assert.is(saved.exit, 0, saved.stderr)
+    const got = await cairn('get', 'b', '-o', back, '--xattrs')
+    assert.is(got.exit, 0, got.stderr)
+    for (const path of ['a.txt', 'sub'])
+      assert.equal(await getAttribute(join(back, path), 'user.note'), value)
+    assert.is((await stat(join(back, 'a.txt'))).mode & 0o777, 0o444)
   })
 })
 
@@ -44,6 +64,11 @@ test('entries outside the target, behind a symlink or with other content are ski
     assert.is(await applyMetadata(target, { hardLinks: true, owners: true }), 6)
     assert.is((await stat(join(target, 'a'))).nlink, 1)
     assert.is(await readFile(join(target, 'b'), 'utf8'), 'other')
+    const xattrs = Object.fromEntries(
+      ['../outside', 'up/outside', 'up'].map((at) => [at, { 'user.a': 'YQ==' }])
+    )
+    await record({ v: 1, links: [], owners: {}, xattrs })
+    assert.is(await applyMetadata(target, { xattrs: true }), 3)
     await record({ v: 1, links: [[1]], owners: {} })
     assert.is(await applyMetadata(target, {}).catch(({ code }) => code), 'BAD_DAG')
   })
