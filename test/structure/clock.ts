@@ -22,6 +22,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/web/serve.ts',
     'gateway/web/zip.ts',
     'node/buckets/committer.ts',
+    'node/buckets/settings.ts',
     'node/cairn-node.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',

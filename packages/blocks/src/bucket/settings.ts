@@ -2,7 +2,7 @@
  * Bucket settings: one JSON document in the attributes of an internal entry. It is read from the same root as
  * the objects and changed by a conditional write, so it needs no consensus or encryption of its own.
  */
-import { CairnError, createLru, toHex, toUtf8 } from '@cairn/core'
+import { CairnError, createLru, isError, toHex, toUtf8 } from '@cairn/core'
 import { cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
 import { HIDDEN } from './keys.ts'
@@ -129,7 +129,7 @@ function parse(json: string): BucketSettings {
   try {
     if (json.startsWith('{')) return JSON.parse(json)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error
+    if (!isError(error, 'SyntaxError')) throw error
   }
   return badDag('bucket settings that are not a JSON object')
 }

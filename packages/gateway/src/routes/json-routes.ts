@@ -42,6 +42,7 @@ import { pathToSignIn, type SignIns } from '../http/sign-in-codes.ts'
 import type { Principal } from '../http/token-scopes.ts'
 import { keyRingOf } from '../s3/access-keys.ts'
 import { changeNamed, checkOpen } from '../web/names.ts'
+import { bucketSettingsRoutes } from './bucket-settings.ts'
 import { type ContentLinks, LINK_QUERY } from './signed-links.ts'
 import type { JsonRouteName } from './table.ts'
 
@@ -70,6 +71,7 @@ export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssue
     ...nodeRoutes(node),
     ...dataRoutes(node),
     ...nameRoutes(node),
+    ...bucketSettingsRoutes(node.buckets),
     ...uploadRoutes(node),
     ...accessRoutes(node),
     'add-sign-in': () => ({ path: pathToSignIn(signIns) }),

@@ -5,6 +5,7 @@ import { ACCESS_SCHEMAS } from '../http/schemas-access.ts'
 import { OBJECT_SCHEMAS } from '../http/schemas-buckets.ts'
 import { QUERIES } from '../http/schemas-query.ts'
 import { REF_SCHEMAS } from '../http/schemas-refs.ts'
+import { SETTINGS_SCHEMAS } from './bucket-settings.ts'
 import * as shapes from './schemas.ts'
 import { LINK_QUERY } from './signed-links.ts'
 import type { Route } from './table.ts'
@@ -80,6 +81,15 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     about: 'Replaces the root of an encrypted bucket with one that the client built.',
     body: OBJECT_SCHEMAS.changed,
     answer: done
+  },
+  'bucket-settings': {
+    about: 'The settings of a bucket. An absent field means that the feature is off.',
+    answer: json({ settings: SETTINGS_SCHEMAS.settings })
+  },
+  'change-bucket-settings': {
+    about: 'Replaces the given settings of a bucket, atomically. Null removes one.',
+    body: SETTINGS_SCHEMAS.change,
+    answer: json({ settings: SETTINGS_SCHEMAS.settings })
   },
   origins: { about: 'Lists the origins allowed by CORS.', answer: json({ origins: z.array(text) }) },
   'add-origin': {

@@ -79,6 +79,15 @@ const TABLE = [
   { kind: 'json', name: 'add-bucket', path: '/v1/buckets', ...act, may: [] },
   { kind: 'json', name: 'change-object', path: '/v1/buckets/:name', ...act, may: ['name'] },
   { kind: 'json', name: 'replace-bucket', path: '/v1/buckets/:name/root', ...act, may: ['name'] },
+  {
+    kind: 'json',
+    name: 'bucket-settings',
+    path: '/v1/buckets/:name/settings',
+    ...open,
+    access: 'token',
+    may: []
+  },
+  { kind: 'json', name: 'change-bucket-settings', path: '/v1/buckets/:name/settings', ...act, may: [] },
   { kind: 'json', name: 'origins', path: '/v1/origins', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'add-origin', path: '/v1/origins', ...act, may: [] },
   { kind: 'json', name: 'remove-origin', path: '/v1/origins/:origin', ...end, may: [] },

@@ -16,25 +16,26 @@ const ORIGIN = /^([\w*+.-]+:\/\/)?[\w*.:[\]-]+$/
 
 /** @throws S3Error InvalidRequest */
 export function checkCors(rules: readonly CorsRule[]): void {
-  const require = (holds: boolean, message: string): void => {
+  const demand = (holds: boolean, message: string): void => {
     if (!holds) throw new S3Error('InvalidRequest', message)
   }
   const shown = (text: string): string => JSON.stringify(text.slice(0, 100))
-  require(rules.length >= 1 && rules.length <= RULES_MAX, `CORS needs 1 to ${RULES_MAX} rules.`)
+  demand(rules.length >= 1 && rules.length <= RULES_MAX, `CORS needs 1 to ${RULES_MAX} rules.`)
   for (const { id = '', origins, methods, allowedHeaders = [], exposeHeaders = [], ...rule } of rules) {
-    require(id.length <= ID_LENGTH_MAX, `A rule's ID can have at most ${ID_LENGTH_MAX} characters.`)
-    require(origins.length > 0 && methods.length > 0, 'A CORS rule needs an origin and a method.')
-    require((rule.maxAgeSeconds ?? 0) >= 0, 'MaxAgeSeconds cannot be negative.')
+    demand(id.length <= ID_LENGTH_MAX, `A rule's ID can have at most ${ID_LENGTH_MAX} characters.`)
+    demand(origins.length > 0 && methods.length > 0, 'A CORS rule needs an origin and a method.')
+    demand((rule.maxAgeSeconds ?? 0) >= 0, 'MaxAgeSeconds cannot be negative.')
     for (const method of methods)
-      require(METHODS.includes(method), `The method ${shown(method)} is not one of ${METHODS.join(', ')}.`)
+      demand(METHODS.includes(method), `The method ${shown(method)} is not one of ${METHODS.join(', ')}.`)
     for (const origin of origins)
-      require(ORIGIN.test(
-        origin
-      ), `${shown(origin)} is not an origin like https://example.org, without a path.`)
+      demand(
+        ORIGIN.test(origin),
+        `${shown(origin)} is not an origin like https://example.org, without a path.`
+      )
     for (const name of [...allowedHeaders, ...exposeHeaders])
-      require(HEADER_NAME.test(name), `${shown(name)} is not the name of one header.`)
+      demand(HEADER_NAME.test(name), `${shown(name)} is not the name of one header.`)
     for (const pattern of [...origins, ...allowedHeaders])
-      require(pattern.split('*').length <= 2, `${shown(pattern)} has more than one wildcard.`)
+      demand(pattern.split('*').length <= 2, `${shown(pattern)} has more than one wildcard.`)
   }
 }
 

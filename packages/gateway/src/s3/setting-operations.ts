@@ -3,7 +3,6 @@ import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
 import { openBody, readWhole } from './body.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
-import type { S3Operation } from './operations.ts'
 import { isPublicBucket } from './public-access.ts'
 import { type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
@@ -14,6 +13,8 @@ import { rootFields } from './xml-fields.ts'
 
 /** Size limit of a setting's document, bytes. S3's own limit for CORS. */
 const BODY_BYTES_MAX = 64 * 1024
+
+type Row = S3Request['operation'] & { route: string; run(request: S3Request): Promise<void> }
 
 interface Setting<Name extends keyof BucketSettings> {
   field: Name
@@ -31,7 +32,7 @@ export function readSettingBody({ req, res, signed }: S3Request): Promise<Uint8A
   return readWhole(openBody(req, res, signed, { optional: true }), BODY_BYTES_MAX)
 }
 
-function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): S3Operation[] {
+function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): Row[] {
   const { field, subresource, names } = setting
   const get = async (request: S3Request): Promise<void> => {
     const value = (await settingsOf(request))[field]
@@ -75,7 +76,7 @@ async function getPolicyStatus(request: S3Request): Promise<void> {
   sendXml(request, 'PolicyStatus', [element('IsPublic', isPublicBucket(await settingsOf(request)))])
 }
 
-export const SETTING_OPERATIONS: readonly S3Operation[] = [
+export const SETTING_OPERATIONS: readonly Row[] = [
   ...operationsOf({
     field: 'cors',
     subresource: 'cors',

@@ -81,6 +81,11 @@ const SAMPLES: Samples = (told) => ({
   'remove-mirror': { path: PHOTOS, status: 404 },
   ...{ garbage: {}, collect: {}, invite: {}, scrub: {} },
   'add-bucket': { body: { name: 'objects' } },
+  'change-bucket-settings': {
+    path: { name: 'objects' },
+    body: { cors: [{ origins: ['*'], methods: ['GET'] }], policy: null }
+  },
+  'bucket-settings': { path: { name: 'objects' } },
   'add-s3-key': { body: { readOnly: true } },
   's3-keys': {},
   'remove-s3-key': { path: { id: String(told['add-s3-key']?.id) } },
