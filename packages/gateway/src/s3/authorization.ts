@@ -5,6 +5,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { toRefName } from '@cairn/core'
 import { ACL_HEADER, checkAcl } from './acl-header.ts'
+import { ACTIONS, type Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-overwrite.ts'
@@ -15,30 +16,6 @@ import { type Access, ANONYMOUS, headerText } from './signature-v4.ts'
 
 /** The owner of every bucket and object. */
 export const OWNER = 'cairn'
-
-interface Needs {
-  /** `adds` leaves all stored data as it is, and `destroys` may remove or expose some. */
-  effect: 'reads' | 'adds' | 'destroys'
-  /** What the action reaches: `keys` are checked against a prefix, and `all` needs a key without one. */
-  scope: 'none' | 'keys' | 'all'
-}
-
-const ACTIONS = {
-  'list-buckets': { effect: 'reads', scope: 'none' },
-  locate: { effect: 'reads', scope: 'none' },
-  'read-settings': { effect: 'reads', scope: 'none' },
-  list: { effect: 'reads', scope: 'keys' },
-  read: { effect: 'reads', scope: 'keys' },
-  'create-bucket': { effect: 'adds', scope: 'none' },
-  write: { effect: 'adds', scope: 'keys' },
-  lock: { effect: 'adds', scope: 'keys' },
-  modify: { effect: 'destroys', scope: 'keys' },
-  delete: { effect: 'destroys', scope: 'keys' },
-  'bypass-retention': { effect: 'destroys', scope: 'all' },
-  'write-settings': { effect: 'destroys', scope: 'all' }
-} as const satisfies Record<string, Needs>
-
-export type Action = keyof typeof ACTIONS
 
 /** The subject of an authorization decision. */
 export interface Attempt extends Pick<Address, 'bucket' | 'query'> {

@@ -4,8 +4,8 @@
  */
 
 import { getBucketAcl, getObjectAcl, putBucketAcl, putObjectAcl } from './acl.ts'
+import type { Action } from './actions.ts'
 import { getObjectAttributes } from './attributes.ts'
-import type { Action } from './authorization.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
 import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'

@@ -1,8 +1,8 @@
 /** The parsed request that every operation receives, and functions that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, OpenBucket, StoredFile, StoredObject } from '@cairn/node'
+import type { Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
-import type { Action } from './authorization.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { headerText, type Keys, type Signed } from './signature-v4.ts'
 import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
