@@ -76,6 +76,7 @@ export function nodeFlags(command: Command): Command {
     )
     .option('--s3', 'also serve the S3 API')
     .option('--s3-domain <HOST>', 'S3 host name; BUCKET.HOST addresses a bucket (repeatable)', collect)
+    .option('--s3-stale-reads', 'without a quorum, serve S3 reads from the last known state')
     .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
     .addOption(
       settable(
@@ -117,7 +118,18 @@ export function nodeFlags(command: Command): Command {
 
 export const PLANNED = [
   ...(['listen', 'port', 'host', 'freeReads', 'files', 'origin', 'bulkPort'] as const),
-  ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3', 's3Port', 's3Domain', 'encrypt'] as const)
+  ...([
+    'capacity',
+    'lend',
+    'zone',
+    'name',
+    'mdns',
+    's3',
+    's3Port',
+    's3Domain',
+    's3StaleReads',
+    'encrypt'
+  ] as const)
 ]
 
 /** The options that apply to every start, not only the first. */

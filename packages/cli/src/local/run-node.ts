@@ -49,6 +49,7 @@ export interface NodePlan extends Pick<NodeOptions, OfNode> {
   s3?: boolean
   s3Port?: number
   s3Domain?: string[]
+  s3StaleReads?: boolean
   /** Encrypt the buckets that S3 clients create. */
   encrypt?: boolean
   /** The address of the file server, which has its own origin. Off by default. */
@@ -148,11 +149,14 @@ async function servedFiles(node: CairnNode, at: FilesAddress, origins: string[] 
 
 async function serveS3(
   node: CairnNode,
-  { home, host, s3Port, s3Domain, encrypt = node.network.rules !== undefined }: NodePlan,
+  { home, host, s3Port, s3Domain, s3StaleReads, encrypt = node.network.rules !== undefined }: NodePlan,
   out: Output
 ): Promise<RunningS3> {
   if (encrypt) await needSecret(home, out)
-  return await runS3(node, given({ encrypt, host, port: s3Port, domains: s3Domain }))
+  return await runS3(
+    node,
+    given({ encrypt, host, port: s3Port, domains: s3Domain, staleReads: s3StaleReads })
+  )
 }
 
 function nodeOptions(plan: NodePlan): NodeOptions {

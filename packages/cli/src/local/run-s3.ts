@@ -16,6 +16,8 @@ export interface S3Plan {
   domains?: readonly string[]
   /** Whether buckets created through S3 are encrypted. */
   encrypt?: boolean
+  /** Whether reads without a quorum are served from the last known state. */
+  staleReads?: boolean
 }
 
 export interface RunningS3 extends ServingS3 {
@@ -26,8 +28,8 @@ export interface RunningS3 extends ServingS3 {
 
 export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   const { keyRingOf, S3_PORT, S3_REGION, serveS3OfNode } = await import('@cairn/gateway')
-  const { host, port, encrypt = false, domains = [] } = plan
-  const at = { encrypt, domains, ...(host === undefined ? {} : { host }) }
+  const { host, port, encrypt = false, domains = [], staleReads = false } = plan
+  const at = { encrypt, domains, staleReads, ...(host === undefined ? {} : { host }) }
   const serving = await serveS3OfNode(node, { ...at, port: port ?? S3_PORT }).catch((error: unknown) => {
     if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
     return serveS3OfNode(node, { ...at, port: 0 })

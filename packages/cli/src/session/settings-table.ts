@@ -96,6 +96,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Host names of the S3 API; BUCKET.HOST addresses a bucket',
     example: '["s3.example.org"]'
   },
+  s3StaleReads: {
+    type: 'boolean',
+    without: 'false',
+    about: 'Without a quorum, serve S3 reads from the last known state',
+    example: 'true'
+  },
   s3Port: { type: 'port', without: '7480, or any free port', about: 'Port of the S3 API', example: '7480' },
   bulkPort: {
     type: 'port',

@@ -42,6 +42,7 @@ export interface Settings {
   s3?: boolean
   s3Port?: number
   s3Domain?: string[]
+  s3StaleReads?: boolean
   repairDelay?: number
   /** Recipients of alerts. */
   notifyUrl?: string
@@ -120,6 +121,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   mdns: flag,
   s3: flag,
   s3Domain: texts(),
+  s3StaleReads: flag,
   s3Port: whole('a port', { least: 0, most: 65_535 }),
   repairDelay: worded('a duration such as "15s"', parseDuration),
   notifyUrl: {

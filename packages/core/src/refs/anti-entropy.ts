@@ -6,11 +6,17 @@
 
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
-import { evictOldest } from '../base/lru.ts'
 import { type Holders, livingMembers } from '../placement/holders.ts'
-import { REF_LIST_BYTES_MAX, REF_PAGE, type RefMessage } from './messages.ts'
-import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry, writeEntry } from './rules/entry.ts'
-import type { RefRecord } from './rules/record.ts'
+import {
+  endListings,
+  type ListAction,
+  type Listings,
+  listPage,
+  onListed,
+  type ListScene as Scene
+} from './listing.ts'
+import { REF_PAGE, type RefMessage } from './messages.ts'
+import { writeEntry } from './rules/entry.ts'
 import {
   carriedIds,
   digestOf,
@@ -36,30 +42,11 @@ const ROUND_MAX = 64
 /** Concurrent handovers, and their timeout, ms. */
 const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
-/** Concurrent listings, and the timeout per page, ms. */
-const LISTS_MAX = 64
-const LIST_MS = 2_000
-/** Maximum records per page of a listing. */
-const LISTED_MAX = 512
-/**
- * Cache of verified records that other nodes carry, so that the next listing skips their signatures. About 5
- * MB.
- */
-const VERIFIED_MAX = 16_384
 
 type SpreadMessage = RefMessage & {
   type: 'ref-taken' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-list' | 'ref-listed'
 }
-export type SpreadAction =
-  | { type: 'send'; to: PeerId; message: RefMessage }
-  | { type: 'drop-ref'; id: string }
-  | { type: 'refs-listed'; request: number; records: ListedRef[]; silent: PeerId[] }
-
-/** A verified record, already decoded if this node carries it. */
-export interface ListedRef {
-  readonly bytes: Uint8Array
-  readonly record?: RefRecord | undefined
-}
+export type SpreadAction = { type: 'drop-ref'; id: string } | ListAction
 
 interface Handover {
   readonly id: string
@@ -67,38 +54,16 @@ interface Handover {
   readonly untilMs: number
 }
 
-type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'>
-
-interface Listing {
-  readonly request: number
-  readonly owner: PeerId | undefined
-  readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
-  readonly waiting: Map<PeerId, number>
-  /** Hashes of the records received so far. Every carrier of a ref sends the same one. */
-  readonly seen: Set<string>
-}
-
-export interface AntiEntropy {
+export interface AntiEntropy extends Listings {
   turnAtMs: number
   /** Rounds since the last change, and the table and placement versions at that time. */
   quiet: { table: number; view: number; turns: number }
   nextPeer: number
-  nextToken: number
   readonly handovers: Map<number, Handover>
-  readonly listings: Map<number, Listing>
-  /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
-  readonly verified: Map<string, Listed>
   /** The versions at which no ref needed a handover. */
   settled: { table: number; view: number } | undefined
   /** Cache of the refs shared with each peer, valid for these versions. */
   readonly shared: Map<PeerId, { table: number; view: number; ids: string[]; digest: string }>
-}
-
-interface Scene {
-  holders: Holders
-  nowMs: number
-  /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
-  isOver(known: KnownRef): boolean
 }
 
 export function createAntiEntropy(nowMs: number): AntiEntropy {
@@ -280,119 +245,4 @@ function onTaken(
   if (held === undefined || isBound(table, holders, held)) return []
   dropRef(table, handover.id)
   return [{ type: 'drop-ref', id: handover.id }]
-}
-
-// The rest of this file lists refs for callers.
-
-/** Asks every online node for the refs of one owner, or of all owners. */
-export function startListing(
-  spread: AntiEntropy,
-  table: RefTable,
-  { holders, nowMs, isOver }: Scene,
-  { request, owner }: { request: number; owner: PeerId | undefined }
-): SpreadAction[] {
-  const records: Listing['records'] = new Map()
-  const others = livingMembers(holders).filter((peer) => peer !== table.self)
-  const silent = spread.listings.size < LISTS_MAX ? [] : others
-  const asked = silent.length === 0 ? others : []
-  const waiting = new Map(asked.map((peer) => [peer, nowMs + LIST_MS]))
-  const listing: Listing = { request, owner, records, waiting, seen: new Set() }
-  for (const { entry } of table.carried.values()) {
-    if (entry.best === undefined || isOver(entry.best)) continue
-    listing.seen.add(entry.best.record.hash)
-    const { record } = entry.best
-    addListed(listing, { ...record, record })
-  }
-  if (waiting.size === 0) return [listed(listing, silent)]
-  const token = spread.nextToken++
-  spread.listings.set(token, listing)
-  const message = { type: 'ref-list' as const, token, owner, after: undefined }
-  return others.map((to) => ({ type: 'send', to, message }))
-}
-
-function addListed({ owner, records }: Listing, listed: Listed & ListedRef): void {
-  if (owner !== undefined && listed.owner !== owner) return
-  const { id, epoch, sequence, bytes, record } = listed
-  const known = records.get(id)
-  if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
-  records.set(id, { epoch, sequence, bytes, record })
-}
-
-function listed({ request, records }: Listing, silent: PeerId[]): SpreadAction {
-  return { type: 'refs-listed', request, records: [...records.values()], silent }
-}
-
-/** Ends listings whose remaining nodes have timed out. */
-function endListings(spread: AntiEntropy, { nowMs }: Scene): SpreadAction[] {
-  const actions: SpreadAction[] = []
-  for (const [token, listing] of spread.listings) {
-    const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
-    if (silent.length < listing.waiting.size) continue
-    spread.listings.delete(token)
-    actions.push(listed(listing, silent))
-  }
-  return actions
-}
-
-function listPage(table: RefTable, { isOver }: Scene, asked: RefMessage & { type: 'ref-list' }): RefMessage {
-  const { token, owner, after } = asked
-  const ids = carriedIds(table).filter((id) => after === undefined || id > after)
-  const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
-  let size = 0
-  let last: string | undefined
-  for (const id of ids) {
-    const best = table.carried.get(id)?.entry.best
-    if (best === undefined || (owner !== undefined && best.record.owner !== owner)) continue
-    if (isOver(best)) continue
-    const receipts = [...best.receipts.values()].map(({ bytes }) => bytes)
-    size += best.record.bytes.length + receipts.reduce((sum, one) => sum + one.length + 2, 8)
-    if (records.length === LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0)) {
-      return { type: 'ref-listed', token, records, next: last }
-    }
-    records.push({ record: best.record.bytes, receipts })
-    last = id
-  }
-  return { type: 'ref-listed', token, records, next: undefined }
-}
-
-function onListed(
-  spread: AntiEntropy,
-  table: RefTable,
-  { nowMs }: Scene,
-  from: PeerId,
-  { token, records, next }: RefMessage & { type: 'ref-listed' }
-): SpreadAction[] {
-  const listing = spread.listings.get(token)
-  if (listing === undefined || !listing.waiting.has(from)) return []
-  for (const { record, receipts } of records) {
-    const hash = toHex(table.crypto.sha256(record))
-    if (listing.seen.has(hash)) continue
-    const told = spread.verified.get(hash) ?? verifyListed(spread, table, { records: [{ record, receipts }] })
-    if (told === undefined) continue
-    listing.seen.add(hash)
-    addListed(listing, { ...told, bytes: record })
-  }
-  if (next !== undefined) {
-    listing.waiting.set(from, nowMs + LIST_MS)
-    const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
-    return [{ type: 'send', to: from, message }]
-  }
-  listing.waiting.delete(from)
-  if (listing.waiting.size > 0) return []
-  spread.listings.delete(token)
-  return [listed(listing, [])]
-}
-
-/**
- * Returns the record if a majority of its voters has signed it.
- * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
- */
-function verifyListed({ verified }: AntiEntropy, table: RefTable, told: RefEntryBytes): Listed | undefined {
-  const [known] = readEntry(told, table.network, table.crypto)
-  if (known === undefined || !knownAcknowledged(known)) return undefined
-  const { id, owner, epoch, sequence, hash } = known.record
-  const listed = { id, owner, epoch, sequence }
-  verified.set(hash, listed)
-  evictOldest(verified, VERIFIED_MAX)
-  return listed
 }

@@ -66,7 +66,11 @@ export type DirectoryPhase = 'absent' | 'unknown' | 'no-quorum' | 'changing' | '
 export function directoryPhase(refs: Refs, holders: Holders): DirectoryPhase {
   const record = directoryRecord(refs.table)
   if (record === undefined) return isDirectoryUnknown(refs) ? 'unknown' : 'absent'
-  if (!hasMajorities([record.electorate], isOnline(holders))) return 'no-quorum'
+  if (!hasMajorities([record.electorate], isOnline(holders))) {
+    // A node that is joining may get the record before it hears of the registrars.
+    const isHeardOf = (peer: PeerId) => refs.roster?.nodes.has(peer) || refs.roster?.removed.has(peer)
+    return record.electorate.every(isHeardOf) ? 'no-quorum' : 'unknown'
+  }
   return needsAdoption(record) || hasBetterRegistrars(refs, holders, record) ? 'changing' : 'settled'
 }
 

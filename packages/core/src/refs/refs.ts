@@ -13,13 +13,13 @@ import {
   antiEntropyDeadline,
   antiEntropyTick,
   createAntiEntropy,
-  onAntiEntropyMessage,
-  startListing
+  onAntiEntropyMessage
 } from './anti-entropy.ts'
 import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
+import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advance, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
 import { draft, gatherTick, onTold, read } from './quorum-read.ts'

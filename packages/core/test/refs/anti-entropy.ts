@@ -7,9 +7,9 @@ import {
   createAntiEntropy,
   onAntiEntropyMessage,
   REF_COMPARE_MS,
-  type SpreadAction,
-  startListing
+  type SpreadAction
 } from '../../src/refs/anti-entropy.ts'
+import { startListing } from '../../src/refs/listing.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import { createRefTable, holdRef, learn, livingCarriers, type RefTable } from '../../src/refs/table.ts'
 import { holdersOf, peer } from '../support/data.ts'
@@ -201,6 +201,27 @@ spreading('a listing merges the highest record of each ref from all nodes', () =
     listed?.type === 'refs-listed' ? listed.records.map(({ bytes }) => known.get(bytes.join())?.sequence) : []
   assert.equal(records.sort(), [1, 2])
 })
+
+spreading(
+  'a listing reports a name that a node knows only as a proposal, and the nodes that answered',
+  () => {
+    const proposed = named('proposed')
+    const [asker, voter] = [member(0), member(1)]
+    learn(voter.table, holdRef(voter.table, proposed.id, true), [voted(proposed, 'a')])
+    const scene = sceneAt(0)
+    const asked = startListing(asker.spread, asker.table, scene, { request: 7, owner: undefined })
+    const [listed] = sends(asked).flatMap(({ to, message }) => {
+      const { spread, table } = to === peer(1) ? voter : member(2)
+      const [answer] = sends(onAntiEntropyMessage(spread, table, scene, peer(0), message as never))
+      return onAntiEntropyMessage(asker.spread, asker.table, scene, to, answer?.message as never)
+    })
+    assert.ok(listed?.type === 'refs-listed')
+    assert.equal(
+      [listed.records, listed.pending.map(({ name }) => name), listed.heard.length],
+      [[], ['proposed'], 3]
+    )
+  }
+)
 
 spreading('a listing verifies each remote record once, and no local one', () => {
   const [mine, theirs] = [named('mine'), named('theirs')]

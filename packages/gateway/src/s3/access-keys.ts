@@ -122,16 +122,23 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     const keys = await Promise.all(entries.flat().map((entry) => readKey(options, entry)))
     return keys.filter((key) => key !== undefined).sort((a, b) => a.createdMs - b.createdMs)
   }
+  /** `sources`: the local copy (true), and the quorum, which alone may know a key that was just created. */
+  const lookUp = async (id: string, sources: readonly boolean[]): Promise<AccessKey | undefined> => {
+    for (const known of sources) {
+      const keys = await Promise.all(entryNamesOf(id).map((entry) => readKey(options, entry, { known })))
+      const key = keys.find((each) => each !== undefined)
+      if (key !== undefined)
+        return !key.private && options.hasOtherReaders?.() ? { ...key, exposed: true } : key
+    }
+  }
   return {
     list,
+    findLastKnown: (id) => lookUp(id, [true]),
     async find(id) {
       if (!KEY_ID.test(id)) return undefined
       const last = known.get(id)
       if (last !== undefined) return last
-      const key = confirm().then(async () => {
-        const found = await readKnown(options, id)
-        return found && !found.private && options.hasOtherReaders?.() ? { ...found, exposed: true } : found
-      })
+      const key = confirm().then(() => lookUp(id, [true, false]))
       known.set(id, key)
       // Misses are not cached, so a new key works at once.
       const found = await key.catch((error: unknown) => {
@@ -243,16 +250,6 @@ function createConfirmation(
     if (!isTrusted()) await refreshing
     if (failure !== undefined && (!isTrusted() || !CairnError.is(failure))) throw failure
   }
-}
-
-/** Tries the local copy first. A key that was just created may be known only to the quorum. */
-async function readKnown(options: KeyRingOptions, id: string): Promise<AccessKey | undefined> {
-  for (const known of [true, false]) {
-    const keys = await Promise.all(entryNamesOf(id).map((entry) => readKey(options, entry, { known })))
-    const key = keys.find((each) => each !== undefined)
-    if (key !== undefined) return key
-  }
-  return undefined
 }
 
 /** @throws BAD_REQUEST */

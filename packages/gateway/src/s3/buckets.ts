@@ -14,7 +14,7 @@ import { element, readXml, type XmlElement } from './xml.ts'
 export async function listBuckets(asked: S3Request): Promise<void> {
   const { s3, signed } = asked
   const prefix = queryOf(asked, 'prefix') ?? ''
-  const buckets = (await s3.buckets.list())
+  const buckets = (await s3.buckets.list({ latest: true }))
     .filter(({ name }) => !isHidden(name) && opens(signed.access, name) && name.startsWith(prefix))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   const { page, next } = pageOf(buckets, asked)

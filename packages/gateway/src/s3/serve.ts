@@ -21,6 +21,7 @@ import { isWrite, operationOf } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
+import { withStaleReads } from './stale-reads.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
@@ -59,6 +60,8 @@ export interface ServeS3Options {
   now?: () => number
   /** Whether new buckets are encrypted. By default only in a public network. */
   encrypt?: boolean
+  /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
+  staleReads?: boolean
   /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
 }
@@ -71,6 +74,7 @@ export interface ServingS3 {
 interface Parts {
   s3: S3Backend
   hosts: Hosts
+  staleReads: boolean
   copies: ReturnType<typeof createSemaphore>
 }
 
@@ -86,6 +90,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
       release: releases.release
     },
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
+    staleReads: options.staleReads === true,
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
   const server = createHttpServer({
@@ -126,8 +131,9 @@ function nextRequestId(): string {
 }
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  const { s3, hosts, copies } = parts
+  const { hosts, copies } = parts
   const { method = 'GET', headers } = req
+  const s3 = parts.staleReads && !isWrite(method) ? withStaleReads(parts.s3, res) : parts.s3
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   const { buckets, snapshot } = shareSnapshot(s3.buckets, address.bucket, !isWrite(method))

@@ -32,6 +32,8 @@ export const ANONYMOUS: Access = Object.freeze({ secret: '', readOnly: true, buc
 export interface Keys {
   /** Undefined if the key does not exist. */
   find(accessKeyId: string): Promise<Access | undefined>
+  /** Reads the last known keys without a quorum, so the key may have been removed since. */
+  findLastKnown?(accessKeyId: string): Promise<Access | undefined>
 }
 
 export interface Signable extends Address {

@@ -16,7 +16,22 @@ async function assertUnavailable(request: Promise<unknown>, what: string): Promi
   assert.match(message, new RegExp(`no quorum for ${what} .* run cairn recover$`))
 }
 
-test('the error names the bucket, or the S3 keys, and cairn recover', async () => {
+/** The stale header of each response that `use` gets. */
+async function staleMarks(s3: S3, use: (s3: S3) => Promise<unknown>): Promise<(string | undefined)[]> {
+  const marks: (string | undefined)[] = []
+  s3.middlewareStack.add(
+    (next) => async (request) => {
+      const result = await next(request)
+      marks.push((result.response as { headers: Record<string, string> }).headers['x-cairn-stale'])
+      return result
+    },
+    { step: 'deserialize', priority: 'low' }
+  )
+  await use(s3)
+  return [...marks]
+}
+
+test('the error names what has no quorum and cairn recover, unless stale reads are allowed', async () => {
   const node = await createNode({ home: ':memory:', create: { open: false, replicas: 3 } })
   const others = []
   const opened: { close(): Promise<void> }[] = []
@@ -24,15 +39,16 @@ test('the error names the bucket, or the S3 keys, and cairn recover', async () =
     for (let i = 0; i < 2; i++) others.push(await createNode({ home: ':memory:', join: node.invite() }))
     await node.buckets.create('photos')
     const { id, secret } = await keyRingOf(node).add()
-    const connect = async (): Promise<S3> => {
-      const serving = await serveS3OfNode(node, { port: 0 })
+    const connect = async (staleReads = false, accessKeyId = id, secretAccessKey = secret): Promise<S3> => {
+      const serving = await serveS3OfNode(node, { port: 0, staleReads })
       opened.push(serving)
-      const credentials = { accessKeyId: id, secretAccessKey: secret }
+      const credentials = { accessKeyId, secretAccessKey }
       return new S3({ endpoint: serving.url, region: 'cairn', credentials, maxAttempts: 1 })
     }
     const client = await connect()
     const object = { Bucket: 'photos', Key: 'a' }
     await client.putObject({ ...object, Body: 'a' })
+    assert.equal(await staleMarks(await connect(true), (s3) => s3.headObject(object)), [undefined])
     await Promise.all(others.splice(0).map((other) => other.stop()))
     while (node.peers().filter(({ state }) => state === 'alive').length > 1)
       await new Promise((resolve) => setTimeout(resolve, 20))
@@ -43,8 +59,33 @@ test('the error names the bucket, or the S3 keys, and cairn recover', async () =
       assertUnavailable(client.listObjectsV2({ Bucket: 'photos' }), 'photos'),
       assertUnavailable(client.putObject({ ...object, Body: 'b' }), 'photos'),
       assertUnavailable(client.deleteObject(object), 'photos'),
+      assertUnavailable(client.listBuckets(), 'the directory'),
       assertUnavailable(restarted.getObject(object), 'the S3 keys')
     ])
+
+    const stale = await connect(true)
+    const marks = await staleMarks(stale, async (s3) => {
+      assert.is(await (await s3.getObject(object)).Body?.transformToString(), 'a')
+      assert.is((await s3.listObjectsV2({ Bucket: 'photos' })).KeyCount, 1)
+      assert.equal(
+        (await s3.listBuckets()).Buckets?.map(({ Name }) => Name),
+        ['photos']
+      )
+      await s3.headObject({ ...object, Key: 'b' }).then(
+        () => assert.unreachable(),
+        (error: Error) => assert.is(error.name, 'NotFound')
+      )
+    })
+    assert.equal(marks, ['true', 'true', 'true', 'true'])
+    await Promise.all([
+      assertUnavailable(stale.putObject({ ...object, Body: 'b' }), 'the S3 keys'),
+      assertUnavailable(stale.listObjectsV2({ Bucket: 'unknown' }), 'unknown'),
+      assertUnavailable((await connect(true, 'unknown')).getObject(object), 'the S3 keys')
+    ])
+    const forged = await (await connect(true, id, 'wrong'))
+      .getObject(object)
+      .catch((error: Error) => error.name)
+    assert.is(forged, 'SignatureDoesNotMatch')
   } finally {
     for (const serving of opened) await serving.close()
     for (const each of [node, ...others]) await each.stop()

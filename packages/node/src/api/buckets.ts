@@ -69,7 +69,8 @@ export interface OpenBucket {
  * are listed only if the requested prefix also begins with U+0000.
  */
 export interface Buckets {
-  list(): Promise<Bucket[]>
+  /** What the online nodes know. With `latest`, quorums confirm the list. @throws TOO_FEW_REPLICAS */
+  list(options?: { latest?: boolean }): Promise<Bucket[]>
   /**
    * Makes a bucket. Returns false if there is one.
    * @throws BAD_NAME, TOO_FEW_REPLICAS, WRONG_SECRET if it is to be encrypted and this node has no secret

@@ -70,8 +70,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   }
 
   const buckets: NodeBuckets = {
-    async list() {
-      return (await refs.list(claimer.id)).flatMap((ref) => bucketOf(ref) ?? [])
+    async list(options) {
+      return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
       const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(allObeyRules()))

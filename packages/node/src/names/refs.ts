@@ -31,16 +31,17 @@ import {
   toReplace,
   unkeptRefs
 } from '@cairn/core'
-import type { RefAsked, RefOutcome, RefRecordView, RefUpdate, RefView } from '../api/refs.ts'
+import type { RefAsked, RefOutcome, RefUpdate, RefView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName, RefUpdateOptions } from '../shell/subsystems.ts'
+import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims, type RefClaims } from './ref-claims.ts'
-import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewOf } from './ref-views.ts'
+import { changeOf, draftView, outcomeView, rootText, updateOf, viewOf } from './ref-views.ts'
 import { createTombstoneWriter, type TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -124,7 +125,11 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     set: (name, asked, by = shell(), means = {}) => setRef(state, name, { asked, by, means }),
     draft: async (want) => draftView(await draftOf(state, want)),
     propose: (bytes, name, means = {}) => proposeRef(state, bytes, { name, means }),
-    list: (owner) => listRefs(state, owner),
+    async list(owner, { latest = false } = {}) {
+      const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
+      if (!latest) return namesIn(shell(), await list())
+      return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
+    },
     perform(action) {
       if (action.type === 'renew-ref') background(state, renew(action))
       else perform(state, action)
@@ -205,16 +210,6 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
     else if ((await renewRef(state, ref)).type === 'acknowledged') isDecided = true
     else throw split(ref.name)
   }
-}
-
-async function listRefs(state: State, owner: PeerId | undefined): Promise<RefRecordView[]> {
-  const { records } = await ask<'refs-listed'>(state, { type: 'ref-list', owner })
-  const shell = state.shell()
-  const verified = { ...shell.crypto, verify: () => true } // the core lists only verified records
-  return records
-    .map(({ bytes, record }) => recordView(shell, record ?? readRef(bytes, shell.network.id, verified)))
-    .filter(({ root }) => root !== undefined)
-    .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.owner < b.owner ? -1 : 1))
 }
 
 interface Change {

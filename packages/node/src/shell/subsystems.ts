@@ -125,7 +125,7 @@ export interface NodeRefs {
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
-  list(owner?: PeerId): Promise<RefRecordView[]>
+  list(owner?: PeerId, options?: { latest?: boolean }): Promise<RefRecordView[]>
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
   tidyPast(ref: { owner: PeerId; name: string }): Promise<void>

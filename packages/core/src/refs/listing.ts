@@ -1,0 +1,236 @@
+/**
+ * Listing of refs for callers: every online node reports the refs that it carries, page by page, and the
+ * highest committed record of each wins. `quorum-list.ts` decides whether the result is complete.
+ */
+import type { PeerId } from '../base/block.ts'
+import { toHex } from '../base/bytes.ts'
+import { evictOldest } from '../base/lru.ts'
+import { type Holders, livingMembers } from '../placement/holders.ts'
+import { REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
+import { isListed } from './rules/directory.ts'
+import {
+  type KnownRef,
+  knownAcknowledged,
+  type RefEntry,
+  type RefEntryBytes,
+  readEntry
+} from './rules/entry.ts'
+import type { RefRecord } from './rules/record.ts'
+import { carriedIds, type HeldRef, type RefTable } from './table.ts'
+
+/** Concurrent listings, and the timeout per page, ms. */
+const LISTS_MAX = 64
+const LIST_MS = 2_000
+/** Maximum records per page of a listing. */
+const LISTED_MAX = 512
+/**
+ * Cache of verified records that other nodes carry, so that the next listing skips their signatures. About 5
+ * MB.
+ */
+const VERIFIED_MAX = 16_384
+
+export type ListAction =
+  | { type: 'send'; to: PeerId; message: RefMessage }
+  /** `heard` answered in full. `pending`: names that an undecided proposal would create or remove. */
+  | {
+      type: 'refs-listed'
+      request: number
+      records: ListedRef[]
+      silent: PeerId[]
+      heard: PeerId[]
+      pending: Named[]
+    }
+
+type Named = Pick<RefRecord, 'id' | 'owner' | 'name'>
+
+/** A verified record, already decoded if this node carries it. */
+export interface ListedRef {
+  readonly bytes: Uint8Array
+  readonly record?: RefRecord | undefined
+}
+
+type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'>
+
+interface Listing {
+  readonly request: number
+  readonly owner: PeerId | undefined
+  readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
+  readonly waiting: Map<PeerId, number>
+  readonly heard: PeerId[]
+  readonly pending: Map<string, Named>
+  /** Hashes of the records received so far. Every carrier of a ref sends the same one. */
+  readonly seen: Set<string>
+}
+
+export interface Listings {
+  nextToken: number
+  readonly listings: Map<number, Listing>
+  /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
+  readonly verified: Map<string, Listed>
+}
+
+export interface ListScene {
+  holders: Holders
+  nowMs: number
+  /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
+  isOver(known: KnownRef): boolean
+}
+
+/** Asks every online node for the refs of one owner, or of all owners. */
+export function startListing(
+  state: Listings,
+  table: RefTable,
+  { holders, nowMs, isOver }: ListScene,
+  { request, owner }: { request: number; owner: PeerId | undefined }
+): ListAction[] {
+  const records: Listing['records'] = new Map()
+  const others = livingMembers(holders).filter((peer) => peer !== table.self)
+  const silent = state.listings.size < LISTS_MAX ? [] : others
+  const asked = silent.length === 0 ? others : []
+  const waiting = new Map(asked.map((peer) => [peer, nowMs + LIST_MS]))
+  const listing: Listing = {
+    request,
+    owner,
+    records,
+    waiting,
+    heard: [table.self],
+    pending: new Map(),
+    seen: new Set()
+  }
+  for (const { entry } of table.carried.values()) {
+    const rival = pendingOf(entry)
+    if (rival !== undefined) addPending(listing, rival.record)
+    if (entry.best === undefined || isOver(entry.best)) continue
+    listing.seen.add(entry.best.record.hash)
+    const { record } = entry.best
+    addListed(listing, { ...record, record })
+  }
+  if (waiting.size === 0) return [listed(listing, silent)]
+  const token = state.nextToken++
+  state.listings.set(token, listing)
+  const message = { type: 'ref-list' as const, token, owner, after: undefined }
+  return others.map((to) => ({ type: 'send', to, message }))
+}
+
+function addListed({ owner, records }: Listing, listed: Listed & ListedRef): void {
+  if (owner !== undefined && listed.owner !== owner) return
+  const { id, epoch, sequence, bytes, record } = listed
+  const known = records.get(id)
+  if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
+  records.set(id, { epoch, sequence, bytes, record })
+}
+
+/** A rival that would create or remove the name. Its voters may have committed it. */
+function pendingOf({ best, rivals }: RefEntry): KnownRef | undefined {
+  const isRemoved = best?.record.root === undefined
+  return rivals.find(({ record }) => isListed(record) && (record.root === undefined) !== isRemoved)
+}
+
+function addPending(listing: Listing, { id, owner, name }: Named): void {
+  if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
+}
+
+function listed({ request, records, heard, pending }: Listing, silent: PeerId[]): ListAction {
+  return {
+    type: 'refs-listed',
+    request,
+    records: [...records.values()],
+    silent,
+    heard,
+    pending: [...pending.values()]
+  }
+}
+
+/** Ends listings whose remaining nodes have timed out. */
+export function endListings(state: Listings, { nowMs }: ListScene): ListAction[] {
+  const actions: ListAction[] = []
+  for (const [token, listing] of state.listings) {
+    const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
+    if (silent.length < listing.waiting.size) continue
+    state.listings.delete(token)
+    actions.push(listed(listing, silent))
+  }
+  return actions
+}
+
+export function listPage(
+  table: RefTable,
+  { isOver }: ListScene,
+  asked: RefMessage & { type: 'ref-list' }
+): RefMessage {
+  const { token, owner, after } = asked
+  const ids = carriedIds(table).filter((id) => after === undefined || id > after)
+  const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
+  let size = 0
+  let last: string | undefined
+  for (const id of ids) {
+    const { entry } = table.carried.get(id) as HeldRef
+    const known = [entry.best && !isOver(entry.best) ? entry.best : undefined, pendingOf(entry)]
+    const more = known
+      .filter((one) => one !== undefined)
+      .filter(({ record }) => owner === undefined || record.owner === owner)
+      .map(({ record, receipts }) => ({
+        record: record.bytes,
+        receipts: [...receipts.values()].map(({ bytes }) => bytes)
+      }))
+    if (more.length === 0) continue
+    for (const { record, receipts } of more)
+      size += receipts.reduce((sum, one) => sum + one.length + 2, record.length + 8)
+    if (records.length + more.length > LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0)) {
+      return { type: 'ref-listed', token, records, next: last }
+    }
+    records.push(...more)
+    last = id
+  }
+  return { type: 'ref-listed', token, records, next: undefined }
+}
+
+export function onListed(
+  state: Listings,
+  table: RefTable,
+  { nowMs }: ListScene,
+  from: PeerId,
+  { token, records, next }: RefMessage & { type: 'ref-listed' }
+): ListAction[] {
+  const listing = state.listings.get(token)
+  if (listing === undefined || !listing.waiting.has(from)) return []
+  for (const { record, receipts } of records) {
+    const hash = toHex(table.crypto.sha256(record))
+    if (listing.seen.has(hash)) continue
+    const told =
+      state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [{ record, receipts }] })
+    if (told === undefined) continue
+    listing.seen.add(hash)
+    addListed(listing, { ...told, bytes: record })
+  }
+  if (next !== undefined) {
+    listing.waiting.set(from, nowMs + LIST_MS)
+    const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
+    return [{ type: 'send', to: from, message }]
+  }
+  listing.waiting.delete(from)
+  listing.heard.push(from)
+  if (listing.waiting.size > 0) return []
+  state.listings.delete(token)
+  return [listed(listing, [])]
+}
+
+/**
+ * Returns the record if a majority of its voters has signed it. Otherwise notes its name as pending.
+ * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
+ */
+function verifyListed(
+  { verified }: Listings,
+  table: RefTable,
+  listing: Listing,
+  told: RefEntryBytes
+): Listed | undefined {
+  const [known] = readEntry(told, table.network, table.crypto)
+  if (known === undefined) return undefined
+  if (!knownAcknowledged(known)) return void addPending(listing, known.record)
+  const { id, owner, epoch, sequence, hash } = known.record
+  const listed = { id, owner, epoch, sequence }
+  verified.set(hash, listed)
+  evictOldest(verified, VERIFIED_MAX)
+  return listed
+}
