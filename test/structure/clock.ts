@@ -67,6 +67,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'blocks/disk/read-file.ts',
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',
+    'node/buckets/peer-clocks.ts',
     'node/health/clock-skew.ts'
   ]
 }

@@ -1,12 +1,14 @@
 /** ACL operations on buckets and objects. */
+
 import { ACL_ALTERNATIVE, ACL_HEADER, checkAcl, isPublicObject, PUBLIC_READ } from './acl-header.ts'
 import { OWNER } from './authorization.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
-import { headerOf, objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { readSettingBody } from './setting-operations.ts'
 import { changeSettings } from './settings-change.ts'
 import { settingsOf } from './shared-snapshot.ts'
+import { amendObject, requestedObject } from './versions.ts'
 import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
 import { fieldsOf, malformed, rootFields } from './xml-fields.ts'
 
@@ -23,14 +25,12 @@ export async function putBucketAcl(request: S3Request): Promise<void> {
 }
 
 export async function getObjectAcl(request: S3Request): Promise<void> {
-  sendAcl(request, isPublicObject(await objectAt(request.s3, request.bucket, request.key)))
+  sendAcl(request, isPublicObject(await requestedObject(request)))
 }
 
 export async function putObjectAcl(request: S3Request): Promise<void> {
-  const isPublic = await isPublicRequested(request)
-  const object = await objectAt(request.s3, request.bucket, request.key)
-  if (isPublic !== isPublicObject(object))
-    throw new S3Error('NotImplemented', 'To change the ACL, copy the object to itself with x-amz-acl.')
+  const acl = (await isPublicRequested(request)) ? PUBLIC_READ : ''
+  await amendObject(request, { headers: { [ACL_HEADER]: acl } })
   sendEmpty(request, 200)
 }
 

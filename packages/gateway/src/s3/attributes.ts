@@ -1,4 +1,5 @@
 /** GetObjectAttributes: the requested attributes of an object, with its parts paginated. */
+
 import type { StoredObject } from '@cairn/node'
 import { checksumElement } from './checksums.ts'
 import { evaluateConditions } from './conditions.ts'
@@ -7,7 +8,8 @@ import { PAGE_MAX } from './listing.ts'
 import { checksumHeaders } from './metadata.ts'
 import { partChecksumsOf } from './part-checksums.ts'
 import { partSizesOf } from './range.ts'
-import { headerOf, objectAt, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { requestedObject } from './versions.ts'
 import { element, type Xml } from './xml.ts'
 
 const NAMES_HEADER = 'x-amz-object-attributes'
@@ -33,7 +35,7 @@ export async function getObjectAttributes(asked: S3Request): Promise<void> {
     after: numberIn(asked, 'x-amz-part-number-marker') ?? 0,
     limit: Math.min(numberIn(asked, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
   }
-  const object = await objectAt(asked.s3, asked.bucket, asked.key)
+  const object = await requestedObject(asked)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')

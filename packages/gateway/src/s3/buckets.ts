@@ -1,12 +1,12 @@
 /** Bucket operations: list, create, head, location and delete. */
-import { given } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { escapeBucketName, isBucketName } from './address.ts'
 import { authorize, opens } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
-import { queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
 import { isHidden } from './shared-snapshot.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
@@ -56,13 +56,38 @@ export async function createBucket(asked: S3Request): Promise<void> {
   if (body.length > 0) checkConfiguration(readXml(body))
   const isPublic = req.headers[ACL_HEADER] === PUBLIC_READ
   if (isPublic) await authorize(asked, 'write-settings')
+  const isLocked = isLockRequested(asked)
   const isNew = await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
+  if (isLocked) await lockNewBucket(asked, isNew)
   if (isPublic && isNew) await changeSettings(s3.buckets, bucket, { acl: PUBLIC_READ })
   // Creating an existing bucket succeeds, as in AWS's us-east-1, but it never changes that bucket.
   else if (isPublic && (await (await s3.buckets.snapshot(bucket)).settings()).acl !== PUBLIC_READ)
     throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists and is private. Use PutBucketAcl.')
   res.setHeader('location', `/${bucket}`)
   sendEmpty(asked, 200)
+}
+
+function isLockRequested(asked: S3Request): boolean {
+  const text = headerOf(asked, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() ?? 'false'
+  if (text === 'true' || text === 'false') return text === 'true'
+  throw new S3Error('InvalidArgument', 'x-amz-bucket-object-lock-enabled must be true or false.')
+}
+
+/** The request succeeds only with a bucket that has object lock. */
+async function lockNewBucket({ s3: { buckets }, bucket }: S3Request, isNew: boolean): Promise<void> {
+  if (!isNew) {
+    if ((await (await buckets.snapshot(bucket)).settings()).objectLock !== undefined) return
+    throw new S3Error(
+      'BucketAlreadyOwnedByYou',
+      'The bucket exists without object lock. Use PutObjectLockConfiguration.'
+    )
+  }
+  try {
+    await changeSettings(buckets, bucket, { versioning: 'enabled', objectLock: {} })
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_VERSION')) await buckets.remove(bucket)
+    throw error
+  }
 }
 
 /** Any region is accepted, because every node serves every bucket. */

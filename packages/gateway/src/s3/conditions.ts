@@ -1,7 +1,7 @@
 /** Conditional requests: reads in the order of RFC 9110, writes as S3 defines them. */
 
 import { CairnError } from '@cairn/core'
-import type { Buckets, Change, ObjectFacts } from '@cairn/node'
+import type { Applied, Buckets, Change, ObjectFacts } from '@cairn/node'
 import { evaluateRead, type Verdict } from '../http/conditions.ts'
 import { S3Error } from './errors.ts'
 import { headerOf, type S3Request } from './request.ts'
@@ -12,9 +12,9 @@ export function evaluateConditions(asked: S3Request, facts: ObjectFacts, prefix 
 }
 
 /** Changes one object. @throws S3Error NoSuchKey if If-Match finds no object, PreconditionFailed */
-export async function changeOne(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+export async function changeOne(buckets: Buckets, bucket: string, change: Change): Promise<Applied> {
   try {
-    await buckets.change(bucket, [change])
+    return await buckets.change(bucket, [change])
   } catch (error) {
     if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
     throw await failedCondition(buckets, bucket, change)

@@ -1,60 +1,89 @@
-/** DeleteObject and DeleteObjects. Deleting a key that does not exist succeeds. */
-import type { StoredObject } from '@cairn/node'
+/**
+ * DeleteObject and DeleteObjects. Deleting what does not exist succeeds. In a versioned bucket a delete
+ * without a version id adds a delete marker.
+ */
+import { NULL_VERSION } from '@cairn/blocks'
+import { CairnError, given } from '@cairn/core'
+import type { Applied, Change, StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
 import { KEY_BYTES_MAX } from './address.ts'
 import { authorize } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { changeOne } from './conditions.ts'
-import { S3Error } from './errors.ts'
-import { headerOf, type S3Backend, type S3Request, sendEmpty, sendXml } from './request.ts'
-import { childText, element, readXml, type Xml, type XmlElement } from './xml.ts'
+import { S3Error, toS3Error } from './errors.ts'
+import { bypassOf } from './object-lock.ts'
+import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { checkVersionId, lookUpVersion, MARKER_HEADER, newVersionId, setVersionHeader } from './versions.ts'
+import { childText, element, maybe, readXml, type Xml, type XmlElement } from './xml.ts'
 
 /** The most keys of one DeleteObjects. S3's own limit. */
 const DELETED_MAX = 1_000
 
-/** A key to delete, with its optional preconditions. */
-interface Doomed {
+/** A key or version to delete, with its optional preconditions. */
+interface Target {
   key: string
+  versionId: string | undefined
   etag: string | undefined
   size: string | undefined
   modified: string | undefined
 }
 
-export async function deleteObject(asked: S3Request): Promise<void> {
-  const { s3, bucket, key } = asked
-  const etag = headerOf(asked, 'if-match')
-  await remove(s3, bucket, {
-    key,
+export async function deleteObject(request: S3Request): Promise<void> {
+  const etag = headerOf(request, 'if-match')
+  const versionId = checkVersionId(queryOf(request, 'versionId'))
+  const markerId = await remove(request, await bypassOf(request), {
+    key: request.key,
+    versionId,
     etag: etag && plainEtag(etag),
-    size: headerOf(asked, 'x-amz-if-match-size'),
-    modified: headerOf(asked, 'x-amz-if-match-last-modified-time')
+    size: headerOf(request, 'x-amz-if-match-size'),
+    modified: headerOf(request, 'x-amz-if-match-last-modified-time')
   })
-  sendEmpty(asked, 204)
+  setVersionHeader(request, markerId ?? versionId)
+  if (markerId !== undefined) request.res.setHeader(MARKER_HEADER, 'true')
+  sendEmpty(request, 204)
 }
 
-/** @throws S3Error PreconditionFailed */
-async function remove({ buckets }: S3Backend, bucket: string, doomed: Doomed): Promise<void> {
-  const { key, etag } = doomed
-  if (!isConditional(doomed)) return void (await buckets.change(bucket, [{ key }]))
-  const object = await buckets.get(bucket, key)
-  if (object === undefined) return
-  if (!isMeant(object, doomed))
+/** The id of the delete marker that a delete without a version id has added, if any. */
+function addedMarker({ newVersionId }: Change, { versioning }: Applied): string | undefined {
+  return versioning === 'suspended' ? NULL_VERSION : versioning && newVersionId
+}
+
+/** Returns the id of the delete marker that was added or removed. @throws S3Error PreconditionFailed */
+async function remove(
+  request: S3Request,
+  bypass: Pick<Change, 'bypassGovernance'>,
+  target: Target
+): Promise<string | undefined> {
+  const { s3, bucket } = request
+  const { key, versionId, etag } = target
+  const change: Change =
+    versionId === undefined ? { key, newVersionId: newVersionId(request) } : { key, versionId, ...bypass }
+  if (isPlain(target)) return addedMarker(change, await s3.buckets.change(bucket, [change]))
+  const found = await lookUpVersion(await request.snapshot(), key, versionId)
+  if (found === undefined || (found.deleteMarker && versionId === undefined)) return undefined
+  if (!isMeant(found, target))
     throw new S3Error('PreconditionFailed', 'The object does not match the conditions of the delete.', {
       Key: key
     })
+  // Compare-and-swap: deletes only the object that was checked above, not a replacement.
+  const ifMatch = isConditional(target) && !found.deleteMarker ? (etag ?? found.etag) : undefined
   try {
-    // Compare-and-swap: deletes only the object that was checked above, not a replacement.
-    await changeOne(buckets, bucket, { key, ifMatch: etag === undefined ? object.etag : etag })
+    const applied = await changeOne(s3.buckets, bucket, { ...change, ...given({ ifMatch }) })
+    return versionId === undefined ? addedMarker(change, applied) : found.deleteMarker && versionId
   } catch (error) {
-    if (!(error instanceof S3Error && error.code === 'NoSuchKey')) throw error // already deleted
+    if (!(error instanceof S3Error && error.code === 'NoSuchKey')) throw error
+    return undefined // already deleted
   }
 }
 
-function isConditional({ etag, size, modified }: Doomed): boolean {
+function isConditional({ etag, size, modified }: Target): boolean {
   return etag !== undefined || size !== undefined || modified !== undefined
 }
 
-function isMeant(object: StoredObject, { etag, size, modified }: Doomed): boolean {
+/** True if the delete needs no read and cannot be refused. */
+const isPlain = (target: Target): boolean => target.versionId === undefined && !isConditional(target)
+
+function isMeant(object: StoredObject, { etag, size, modified }: Target): boolean {
   const seconds = (ms: number): number => Math.floor(ms / 1_000)
   return (
     (etag === undefined || etag === '*' || etag === object.etag) &&
@@ -63,47 +92,49 @@ function isMeant(object: StoredObject, { etag, size, modified }: Doomed): boolea
   )
 }
 
-/** Unconditional deletes form one batch. A failed condition is reported for its own key only. */
-export async function deleteObjects(asked: S3Request): Promise<void> {
-  const { s3, bucket, req, res, signed } = asked
-  const { doomed, quiet } = readDoomed(readXml(await readWhole(openBody(req, res, signed))))
-  for (const { key } of doomed) await authorize(asked, 'delete', { key })
-  const plain = doomed.filter((each) => !isConditional(each)).map(({ key }) => ({ key }))
-  if (plain.length > 0) await s3.buckets.change(bucket, plain)
-  const told: Xml[] = []
-  for (const one of doomed) {
-    const failure = isConditional(one) ? await tryRemove(asked, one) : undefined
-    if (failure !== undefined) told.push(failure)
-    else if (!quiet) told.push(element('Deleted', element('Key', one.key)))
-  }
-  sendXml(asked, 'DeleteResult', told)
-}
-
-async function tryRemove({ s3, bucket }: S3Request, doomed: Doomed): Promise<Xml | undefined> {
-  try {
-    await remove(s3, bucket, doomed)
-    return undefined
-  } catch (error) {
-    if (!(error instanceof S3Error)) throw error
-    const about = [element('Code', error.code), element('Message', error.message)]
-    return element('Error', element('Key', doomed.key), ...about)
-  }
+/** Plain deletes form one change. A failed condition or a lock is reported for its own key only. */
+export async function deleteObjects(request: S3Request): Promise<void> {
+  const { s3, bucket, req, res, signed } = request
+  const { targets, quiet } = readTargets(readXml(await readWhole(openBody(req, res, signed))))
+  for (const { key } of targets) await authorize(request, 'delete', { key })
+  const bypass = await bypassOf(request)
+  const plain = new Map(
+    targets
+      .filter(isPlain)
+      .map((target) => [target, { key: target.key, newVersionId: newVersionId(request) }])
+  )
+  const applied = plain.size > 0 ? await s3.buckets.change(bucket, [...plain.values()]) : {}
+  const results = targets.map(async (target): Promise<Xml | undefined> => {
+    const named = [element('Key', target.key), maybe('VersionId', target.versionId)]
+    const change = plain.get(target)
+    try {
+      const markerId = change ? addedMarker(change, applied) : await remove(request, bypass, target)
+      const marker = markerId
+        ? [element('DeleteMarker', true), element('DeleteMarkerVersionId', markerId)]
+        : []
+      return quiet ? undefined : element('Deleted', ...named, ...marker)
+    } catch (cause) {
+      if (!(cause instanceof S3Error || CairnError.is(cause, 'OBJECT_LOCKED'))) throw cause
+      const { code, message } = toS3Error(cause, s3.onBug)
+      return element('Error', ...named, element('Code', code), element('Message', message))
+    }
+  })
+  sendXml(request, 'DeleteResult', await Promise.all(results))
 }
 
 /** @throws S3Error MalformedXML, NoSuchVersion */
-function readDoomed(root: XmlElement): { doomed: Doomed[]; quiet: boolean } {
+function readTargets(root: XmlElement): { targets: Target[]; quiet: boolean } {
   const objects = root.children.filter(({ name }) => name === 'Object')
   if (root.name !== 'Delete' || objects.length === 0 || objects.length > DELETED_MAX)
     throw new S3Error('MalformedXML', `The body must be a Delete with 1 to ${DELETED_MAX} objects.`)
-  const doomed = objects.map((object): Doomed => {
+  const targets = objects.map((object): Target => {
     const key = childText(object, 'Key') ?? ''
     if (key === '' || key.includes('\0') || Buffer.byteLength(key) > KEY_BYTES_MAX)
       throw new S3Error('MalformedXML', `A key must have 1 to ${KEY_BYTES_MAX} bytes.`)
-    if ((childText(object, 'VersionId') ?? 'null') !== 'null')
-      throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
+    const versionId = checkVersionId(childText(object, 'VersionId')?.trim() || undefined)
     const etag = childText(object, 'ETag')
     const [size, modified] = [childText(object, 'Size'), childText(object, 'LastModifiedTime')]
-    return { key, etag: etag && plainEtag(etag), size, modified }
+    return { key, versionId, etag: etag && plainEtag(etag), size, modified }
   })
-  return { doomed, quiet: childText(root, 'Quiet')?.trim() === 'true' }
+  return { targets, quiet: childText(root, 'Quiet')?.trim() === 'true' }
 }

@@ -1,4 +1,4 @@
-/** Paginated listings: ListObjectsV2, ListObjects, and ListObjectVersions of an unversioned bucket. */
+/** Paginated listings: ListObjectsV2 and ListObjects. */
 import type { Page, StoredObject } from '@cairn/node'
 import { encode, escapeBucketName } from './address.ts'
 import { OWNER } from './authorization.ts'
@@ -104,11 +104,11 @@ export async function listObjects(asked: S3Request): Promise<void> {
 function entriesOf({ page, write }: Listed, told: Xml | undefined): Xml[] {
   return page.entries.map((entry) => {
     if (!('key' in entry)) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
-    return element('Contents', element('Key', write(entry.key)), ...factsTold(entry), told)
+    return element('Contents', element('Key', write(entry.key)), ...objectElements(entry), told)
   })
 }
 
-function factsTold({ etag, modifiedMs, size, headers }: StoredObject): Xml[] {
+export function objectElements({ etag, modifiedMs, size, headers }: StoredObject): Xml[] {
   const algorithm = ALGORITHMS.find((each) => headers?.[checksumHeader(each)] !== undefined)
   return [
     element('LastModified', new Date(modifiedMs).toISOString()),
@@ -117,24 +117,6 @@ function factsTold({ etag, modifiedMs, size, headers }: StoredObject): Xml[] {
     element('Size', size),
     element('StorageClass', 'STANDARD')
   ]
-}
-
-export async function listObjectVersions(asked: S3Request): Promise<void> {
-  const marker = queryOf(asked, 'key-marker')
-  const { page, next, repeated, write } = await listed(asked, marker)
-  sendXml(asked, 'ListVersionsResult', [
-    ...repeated,
-    element('KeyMarker', write(marker ?? '')),
-    element('VersionIdMarker', queryOf(asked, 'version-id-marker') ?? ''),
-    ...(next === undefined
-      ? []
-      : [element('NextKeyMarker', write(next)), element('NextVersionIdMarker', 'null')]),
-    ...page.entries.map((entry) => {
-      if (!('key' in entry)) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
-      const version = [element('VersionId', 'null'), element('IsLatest', true)]
-      return element('Version', element('Key', write(entry.key)), ...version, ...factsTold(entry), owner())
-    })
-  ])
 }
 
 /** The continuation token: the last key, in characters that never need escaping. */

@@ -15,7 +15,10 @@ const METADATA_BYTES_MAX = 2_048
 /** S3's default content type. */
 const UNKNOWN_TYPE = 'binary/octet-stream'
 
-export type ObjectMetadata = Pick<ObjectFacts, 'type' | 'headers' | 'metadata'>
+export type ObjectMetadata = Pick<
+  ObjectFacts,
+  'type' | 'headers' | 'metadata' | 'tags' | 'retention' | 'legalHold'
+>
 
 /** @throws S3Error MetadataTooLarge */
 export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
@@ -78,15 +81,11 @@ function isUtf8(value: string): boolean {
 /** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'x-amz-storage-class': ['STANDARD'],
-  'x-amz-tagging': [''],
-  'x-amz-object-ownership': [],
-  'x-amz-object-lock-legal-hold': ['OFF'],
-  'x-amz-bucket-object-lock-enabled': ['false', 'False']
+  'x-amz-object-ownership': []
 }
 const MISSING = [
   'x-amz-copy-source-server-side-encryption',
   'x-amz-grant-',
-  'x-amz-object-lock-',
   'x-amz-server-side-encryption',
   'x-amz-website-redirect-location',
   'x-amz-write-offset-bytes'
@@ -125,6 +124,8 @@ export function headersOf(object: StoredObject, withChecksum: boolean): Record<s
     const value = object.headers?.[name]
     if (value !== undefined) headers[name] = headerBytes(value)
   }
+  const tags = Object.keys(object.tags ?? {}).length
+  if (tags > 0) headers['x-amz-tagging-count'] = String(tags)
   const encoding = object.headers?.[LATIN] === undefined ? 'utf8' : 'latin1'
   for (const [name, value] of Object.entries(object.metadata ?? {})) {
     if (/^[!#$%&'*+.^_`|~0-9a-z-]+$/.test(name)) headers[META + name] = headerBytes(value, encoding)

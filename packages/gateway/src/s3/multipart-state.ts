@@ -3,6 +3,7 @@
  * them. An upload is an empty object with the final object's metadata, and each part is an object.
  */
 import { randomBytes } from 'node:crypto'
+import { PARTS_PREFIX } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
@@ -16,7 +17,7 @@ export const SWEEPS_MAX = (7 * 24 * 3_600_000) / SWEEP_MS
  * order.
  */
 const UPLOADS = '\0upload\0'
-const PARTS = '\0part\0'
+const PARTS = PARTS_PREFIX
 const ID = /^[0-9a-f]{32}$/
 /** Entries per read or delete batch. */
 const PAGE = 1_000

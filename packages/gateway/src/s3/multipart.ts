@@ -1,4 +1,5 @@
 /** Multipart upload operations. Parts may arrive in any order and through any node. */
+
 import { createHash } from 'node:crypto'
 import { CairnError, given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
@@ -21,7 +22,7 @@ import {
 } from './checksums.ts'
 import { failedCondition } from './conditions.ts'
 import { S3Error } from './errors.ts'
-import { checksumHeaders, metadataOf } from './metadata.ts'
+import { checksumHeaders } from './metadata.ts'
 import {
   createUploadId,
   endUpload,
@@ -33,7 +34,7 @@ import {
   type UploadedPart,
   uploadKey
 } from './multipart-state.ts'
-import { bodyChecksumHeaders, copySource, objectOf, partNumber, storeBody } from './objects.ts'
+import { attributesOf, bodyChecksumHeaders, copySource, objectOf, partNumber, storeBody } from './objects.ts'
 import { writePartChecksums } from './part-checksums.ts'
 import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
 import {
@@ -45,6 +46,7 @@ import {
   sendXml,
   withStoredFile
 } from './request.ts'
+import { newVersionId, reportNewVersion, setVersionHeader } from './versions.ts'
 import { childText, element, readXml, type XmlElement } from './xml.ts'
 
 /** Minimum (except for the last part) and maximum part size, bytes. S3's own limits. */
@@ -57,8 +59,8 @@ const TYPE = 'x-amz-checksum-type'
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 export async function createMultipartUpload(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, req, res, signal } = asked
-  const facts = metadataOf(req.headers)
+  const { s3, bucket, key, res, signal } = asked
+  const facts = await attributesOf(asked)
   const asks = headerOf(asked, ALGORITHM)
   const sums = asks === undefined ? {} : sumsAsked(asks, headerOf(asked, TYPE))
   const nowMs = s3.now()
@@ -175,6 +177,7 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
       const object = await completed(asked, etag)
       if (object === undefined) throw error
       checkSize(asked, object.size)
+      setVersionHeader(asked, object.version?.id)
       return object
     })
   const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
@@ -217,16 +220,25 @@ async function complete(asked: S3Request, { upload, named, etag }: Completing): 
   const sums = wholeSum(asked, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, ...headers } = upload.headers ?? {}
-  const facts = { type: upload.type, metadata: upload.metadata, headers: { ...headers, ...sums, ...sizes } }
   return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
-    const object = { ...withoutGaps(facts), key, cid, size, etag, modifiedMs: s3.now() }
+    const object = {
+      ...upload,
+      headers: { ...headers, ...sums, ...sizes },
+      key,
+      cid,
+      size,
+      etag,
+      modifiedMs: s3.now()
+    }
     const condition = conditionOf(asked.req.headers)
+    const versionId = newVersionId(asked)
     try {
-      await s3.buckets.change(bucket, [
-        { key, object, ...condition },
+      const applied = await s3.buckets.change(bucket, [
+        { key, object, ...condition, newVersionId: versionId },
         { key: upload.key, ifMatch: '*' },
         ...[...kept.values()].map((part) => ({ key: part.key }))
       ])
+      reportNewVersion(asked, versionId, applied)
     } catch (error) {
       if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
       await findUpload(s3.buckets, bucket, uploadOf(asked)) // another request may have finished it
@@ -244,14 +256,6 @@ function checkSize(request: S3Request, size: number): void {
     'InvalidRequest',
     `The parts have ${size} bytes, but x-amz-mp-object-size is ${expected}.`
   )
-}
-
-function withoutGaps({
-  type,
-  metadata,
-  headers
-}: { [K in 'type' | 'metadata' | 'headers']: StoredObject[K] | undefined }) {
-  return { ...(type === undefined ? {} : { type }), metadata: metadata ?? {}, headers: headers ?? {} }
 }
 
 /** @throws S3Error MalformedXML, InvalidPartOrder */

@@ -1,6 +1,7 @@
 /** PutObject, GetObject, HeadObject and CopyObject. */
+
 import { given } from '@cairn/core'
-import type { StoredFile, StoredObject } from '@cairn/node'
+import type { Change, StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
 import { headerBytes } from '../http/stored-headers.ts'
@@ -12,18 +13,27 @@ import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorit
 import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
+import { lockHeaders, lockOf } from './object-lock.ts'
+import { isReplaced, taggingOf } from './object-tags.ts'
 import { partChecksumHeaders } from './part-checksums.ts'
 import { parseRange, partOf } from './range.ts'
 import {
   headerOf,
   inlinePayloadOf,
-  objectAt,
   queryOf,
   type S3Request,
   sendEmpty,
   sendSlowXml,
   withStoredFile
 } from './request.ts'
+import {
+  checkVersionId,
+  lookUpVersion,
+  newVersionId,
+  noSuchObject,
+  reportNewVersion,
+  requestedObject
+} from './versions.ts'
 import { element } from './xml.ts'
 
 /** Above this body size, bytes, the bucket's existence is checked before the body is read. A guess. */
@@ -36,8 +46,8 @@ export async function putObject(asked: S3Request): Promise<void> {
 
 /** Stores the body under the request's key, and sets the response headers. POST forms use it too. */
 export async function storeObject(asked: S3Request, body: Body): Promise<void> {
-  const { s3, bucket, key, req, res } = asked
-  const facts = metadataOf(req.headers)
+  const { s3, req, res } = asked
+  const facts = await attributesOf(asked)
   if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || req.headers.expect !== undefined) await asked.snapshot()
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(
@@ -45,15 +55,22 @@ export async function storeObject(asked: S3Request, body: Body): Promise<void> {
       { ...facts, headers: { ...facts.headers, ...bodyChecksumHeaders(body) } },
       s3.now()
     )
-    await changeOne(s3.buckets, bucket, {
-      key,
-      object,
-      ...inlinePayloadOf(file),
-      ...conditionOf(asked.req.headers)
-    })
+    await commitObject(asked, { object, ...inlinePayloadOf(file) })
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
+}
+
+/** What a write's headers say about the new object. */
+export async function attributesOf(asked: S3Request): Promise<ObjectMetadata> {
+  return { ...metadataOf(asked.req.headers), ...taggingOf(asked), ...(await lockOf(asked)) }
+}
+
+/** Puts the object under the request's key and conditions, and reports its version id. */
+async function commitObject(asked: S3Request, content: Pick<Change, 'object' | 'bytes'>): Promise<void> {
+  const { s3, bucket, key, req } = asked
+  const change = { key, ...content, ...conditionOf(req.headers), newVersionId: newVersionId(asked) }
+  reportNewVersion(asked, change.newVersionId, await changeOne(s3.buckets, bucket, change))
 }
 
 /** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
@@ -95,8 +112,8 @@ const OVERRIDES = [
 
 /** Answers GET and HEAD. */
 export async function getObject(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, req, res } = asked
-  const object = await objectAt(s3, bucket, key)
+  const { s3, req, res } = asked
+  const object = await requestedObject(asked)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
@@ -108,7 +125,7 @@ export async function getObject(asked: S3Request): Promise<void> {
   const { range, status, parts, number } = askedBytes(asked, object)
   const whole = range === undefined || range.end - range.start + 1 === object.size
   const checksum = headerOf(asked, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
-  const headers = headersOf(object, checksum && whole)
+  const headers = { ...headersOf(object, checksum && whole), ...lockHeaders(object) }
   if (checksum && number !== undefined) Object.assign(headers, partChecksumHeaders(object, number))
   for (const name of OVERRIDES) {
     const value = queryOf(asked, `response-${name}`)
@@ -170,18 +187,17 @@ export function partNumber(text: string | undefined): number {
 export async function copyObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, signal } = asked
   const source = await copySource(asked)
-  const replace = directive(asked)
-  if (
-    !replace &&
-    !('x-amz-checksum-algorithm' in req.headers) &&
-    source.bucket === bucket &&
-    source.object.key === key
-  )
+  const [replace, replaceTags] = [isReplaced(asked, 'metadata'), isReplaced(asked, 'tagging')]
+  const lock = await lockOf(asked)
+  const isChanged = replace || replaceTags || 'x-amz-checksum-algorithm' in req.headers
+  // Copying an earlier version over its key restores it.
+  if (!isChanged && source.versionId === undefined && source.bucket === bucket && source.object.key === key)
     throw new S3Error(
       'InvalidRequest',
       'Copying an object to itself requires x-amz-metadata-directive: REPLACE.'
     )
-  const { cid, size, etag, type, headers = {}, metadata = {} } = source.object
+  const { cid, size, etag, type, headers = {}, metadata = {}, tags } = source.object
+  const added = { ...(replaceTags ? taggingOf(asked) : given({ tags })), ...lock }
   const own = replace ? metadataOf(req.headers) : { ...given({ type }), headers, metadata }
   const requested = headerOf(asked, 'x-amz-checksum-algorithm')
   const algorithm = requested === undefined ? undefined : parseAlgorithm(requested)
@@ -192,12 +208,13 @@ export async function copyObject(asked: S3Request): Promise<void> {
     const others = Object.entries(own.headers ?? {}).filter(([name]) => !isStale(name))
     const facts = {
       ...own,
+      ...added,
       headers: { ...Object.fromEntries(others), ...checksums, ...aclHeaders(req.headers) }
     }
     const modifiedMs = s3.now()
     await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
       const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
-      await changeOne(s3.buckets, bucket, { key, object, ...conditionOf(req.headers) })
+      await commitObject(asked, { object })
     })
     return [
       element('ETag', `"${etag}"`),
@@ -227,24 +244,30 @@ async function checksumOfCopy(
   return checksumHeaders({ headers: { [name]: base64Of((await sums.end()).of(algorithm)) } })
 }
 
-function directive(asked: S3Request): boolean {
-  const text = headerOf(asked, 'x-amz-metadata-directive') ?? 'COPY'
-  if (text === 'COPY' || text === 'REPLACE') return text === 'REPLACE'
-  throw new S3Error('InvalidArgument', 'x-amz-metadata-directive must be COPY or REPLACE.')
+interface CopySource {
+  bucket: string
+  /** As the request names it. */
+  versionId: string | undefined
+  object: StoredObject
 }
 
 /** @throws S3Error if the source is missing, is not accessible, or fails a precondition */
-export async function copySource(asked: S3Request): Promise<{ bucket: string; object: StoredObject }> {
+export async function copySource(asked: S3Request): Promise<CopySource> {
   const text = headerOf(asked, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')
   const [, shown, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
   if (shown === undefined || key === undefined)
     throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
-  if (version !== undefined && version !== 'null')
-    throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
+  const versionId = checkVersionId(version)
   const bucket = unescapeBucketName(shown)
   await authorize(asked, 'read', { bucket, key })
-  const object = await objectAt(asked.s3, bucket, key)
-  if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, object }
+  const snapshot = await (bucket === asked.bucket ? asked.snapshot() : asked.s3.buckets.snapshot(bucket))
+  const object = await lookUpVersion(snapshot, key, versionId)
+  if (object === undefined || (object.deleteMarker && versionId === undefined))
+    throw noSuchObject(key, versionId)
+  if (object.deleteMarker)
+    throw new S3Error('InvalidRequest', 'The source of a copy cannot be a delete marker.')
+  if (object.version !== undefined) asked.res.setHeader('x-amz-copy-source-version-id', object.version.id)
+  if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, versionId, object }
   throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')
 }

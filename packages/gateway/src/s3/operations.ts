@@ -6,9 +6,15 @@
 import { getBucketAcl, getObjectAcl, putBucketAcl, putObjectAcl } from './acl.ts'
 import type { Action } from './actions.ts'
 import { getObjectAttributes } from './attributes.ts'
+import {
+  getBucketVersioning,
+  getObjectLockConfiguration,
+  putBucketVersioning,
+  putObjectLockConfiguration
+} from './bucket-versioning.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
-import { listObjects, listObjectsV2, listObjectVersions } from './listing.ts'
+import { listObjects, listObjectsV2 } from './listing.ts'
 import {
   abortMultipartUpload,
   completeMultipartUpload,
@@ -17,11 +23,19 @@ import {
   uploadPartCopy
 } from './multipart.ts'
 import { listMultipartUploads, listParts } from './multipart-listing.ts'
+import {
+  getObjectLegalHold,
+  getObjectRetention,
+  putObjectLegalHold,
+  putObjectRetention
+} from './object-lock.ts'
+import { deleteObjectTagging, getObjectTagging, putObjectTagging } from './object-tags.ts'
 import { copyObject, getObject, putObject } from './objects.ts'
 import { postObject } from './post-object.ts'
 import type { S3Request } from './request.ts'
 import { SETTING_OPERATIONS } from './setting-operations.ts'
-import { getBucketSetting, getObjectTagging } from './settings.ts'
+import { getBucketSetting } from './settings.ts'
+import { listObjectVersions } from './version-listing.ts'
 
 export interface S3Operation {
   /** The name in AWS's API reference. */
@@ -58,7 +72,17 @@ const READ = {
   ],
   headers: ['checksum-mode']
 }
-const NEW_OBJECT = ['acl', 'checksum-*', 'meta-*', 'storage-class', 'tagging']
+const NEW_OBJECT = [
+  'acl',
+  'checksum-*',
+  'meta-*',
+  'storage-class',
+  'tagging',
+  'object-lock-mode',
+  'object-lock-retain-until-date',
+  'object-lock-legal-hold'
+]
+const BYPASS = 'bypass-governance-retention'
 const COPY = 'x-amz-copy-source'
 const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner']
 
@@ -72,9 +96,7 @@ const FIXED_SETTINGS = {
   GetBucketOwnershipControls: 'ownershipControls',
   GetBucketReplication: 'replication',
   GetBucketRequestPayment: 'requestPayment',
-  GetBucketVersioning: 'versioning',
-  GetBucketWebsite: 'website',
-  GetObjectLockConfiguration: 'object-lock'
+  GetBucketWebsite: 'website'
 }
 
 /** Among rows with the same route, those with a selector come first. */
@@ -90,7 +112,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     name: 'CreateBucket',
     action: 'create-bucket',
     route: 'PUT /bucket',
-    headers: ['acl', 'object-ownership'],
+    headers: ['acl', 'object-ownership', 'bucket-object-lock-enabled'],
     run: createBucket
   },
   { name: 'HeadBucket', action: 'locate', route: 'HEAD /bucket', run: headBucket },
@@ -105,6 +127,31 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   { name: 'GetBucketAcl', action: 'read-settings', route: 'GET /bucket?acl', run: getBucketAcl },
   ...SETTING_OPERATIONS,
+  {
+    name: 'GetBucketVersioning',
+    action: 'read-settings',
+    route: 'GET /bucket?versioning',
+    run: getBucketVersioning
+  },
+  {
+    name: 'PutBucketVersioning',
+    action: 'write-settings',
+    route: 'PUT /bucket?versioning',
+    run: putBucketVersioning
+  },
+  {
+    name: 'GetObjectLockConfiguration',
+    action: 'read-settings',
+    route: 'GET /bucket?object-lock',
+    run: getObjectLockConfiguration
+  },
+  {
+    name: 'PutObjectLockConfiguration',
+    action: 'write-settings',
+    route: 'PUT /bucket?object-lock',
+    headers: ['bucket-object-lock-token'],
+    run: putObjectLockConfiguration
+  },
   ...Object.entries(FIXED_SETTINGS).map(([name, setting]) => ({
     name,
     action: 'read-settings' as const,
@@ -164,10 +211,16 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     action: 'delete',
     route: 'DELETE /bucket/key',
     query: VERSION,
-    headers: ['if-match-size', 'if-match-last-modified-time'],
+    headers: ['if-match-size', 'if-match-last-modified-time', BYPASS],
     run: deleteObject
   },
-  { name: 'DeleteObjects', action: 'delete', route: 'POST /bucket?delete', run: deleteObjects },
+  {
+    name: 'DeleteObjects',
+    action: 'delete',
+    route: 'POST /bucket?delete',
+    headers: [BYPASS],
+    run: deleteObjects
+  },
   { name: 'GetObjectAcl', action: 'read', route: 'GET /bucket/key?acl', query: VERSION, run: getObjectAcl },
   {
     name: 'PutObjectAcl',
@@ -183,6 +236,49 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     route: 'GET /bucket/key?tagging',
     query: VERSION,
     run: getObjectTagging
+  },
+  {
+    name: 'PutObjectTagging',
+    action: 'modify',
+    route: 'PUT /bucket/key?tagging',
+    query: VERSION,
+    run: putObjectTagging
+  },
+  {
+    name: 'DeleteObjectTagging',
+    action: 'modify',
+    route: 'DELETE /bucket/key?tagging',
+    query: VERSION,
+    run: deleteObjectTagging
+  },
+  {
+    name: 'GetObjectRetention',
+    action: 'read',
+    route: 'GET /bucket/key?retention',
+    query: VERSION,
+    run: getObjectRetention
+  },
+  {
+    name: 'PutObjectRetention',
+    action: 'lock',
+    route: 'PUT /bucket/key?retention',
+    query: VERSION,
+    headers: [BYPASS],
+    run: putObjectRetention
+  },
+  {
+    name: 'GetObjectLegalHold',
+    action: 'read',
+    route: 'GET /bucket/key?legal-hold',
+    query: VERSION,
+    run: getObjectLegalHold
+  },
+  {
+    name: 'PutObjectLegalHold',
+    action: 'lock',
+    route: 'PUT /bucket/key?legal-hold',
+    query: VERSION,
+    run: putObjectLegalHold
   },
   {
     name: 'CreateMultipartUpload',

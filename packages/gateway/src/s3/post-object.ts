@@ -1,4 +1,5 @@
 /** PostObject: an upload by HTML form. Once its policy is verified, the form is stored like a PutObject. */
+
 import { createHmac } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
@@ -9,6 +10,7 @@ import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
 import { refuseUnknown } from './metadata.ts'
+import { OBJECT_TAGS_MAX } from './object-tags.ts'
 import { storeObject } from './objects.ts'
 import { type Form, withForm } from './post-form.ts'
 import { checkPostPolicy, type PostPolicy, parsePostPolicy } from './post-policy.ts'
@@ -28,12 +30,12 @@ import { element, readXml, XML_DECLARATION } from './xml.ts'
 
 type Fields = Form['fields']
 
-const OBJECT_TAGS_MAX = 10
 // biome-ignore lint/suspicious/noTemplateCurlyInString: S3's placeholder
 const FILENAME = '${filename}'
 /** Fields that stand for the header of the same name. */
 const HEADER_FIELDS = ['content-type', 'content-md5', ...STORED_HEADERS]
-const AMZ_HEADER_FIELD = /^x-amz-(acl|storage-class|(meta|checksum|object-lock)-.+)$/
+const AMZ_HEADER_FIELD =
+  /^x-amz-(acl|storage-class|object-lock-(mode|retain-until-date|legal-hold)|(meta|checksum)-.+)$/
 const SIGNING_FIELD = /^x-amz-(algorithm|credential|date|signature|security-token)$/
 /** Request headers that would affect the object. The policy does not cover them, so they are dropped. */
 const OBJECT_HEADER = /^(x-amz-.*|content-.*|if-.*|cache-control|expires)$/

@@ -26,14 +26,12 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: 'Use x-amz-meta-* metadata.',
+    alternative: 'Use tags or x-amz-meta-* metadata.',
     routes: {
       DeleteObjectAnnotation: 'DELETE /bucket/key?annotation',
-      DeleteObjectTagging: 'DELETE /bucket/key?tagging',
       GetObjectAnnotation: 'GET /bucket/key?annotation',
       ListObjectAnnotations: 'GET /bucket/key?annotation',
-      PutObjectAnnotation: 'PUT /bucket/key?annotation',
-      PutObjectTagging: 'PUT /bucket/key?tagging'
+      PutObjectAnnotation: 'PUT /bucket/key?annotation'
     }
   },
   {
@@ -42,17 +40,6 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
       DeleteBucketEncryption: 'DELETE /bucket?encryption',
       PutBucketEncryption: 'PUT /bucket?encryption',
       UpdateObjectEncryption: 'PUT /bucket/key?encryption'
-    }
-  },
-  {
-    alternative: 'Keep earlier states with `cairn backup`.',
-    routes: {
-      GetObjectLegalHold: 'GET /bucket/key?legal-hold',
-      GetObjectRetention: 'GET /bucket/key?retention',
-      PutBucketVersioning: 'PUT /bucket?versioning',
-      PutObjectLegalHold: 'PUT /bucket/key?legal-hold',
-      PutObjectLockConfiguration: 'PUT /bucket?object-lock',
-      PutObjectRetention: 'PUT /bucket/key?retention'
     }
   },
   {

@@ -1,6 +1,6 @@
 /** The parsed request that every operation receives, and functions that send its response. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Buckets, Change, Files, OpenBucket, StoredFile, StoredObject } from '@cairn/node'
+import type { Buckets, Change, Files, OpenBucket, StoredFile } from '@cairn/node'
 import type { Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error, toS3Error } from './errors.ts'
@@ -117,11 +117,4 @@ export async function withStoredFile<T>(
   } finally {
     release(file)
   }
-}
-
-/** @throws S3Error NoSuchKey */
-export async function objectAt({ buckets }: S3Backend, bucket: string, key: string): Promise<StoredObject> {
-  const object = await buckets.get(bucket, key)
-  if (object !== undefined) return object
-  throw new S3Error('NoSuchKey', 'The key does not exist.', { Key: key })
 }

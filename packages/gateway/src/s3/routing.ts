@@ -18,14 +18,11 @@ const COMMON_QUERY = /^(x-.*|AWSAccessKeyId|Signature|Expires|cache-control|cont
 /** Headers of signing and transport, and those that concern only features that are always off. */
 const COMMON_HEADERS = [
   'api-version',
-  'bucket-object-lock-enabled',
-  'bypass-governance-retention',
   'content-sha256',
   'date',
   'decoded-content-length',
   'expected-bucket-owner',
   'object-annotation-directive',
-  'object-lock-legal-hold',
   'request-payer',
   'sdk-checksum-algorithm',
   'security-token',
@@ -39,7 +36,7 @@ const KNOWN_HEADER = new RegExp(`^x-amz-(${HEADERS.join('|').replaceAll('*', '.*
 
 export const isWrite = (method: string): boolean => method !== 'GET' && method !== 'HEAD'
 
-/** @throws S3Error NotImplemented, InvalidRequest, NoSuchVersion, MethodNotAllowed */
+/** @throws S3Error NotImplemented, InvalidRequest, MethodNotAllowed */
 export function operationOf(request: Signable): S3Operation {
   const route = routeOf(request)
   const rows = BY_ROUTE.get(route) ?? []
@@ -54,8 +51,7 @@ export function operationOf(request: Signable): S3Operation {
     throw new S3Error('NotImplemented', `Cairn does not support ${row.name}. ${row.alternative}`)
   checkQuery(request, row)
   if (isWrite(request.method)) checkHeaders(request)
-  if ((queryValue(request, 'versionId') ?? 'null') === 'null') return row
-  throw new S3Error('NoSuchVersion', 'Objects are not versioned: the only version id is null.')
+  return row
 }
 
 function routeOf({ method, bucket, key, query }: Signable): string {

@@ -1,8 +1,10 @@
 /** Validated change of a bucket's settings. S3 and the HTTP API both go through it. */
+
 import type { BucketSettings } from '@cairn/blocks'
 import type { Buckets } from '@cairn/node'
 import { checkAcl } from './acl-header.ts'
 import { escapeBucketName } from './address.ts'
+import { checkProtection } from './bucket-protection.ts'
 import { checkCors } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
 import { checkResources, parsePolicy } from './policy.ts'
@@ -25,6 +27,7 @@ export async function changeSettings(
   return await buckets.updateSettings(bucket, (current) => {
     const entries = Object.entries({ ...current, ...change }).filter(([, value]) => value !== null)
     const next: BucketSettings = Object.fromEntries(entries)
+    checkProtection(current, next)
     if (acl) checkAcl(acl, next)
     if (statements.length > 0 && next.publicAccessBlock?.blockPublicPolicy)
       throw new S3Error('AccessDenied', "The bucket's public access block refuses public policies.")

@@ -1,14 +1,13 @@
-/** Bucket and object settings that Cairn does not store. Reads return the default or "not set". */
+/** Bucket settings that Cairn does not store. Reads return the default or "not set". */
 
 import { bucketExists } from './buckets.ts'
 import { type S3Code, S3Error } from './errors.ts'
-import { objectAt, type S3Request, sendXml } from './request.ts'
+import { type S3Request, sendXml } from './request.ts'
 import { element, type Xml } from './xml.ts'
 
 type Setting = { root: string; contents: Xml[] } | { code: S3Code }
 
 const SETTINGS: Readonly<Record<string, Setting>> = {
-  versioning: { root: 'VersioningConfiguration', contents: [] },
   logging: { root: 'BucketLoggingStatus', contents: [] },
   notification: { root: 'NotificationConfiguration', contents: [] },
   accelerate: { root: 'AccelerateConfiguration', contents: [] },
@@ -17,7 +16,6 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   website: { code: 'NoSuchWebsiteConfiguration' },
   encryption: { code: 'ServerSideEncryptionConfigurationNotFoundError' },
   replication: { code: 'ReplicationConfigurationNotFoundError' },
-  'object-lock': { code: 'ObjectLockConfigurationNotFoundError' },
   ownershipControls: { code: 'OwnershipControlsNotFoundError' }
 }
 
@@ -27,9 +25,4 @@ export async function getBucketSetting(asked: S3Request, name: string): Promise<
   if ('code' in setting)
     throw new S3Error(setting.code, `The bucket has no ${name}.`, { BucketName: asked.bucket })
   sendXml(asked, setting.root, setting.contents)
-}
-
-export async function getObjectTagging(asked: S3Request): Promise<void> {
-  await objectAt(asked.s3, asked.bucket, asked.key)
-  sendXml(asked, 'Tagging', [element('TagSet')])
 }

@@ -13,7 +13,6 @@ import {
   ListObjectsCommand,
   ListObjectsV2Command,
   ListObjectVersionsCommand,
-  PutBucketVersioningCommand,
   PutObjectCommand
 } from '@aws-sdk/client-s3'
 import { suite } from 'uvu'
@@ -160,7 +159,7 @@ listing('a restricted key reaches only its buckets, and no key reaches internal 
   })
 })
 
-listing('settings can be read but not changed', async () => {
+listing('a new bucket has the default settings', async () => {
   await withS3(async (s3) => {
     await fill(s3, [])
     const { client } = s3
@@ -172,8 +171,6 @@ listing('settings can be read but not changed', async () => {
       ['FULL_CONTROL']
     )
     assert.is(await codeOf(client.send(new GetBucketPolicyCommand({ Bucket }))), 'NoSuchBucketPolicy')
-    const versions = { Bucket, VersioningConfiguration: { Status: 'Enabled' } } as const
-    assert.is(await codeOf(client.send(new PutBucketVersioningCommand(versions))), 'NotImplemented')
   })
 })
 

@@ -218,7 +218,6 @@ objects(
       codeOf(client.send(new PutObjectCommand({ ...object, ...more })))
     assert.is(await put({ ACL: 'private' }), 'none')
     assert.is(await put({ ACL: 'public-read-write' }), 'NotImplemented')
-    assert.is(await put({ Tagging: 'a=b' }), 'NotImplemented')
     assert.is(await put({ ServerSideEncryption: 'aws:kms' }), 'NotImplemented')
     assert.is(await put({ StorageClass: 'GLACIER' }), 'InvalidStorageClass')
     assert.is(await put({ Metadata: { long: 'x'.repeat(2_048) } }), 'MetadataTooLarge')

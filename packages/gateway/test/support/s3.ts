@@ -32,7 +32,7 @@ export async function withS3(
   options: Partial<ServeS3Options> = {}
 ): Promise<void> {
   const files = createMemoryFiles()
-  const buckets = createMemoryBuckets()
+  const buckets = createMemoryBuckets(options.now)
   const bugs: unknown[] = []
   const open: { close(): Promise<void> }[] = []
   const clients: S3Client[] = []
