@@ -1,17 +1,21 @@
 /** HTTP servers of a node: the API, S3 and the file gateway. */
 
+export type { Listening, ListenOptions } from './http/listen.ts'
+export type { TlsCertificate } from './http/tls.ts'
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
 export { API_VERSION } from './routes/json-routes.ts'
 export { ROUTES, type Route } from './routes/table.ts'
 export {
   type AccessKey,
   createKeyRing,
+  type KeyRequest,
   type KeyRing,
   type KeyRingOptions,
   keyRingOf
 } from './s3/access-keys.ts'
 export { S3_OPERATIONS, type S3Operation } from './s3/operations.ts'
 export { type RefusedS3Operation, S3_REFUSED_OPERATIONS } from './s3/refused-operations.ts'
+export type { S3RequestRecord } from './s3/request-records.ts'
 export { S3_PORT, S3_REGION, type ServeS3Options, type ServingS3, serveS3 } from './s3/serve.ts'
 export { type S3OfNodeOptions, serveS3OfNode } from './s3/serve-node.ts'
 export type { Access, Keys } from './s3/signature-v4.ts'

@@ -5,11 +5,18 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
-import { LOOPBACK, originOf } from './http/host.ts'
-import { answerMalformedRequests, createHttpServer, inBrackets, listen } from './http/listen.ts'
+import { isWildcard, LOOPBACK, originOf, schemeOf } from './http/host.ts'
+import {
+  answerMalformedRequests,
+  createHttpServer,
+  inBrackets,
+  type Listening,
+  type ListenOptions,
+  listen
+} from './http/listen.ts'
 import { SMALL_BODY_BYTES_MAX } from './http/schemas.ts'
 import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
@@ -34,16 +41,14 @@ const PREFLIGHT_MAX_AGE_S = 600
 /** Response headers exposed through CORS, beyond the safelisted ones. */
 const EXPOSED = 'allow, content-disposition, etag, retry-after, www-authenticate'
 
-export interface ServeOptions {
-  /** The address to listen on. Loopback by default. */
-  host?: string
+export interface ServeOptions extends ListenOptions {
   /** Whether reads need no token. By default only on loopback. */
   freeReads?: boolean
   /** 0 takes a free one. */
   port?: number
   /** Origins of other pages that may use the API, such as `https://example.org`. */
   origins?: readonly string[]
-  /** Host names accepted in addition to loopback names and `host`. */
+  /** Host names accepted in addition to loopback names and `host`. The first one appears in the URL. */
   hosts?: readonly string[]
   /** Called at the end of `stop` and `leave`. It usually closes this server and stops the node. */
   onStop: () => void
@@ -53,13 +58,11 @@ export interface ServeOptions {
   patience?: HeartbeatTiming
 }
 
-export interface Serving {
-  url: string
+export interface Serving extends Listening {
   /** Returns a single-use sign-in URL of the web UI, valid for an hour. */
   signIn(): string
   /** Bytes that uploads and downloads currently hold. Both are bounded. */
   held(): { sending: number; answering: number }
-  close(): Promise<void>
 }
 
 interface Parts {
@@ -89,7 +92,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const doors = { signIns, links: createContentLinks(node, { nowMs, epochMs: Date.now }) }
   const parts: Parts = {
     node,
-    guard: createGuard(guardOptions, nowMs),
+    guard: createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs),
     bulk: createBulk(node, { patience, onBug }),
     lines: createNdjsonRoutes(node, { onStop, onBug }),
     metrics: createMetrics(node),
@@ -104,9 +107,15 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     keepAliveMs: KEEP_ALIVE_MS
   })
   answerMalformedRequests(server)
-  const { url, close } = await listen(server, { host, port })
+  const { url, localUrl, close } = await listen(server, {
+    host,
+    port,
+    name: hosts[0],
+    ...given({ tls: options.tls })
+  })
   return {
     url,
+    localUrl,
     signIn: () => url + pathToSignIn(signIns),
     held: parts.bulk.held,
     async close() {
@@ -215,7 +224,14 @@ async function sendDocs(res: ServerResponse, version: string): Promise<void> {
 function guardedRequestOf(req: IncomingMessage): GuardedRequest {
   const { host, origin, authorization } = req.headers
   const address = req.socket.remoteAddress ?? ''
-  return { host, origin, authorization, contentType: req.headers['content-type'], address }
+  return {
+    scheme: schemeOf(req),
+    host,
+    origin,
+    authorization,
+    contentType: req.headers['content-type'],
+    address
+  }
 }
 
 /** Sets the CORS headers for an origin. */

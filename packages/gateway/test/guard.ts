@@ -56,6 +56,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/',
     '/page/:file',
     '/healthz',
+    '/readyz',
     '/openapi.json',
     '/v1/docs',
     '/metrics',

@@ -52,7 +52,7 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   const key = firstKey()
   key.catch(() => {}) // the caller may await it only after it has failed
   return {
-    url: serving.url,
+    ...serving,
     region: S3_REGION,
     key,
     async close() {

@@ -1,7 +1,14 @@
 /** HTTP server setup, connection limits and graceful shutdown, shared by the API, S3 and the file gateway. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import {
+  type AddressInfo,
+  createServer as createNetServer,
+  type Server as NetServer,
+  type Socket
+} from 'node:net'
 import { CairnError } from '@cairn/core'
+import { isWildcard, LOOPBACK, reachableAddress } from './host.ts'
+import { createTlsAcceptor, type TlsCertificate } from './tls.ts'
 
 /** Timeout for request headers, ms. They fit in a packet or two; this stops slowloris clients. */
 const HEAD_MS = 10_000
@@ -13,6 +20,7 @@ const CONNECTIONS_MAX = 2_000
 const READ_BYTES = 64 * 1024
 /** Grace period for running requests at shutdown, ms. */
 const CLOSE_MS = 2_000
+const LOOPBACK_ADDRESS = '127.0.0.1'
 
 export interface Responder {
   answer(req: IncomingMessage, res: ServerResponse): Promise<void>
@@ -63,20 +71,63 @@ function drain(req: IncomingMessage): void {
   req.resume() // a handler that had begun to read has paused the request
 }
 
-export interface Where {
+/** Options that all servers of a node have. */
+export interface ListenOptions {
+  /** The address to listen on, or `0.0.0.0` or `::` for all. Loopback is served too, and is the default. */
+  host?: string
+  /** Turns TLS on. It is called for each connection, and a different object replaces the certificate. */
+  tls?: () => TlsCertificate
+}
+
+export interface Where extends Pick<ListenOptions, 'tls'> {
   host: string
   /** 0 takes a free port. */
   port: number
+  /** The name by which other machines reach this one, for the URL. */
+  name?: string | undefined
   /** The CLI flag that sets the port, for the error's hint. */
   flag?: string
 }
 
+export interface Listening {
+  /** The URL to give to clients. It never has a wildcard address. */
+  url: string
+  /** A URL without TLS, for programs on this machine. */
+  localUrl: string
+  close(): Promise<void>
+}
+
 /** @throws PORT_IN_USE, BAD_CONFIG */
-export async function listen(
-  server: Server,
-  { host, port, flag = '--port' }: Where
-): Promise<{ url: string; close(): Promise<void> }> {
-  const close = closer(server)
+export async function listen(server: Server, where: Where): Promise<Listening> {
+  const { host, tls, name } = where
+  const close = acceptConnections(server, tls)
+  const port = await bind(server, where)
+  const listeners: NetServer[] = [server]
+  const isShared = isWildcard(host) || LOOPBACK.includes(inBrackets(host))
+  let local = isWildcard(host) ? LOOPBACK_ADDRESS : host
+  if (!isShared) {
+    const loopback = createNetServer({ allowHalfOpen: true, noDelay: true, highWaterMark: READ_BYTES })
+    loopback.maxConnections = CONNECTIONS_MAX
+    loopback.on('connection', (socket) => server.emit('connection', socket))
+    try {
+      await bind(loopback, { host: LOOPBACK_ADDRESS, port })
+      listeners.push(loopback)
+      local = LOOPBACK_ADDRESS
+    } catch (error) {
+      // Several nodes on one machine may have the same port on different addresses.
+      if (!CairnError.is(error)) throw await close(listeners).then(() => error)
+    }
+  }
+  const shown = (LOOPBACK.includes(inBrackets(host)) ? undefined : name) ?? inBrackets(reachableAddress(host))
+  return {
+    url: `${tls === undefined ? 'http' : 'https'}://${shown}:${port}`,
+    localUrl: `http://${inBrackets(local)}:${port}`,
+    close: () => close(listeners)
+  }
+}
+
+/** Resolves to the port. @throws PORT_IN_USE, BAD_CONFIG */
+async function bind(server: NetServer, { host, port, flag = '--port' }: Where): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   server.once('error', reject)
   server.listen({ host, port }, resolve)
@@ -84,9 +135,13 @@ export async function listen(
     await promise
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException
-    if (code === 'EADDRNOTAVAIL') {
-      const hint = 'use one of its addresses, or omit the address'
+    if (code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT') {
+      const hint = 'give one of its addresses, 0.0.0.0 for all of them, or 127.0.0.1'
       throw new CairnError('BAD_CONFIG', `${host} is not an address of this machine`, { cause, hint })
+    }
+    if (code === 'EACCES') {
+      const hint = `choose a port above 1023 with ${flag}`
+      throw new CairnError('BAD_CONFIG', `this user may not listen on port ${port}`, { cause, hint })
     }
     if (code !== 'EADDRINUSE') throw cause
     throw new CairnError('PORT_IN_USE', `port ${port} of ${host} is in use`, {
@@ -95,8 +150,7 @@ export async function listen(
     })
   }
   server.off('error', reject)
-  const { port: taken } = server.address() as AddressInfo
-  return { url: `http://${inBrackets(host)}:${taken}`, close }
+  return (server.address() as AddressInfo).port
 }
 
 /** The host as written in a URL, with brackets around an IPv6 address. */
@@ -113,7 +167,7 @@ const BROKEN: Readonly<Record<string, readonly [status: number, error: CairnErro
   ERR_HTTP_REQUEST_TIMEOUT: [408, new CairnError('BUSY', 'the request headers did not arrive in time')]
 }
 const NO_HTTP = new CairnError('BAD_REQUEST', 'this is not an HTTP request', {
-  hint: 'use HTTP/1.1 without TLS'
+  hint: 'use HTTP/1.1, and https:// only if the node has TLS turned on'
 })
 
 /** Answers unparsable requests with the usual JSON error. */
@@ -140,15 +194,31 @@ export function answerMalformedRequests(server: Server): void {
   })
 }
 
-/** Gives running requests CLOSE_MS to finish, and closes all other connections at once. */
-function closer(server: Server): () => Promise<void> {
+/**
+ * Puts TLS and connection tracking in front of the server. The returned function closes its listeners:
+ * running requests get CLOSE_MS to finish, and all other connections are closed at once.
+ */
+function acceptConnections(
+  server: Server,
+  certificate: Where['tls']
+): (listeners: readonly NetServer[]) => Promise<void> {
   // node:http's closeIdleConnections misses connections that have sent no request yet, and those that become
   // idle later.
   const idle = new Set<Socket>()
+  const all = new Set<Socket>()
   let closing = false
-  server.on('connection', (socket: Socket) => {
+  const [serveHttp] = server.listeners('connection') as [(socket: Socket) => void]
+  const serve = (socket: Socket): void => {
+    if (closing) return void socket.destroy()
     idle.add(socket)
     socket.once('close', () => idle.delete(socket))
+    serveHttp.call(server, socket)
+  }
+  const accept = certificate ? createTlsAcceptor({ certificate, timeoutMs: HEAD_MS, serve }) : serve
+  server.off('connection', serveHttp).on('connection', (socket: Socket) => {
+    all.add(socket)
+    socket.once('close', () => all.delete(socket))
+    accept(socket)
   })
   server.on('request', (_, res: ServerResponse) => {
     const { socket } = res
@@ -159,13 +229,15 @@ function closer(server: Server): () => Promise<void> {
       else if (!socket.destroyed) idle.add(socket)
     })
   })
-  return async () => {
+  return async (listeners) => {
     closing = true
-    const { promise, resolve } = Promise.withResolvers<void>()
-    server.close(() => resolve())
+    const closed = listeners.map((listener) => new Promise((resolve) => listener.close(resolve)))
+    for (const socket of all) if (socket.bytesRead === 0) socket.destroy()
     for (const socket of idle) socket.destroy()
-    const cut = setTimeout(() => server.closeAllConnections(), CLOSE_MS)
-    await promise
+    const cut = setTimeout(() => {
+      for (const socket of all) socket.destroy()
+    }, CLOSE_MS)
+    await Promise.all(closed)
     clearTimeout(cut)
   }
 }

@@ -6,7 +6,7 @@
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { createTokenCheck } from '../http/bearer-token.ts'
-import { hostName, LOOPBACK } from '../http/host.ts'
+import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import { checkRight, type Principal } from '../http/token-scopes.ts'
 import { CONTENT_TYPES, type Match, type Route } from './table.ts'
 
@@ -21,10 +21,14 @@ export interface GuardOptions {
   origins: readonly string[]
   /** Host names accepted in addition to loopback names, without a port. */
   hosts: readonly string[]
+  /** Whether every IP address is accepted as a host, as when the server listens on all of them. */
+  anyAddress?: boolean
 }
 
 /** The request fields that the guard checks. Header values are as in node:http. */
 export interface GuardedRequest {
+  /** `http` by default. */
+  scheme?: string
   host: string | undefined
   origin: string | undefined
   authorization: string | undefined
@@ -54,15 +58,19 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
 
   return {
     listed,
-    place({ host, origin }) {
+    place({ scheme = 'http', host, origin }) {
       const name = hostName(host)
-      if (name === undefined || !hosts.has(name)) {
+      if (name === undefined || !(hosts.has(name) || (options.anyAddress && isAddress(name)))) {
         throw new CairnError('FORBIDDEN', `this node does not answer to the host ${quoted(host)}`, {
-          hint: 'use its IP address, or http://localhost on its own machine'
+          hint: 'use its IP address, or add the name to its `hostname` setting'
         })
       }
       // `null` (a sandboxed frame, a file) is foreign too
-      if (origin === undefined || origin.toLowerCase() === `http://${host?.toLowerCase()}` || listed(origin))
+      if (
+        origin === undefined ||
+        origin.toLowerCase() === `${scheme}://${host?.toLowerCase()}` ||
+        listed(origin)
+      )
         return
       throw new CairnError('FORBIDDEN', `pages of ${quoted(origin)} may not use this node`, {
         hint: 'if you trust that page, allow it: cairn origin add https://…'

@@ -7,6 +7,7 @@ import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Work } from '../http/heartbeat.ts'
 import { originOf } from '../http/host.ts'
+import { createReadiness } from '../http/readiness.ts'
 import {
   check,
   KEEP_BODY_BYTES_MAX,
@@ -90,6 +91,7 @@ const nameIn = ({ params }: JsonRequest, { id }: CairnNode) => {
 }
 
 function nodeRoutes(node: CairnNode) {
+  const ready = createReadiness(node)
   return {
     hint: () => ({
       cairn: node.version,
@@ -99,6 +101,7 @@ function nodeRoutes(node: CairnNode) {
       hint: 'this is the HTTP API of a Cairn node; `cairn status` shows its health'
     }),
     healthz: () => ({ ok: true }),
+    readyz: () => ready().then(() => ({ ok: true })),
     // Loaded on demand, to keep the schemas out of startup.
     openapi: async () => (await import('./openapi.ts')).describeApi(node.version),
     // Every client requests this first, so it must not contact other nodes.

@@ -5,6 +5,7 @@
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import type { CairnNode, Mirror, NodeStatus, PeerInfo, Verdict } from '@cairn/node'
+import { type RequestTotals, requestTotalsOf } from '../s3/request-records.ts'
 
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
@@ -45,6 +46,7 @@ export function createMetrics(node: CairnNode): Metrics {
         ...flowMetrics(node),
         gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
         ...mirrorMetrics(mirrors),
+        ...s3Metrics(requestTotalsOf(node)),
         ...processMetrics(loop)
       ]
       loop?.reset()
@@ -201,6 +203,15 @@ function mirrorMetrics(mirrors: readonly Mirror[]): Metric[] {
       'Time since a quorum last confirmed the name; absent before the first time.',
       by(({ lag }) => lag.heardMs && lag.heardMs / 1_000)
     )
+  ]
+}
+
+function s3Metrics(totals: readonly RequestTotals[]): Metric[] {
+  const by = (field: 'requests' | 'seconds'): Sample[] =>
+    totals.map(({ operation, status, [field]: value }) => [{ operation, status }, value])
+  return [
+    counter('cairn_s3_requests_total', 'Finished S3 requests; status 499 is a disconnect.', by('requests')),
+    counter('cairn_s3_request_seconds_total', 'Total duration of the finished S3 requests.', by('seconds'))
   ]
 }
 

@@ -38,6 +38,10 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: json({ cairn: text, name: text, api: text, docs: text, hint: text })
   },
   healthz: { about: 'Liveness check.', answer: json({ ok: flag }) },
+  readyz: {
+    about: 'Readiness check: 503 while this node cannot reach a quorum.',
+    answer: json({ ok: flag })
+  },
   openapi: { about: 'This description as OpenAPI.', answer: { json: z.looseObject({}) } },
   docs: { about: 'This description as HTML.', answer: { type: 'text/html' } },
   page: { about: 'Assets of the web UI, which is served at /.', answer: { type: 'text/html' } },

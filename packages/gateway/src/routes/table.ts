@@ -43,6 +43,7 @@ const TABLE = [
   { kind: 'json', name: 'hint', path: '/', ...open },
   { kind: 'stream', name: 'page', path: '/page/:file', ...open },
   { kind: 'json', name: 'healthz', path: '/healthz', ...open },
+  { kind: 'json', name: 'readyz', path: '/readyz', ...open },
   { kind: 'json', name: 'openapi', path: '/openapi.json', ...open },
   { kind: 'stream', name: 'docs', path: '/v1/docs', ...open },
   { kind: 'stream', name: 'metrics', path: '/metrics', ...read },

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { CairnError, given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
+import { schemeOf } from '../http/host.ts'
 import { escapeBucketName } from './address.ts'
 import { openBody, openChecksums, readWhole } from './body.ts'
 import {
@@ -184,7 +185,7 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
     element(checksumElement(name), value)
   )
   sendXml(asked, 'CompleteMultipartUploadResult', [
-    element('Location', `http://${req.headers.host ?? ''}${encodeURI(asked.path)}`),
+    element('Location', `${schemeOf(req)}://${req.headers.host ?? ''}${encodeURI(asked.path)}`),
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('ETag', `"${etag}"`),

@@ -39,9 +39,7 @@ export const isWrite = (method: string): boolean => method !== 'GET' && method !
 /** @throws S3Error NotImplemented, InvalidRequest, MethodNotAllowed */
 export function operationOf(request: Signable): S3Operation {
   const route = routeOf(request)
-  const rows = BY_ROUTE.get(route) ?? []
-  const refused = rows.find((row) => 'alternative' in row && row.name === queryValue(request, 'x-id'))
-  const row = refused ?? rows.find((each) => !('selector' in each) || `${each.selector}` in request.headers)
+  const row = rowOf(request, route)
   if (row === undefined) {
     if (/^(GET|PUT|POST|DELETE|HEAD) /.test(route))
       throw new S3Error('NotImplemented', `No S3 operation matches ${route}.`)
@@ -52,6 +50,17 @@ export function operationOf(request: Signable): S3Operation {
   checkQuery(request, row)
   if (isWrite(request.method)) checkHeaders(request)
   return row
+}
+
+/** The name of the operation that a request means, even if it will be refused. */
+export function operationNameOf(request: Signable): string {
+  return rowOf(request, routeOf(request))?.name ?? (request.method === 'OPTIONS' ? 'Preflight' : 'Unknown')
+}
+
+function rowOf(request: Signable, route: string): (typeof ROWS)[number] | undefined {
+  const rows = BY_ROUTE.get(route) ?? []
+  const refused = rows.find((row) => 'alternative' in row && row.name === queryValue(request, 'x-id'))
+  return refused ?? rows.find((each) => !('selector' in each) || `${each.selector}` in request.headers)
 }
 
 function routeOf({ method, bucket, key, query }: Signable): string {

@@ -1,6 +1,8 @@
 /** S3 server on a node's files, buckets and access keys. */
 import type { CairnNode } from '@cairn/node'
+import { createReadiness } from '../http/readiness.ts'
 import { keyRingOf } from './access-keys.ts'
+import { countRequest } from './request-records.ts'
 import { type ServeS3Options, type ServingS3, serveS3 } from './serve.ts'
 
 export type S3OfNodeOptions = Omit<ServeS3Options, 'files' | 'buckets' | 'keys'>
@@ -8,5 +10,13 @@ export type S3OfNodeOptions = Omit<ServeS3Options, 'files' | 'buckets' | 'keys'>
 /** Serves S3 until closed. @throws PORT_IN_USE, BAD_CONFIG */
 export function serveS3OfNode(node: CairnNode, options: S3OfNodeOptions = {}): Promise<ServingS3> {
   const { files, buckets } = node
-  return serveS3({ ...options, files, buckets, keys: keyRingOf(node) })
+  return serveS3({
+    ready: createReadiness(node),
+    ...options,
+    ...{ files, buckets, keys: keyRingOf(node) },
+    onRequest(record) {
+      countRequest(node, record)
+      options.onRequest?.(record)
+    }
+  })
 }

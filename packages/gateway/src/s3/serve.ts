@@ -4,20 +4,23 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
-import { createHttpServer, listen } from '../http/listen.ts'
+import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
+import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { authenticate } from './authentication.ts'
 import { admit } from './authorization.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
+import { probeOf, sendHealth } from './health.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { sandboxResponse } from './public-access.ts'
 import type { S3Backend, S3Request } from './request.ts'
-import { isWrite, operationOf } from './routing.ts'
+import { noteRequest, type RecordSink, recordRequest } from './request-records.ts'
+import { isWrite, operationNameOf, operationOf } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
@@ -42,18 +45,22 @@ const REQUEST_ID = 'x-amz-request-id'
 export const S3_PORT = 7_480
 export const S3_REGION = 'cairn'
 
-export interface ServeS3Options {
+export interface ServeS3Options extends ListenOptions {
   files: Files
   buckets: Buckets
   keys: Keys
-  /** The address to listen on. Loopback by default. */
-  host?: string
   /** 7480 by default. 0 takes a free port. */
   port?: number
   /** The region reported to clients. Signatures for any region are accepted. */
   region?: string
   /** Host names of this endpoint. `BUCKET.DOMAIN` addresses a bucket, as `BUCKET.localhost` always does. */
   domains?: readonly string[]
+  /** The host name for the URL. The first domain by default. */
+  hostname?: string
+  /** The check behind the readiness paths. Without it they answer 200. */
+  ready?: Readiness
+  /** Called for each finished request. Must not throw. */
+  onRequest?: RecordSink
   /** After how long a slow copy starts its response and sends keep-alive bytes, ms. */
   heartbeatMs?: number
   /** Ms since 1970. */
@@ -66,15 +73,13 @@ export interface ServeS3Options {
   onBug?: (error: unknown) => void
 }
 
-export interface ServingS3 {
-  url: string
-  close(): Promise<void>
-}
+export type ServingS3 = Listening
 
 interface Parts {
   s3: S3Backend
   hosts: Hosts
   staleReads: boolean
+  ready: Readiness | undefined
   copies: ReturnType<typeof createSemaphore>
 }
 
@@ -91,12 +96,15 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     },
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
     staleReads: options.staleReads === true,
+    ready: options.ready,
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
   const server = createHttpServer({
     async answer(req, res) {
+      const requestId = nextRequestId()
+      if (options.onRequest) recordRequest(req, res, { atMs: now(), requestId, report: options.onRequest })
       await releases.room()
-      res.setHeader(REQUEST_ID, nextRequestId())
+      res.setHeader(REQUEST_ID, requestId)
       await dispatch(parts, req, res)
     },
     refuse: (cause, req, res) => sendError(req, res, toS3Error(cause, onBug)),
@@ -107,12 +115,20 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   // S3 ignores other expectations
   server.on('checkExpectation', (req, res) => server.emit('request', req, res))
   server.setTimeout(SILENT_MS)
-  const { url, close } = await listen(server, { host, port })
+  const name = options.hostname ?? parts.hosts.domains[0]
+  const { url, localUrl, close } = await listen(server, {
+    host,
+    port,
+    name,
+    flag: '--s3-port',
+    ...given({ tls: options.tls })
+  })
   const look = createUploadSweep(buckets)
   const looking = setInterval(() => void look().catch(onBug), SWEEP_MS)
   looking.unref()
   return {
     url,
+    localUrl,
     async close() {
       clearInterval(looking)
       await close()
@@ -136,12 +152,19 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const s3 = parts.staleReads && !isWrite(method) ? withStaleReads(parts.s3, res) : parts.s3
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
+  const probe = address.hostBucket === undefined ? probeOf(req) : undefined
+  if (probe !== undefined) {
+    noteRequest(res, { operation: 'Health' })
+    return sendHealth(res, probe === 'ready' ? parts.ready : undefined)
+  }
+  const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
+  noteRequest(res, { operation: operationNameOf(request), bucket: address.bucket, key: address.key })
   const { buckets, snapshot } = shareSnapshot(s3.buckets, address.bucket, !isWrite(method))
   const unsigned = { ...address, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   await setCorsHeaders(unsigned)
-  const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
   const signed = await authenticate(request, s3.keys, s3.now())
+  noteRequest(res, { accessKeyId: signed.accessKeyId })
   const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
@@ -199,6 +222,7 @@ function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): voi
 
 /** Sends the error, or aborts a response that has begun, so that a truncated one never looks complete. */
 function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): void {
+  noteRequest(res, { error: error.code })
   if (res.headersSent) {
     res.destroy()
     return

@@ -4,12 +4,19 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, given } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK, originOf } from '../http/host.ts'
-import { answerMalformedRequests, createHttpServer, inBrackets, listen } from '../http/listen.ts'
+import {
+  answerMalformedRequests,
+  createHttpServer,
+  inBrackets,
+  type Listening,
+  type ListenOptions,
+  listen
+} from '../http/listen.ts'
 import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
 import { checkRight, type Principal } from '../http/token-scopes.ts'
@@ -28,9 +35,8 @@ export const FILES_PORT = 7_490
 /** Idle connection timeout, ms. Longer than a media player's pause between two ranges. */
 const KEEP_ALIVE_MS = 30_000
 
-export interface ServeFilesOptions {
-  /** Listen address, loopback by default. Anyone who can reach it can read. */
-  host?: string
+/** Anyone who can reach the server can read. */
+export interface ServeFilesOptions extends ListenOptions {
   /** 7490 by default. 0 takes a free port. */
   port?: number
   /** Host names accepted in addition to loopback names, IP addresses and `host`. */
@@ -43,10 +49,7 @@ export interface ServeFilesOptions {
   patience?: HeartbeatTiming
 }
 
-export interface ServingFiles {
-  url: string
-  close(): Promise<void>
-}
+export type ServingFiles = Listening
 
 interface Parts {
   site: Site
@@ -79,7 +82,7 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     keepAliveMs: KEEP_ALIVE_MS
   })
   answerMalformedRequests(server)
-  return listen(server, { host, port, flag: '--files' })
+  return listen(server, { host, port, name: hosts[0], flag: '--files', ...given({ tls: options.tls }) })
 }
 
 /** Headers of every response. */
@@ -130,7 +133,10 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
 function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): void {
   const name = hostName(headers.host)
   if (name !== undefined && (hosts.has(name) || isAddress(name))) return
-  throw new HttpError(403, 'this server does not answer to that host: use its IP address, or localhost')
+  throw new HttpError(
+    403,
+    'this server does not answer to that host: use its IP address, or add the name with --hostname'
+  )
 }
 
 /** CORS. Knowing a CID grants access to it. Names can be guessed, so only allowed origins may use them. */

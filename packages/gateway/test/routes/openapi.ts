@@ -38,6 +38,7 @@ const SAMPLES: Samples = (told) => ({
   ...{
     hint: {},
     healthz: {},
+    readyz: {},
     openapi: {},
     docs: {},
     page: { path: { file: 'index.html' } },

@@ -5,6 +5,7 @@ import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keyRingOf } from '../../src/s3/access-keys.ts'
+import type { ServingS3 } from '../../src/s3/serve.ts'
 import { serveS3OfNode } from '../../src/s3/serve-node.ts'
 
 async function assertUnavailable(request: Promise<unknown>, what: string): Promise<void> {
@@ -34,7 +35,7 @@ async function staleMarks(s3: S3, use: (s3: S3) => Promise<unknown>): Promise<(s
 test('the error names what has no quorum and cairn recover, unless stale reads are allowed', async () => {
   const node = await createNode({ home: ':memory:', create: { open: false, replicas: 3 } })
   const others = []
-  const opened: { close(): Promise<void> }[] = []
+  const opened: ServingS3[] = []
   try {
     for (let i = 0; i < 2; i++) others.push(await createNode({ home: ':memory:', join: node.invite() }))
     await node.buckets.create('photos')
@@ -49,12 +50,19 @@ test('the error names what has no quorum and cairn recover, unless stale reads a
     const object = { Bucket: 'photos', Key: 'a' }
     await client.putObject({ ...object, Body: 'a' })
     assert.equal(await staleMarks(await connect(true), (s3) => s3.headObject(object)), [undefined])
+    const { url } = opened[0] as ServingS3
+    const probe = async (at: string): Promise<number[]> => {
+      const paths = ['healthz', 'minio/health/live', 'readyz', 'minio/health/ready', 'minio/health/cluster']
+      return Promise.all(paths.map(async (path) => (await fetch(`${at}/${path}`, { method: 'HEAD' })).status))
+    }
+    assert.equal(await probe(url), [200, 200, 200, 200, 200])
     await Promise.all(others.splice(0).map((other) => other.stop()))
     while (node.peers().filter(({ state }) => state === 'alive').length > 1)
       await new Promise((resolve) => setTimeout(resolve, 20))
 
     const restarted = await connect() // has never confirmed the keys with a quorum
-    await Promise.all([
+    const [health] = await Promise.all([
+      probe((opened.at(-1) as ServingS3).url),
       assertUnavailable(client.getObject(object), 'photos'),
       assertUnavailable(client.listObjectsV2({ Bucket: 'photos' }), 'photos'),
       assertUnavailable(client.putObject({ ...object, Body: 'b' }), 'photos'),
@@ -86,6 +94,7 @@ test('the error names what has no quorum and cairn recover, unless stale reads a
       .getObject(object)
       .catch((error: Error) => error.name)
     assert.is(forged, 'SignatureDoesNotMatch')
+    assert.equal(health, [200, 200, 503, 503, 503], 'alive, but not ready')
   } finally {
     for (const serving of opened) await serving.close()
     for (const each of [node, ...others]) await each.stop()

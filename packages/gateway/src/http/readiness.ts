@@ -1,0 +1,45 @@
+/** Readiness of a node, for load balancers: whether it can reach the quorums that requests need. */
+import { setTimeout as wait } from 'node:timers/promises'
+import { CairnError, KEYS_BUCKET } from '@cairn/core'
+import type { CairnNode } from '@cairn/node'
+
+/** Time for a quorum to answer, ms. Below the 5 s that most probes wait. */
+const ANSWER_MS = 3_000
+/** A result is reused for this long, ms, because anybody may ask. */
+const REUSED_MS = 1_000
+
+/** Resolves if the node is ready. @throws CairnError with the reason */
+export type Readiness = () => Promise<void>
+
+/**
+ * Reads the S3 keys from their quorum, as a sample. If only that quorum is lost, a node in the majority still
+ * serves the other buckets, and stays ready.
+ */
+export function createReadiness(
+  node: Pick<CairnNode, 'buckets' | 'peers'>,
+  nowMs = () => performance.now()
+): Readiness {
+  let result: Promise<void> | undefined
+  let untilMs = Number.POSITIVE_INFINITY
+  const check = async (): Promise<void> => {
+    const over = new AbortController()
+    const read = node.buckets.get(KEYS_BUCKET, 'ready').then(
+      () => true,
+      (error: unknown) => CairnError.is(error, 'NOT_FOUND')
+    )
+    const hasQuorum = await Promise.race([read, wait(ANSWER_MS, false, { signal: over.signal })])
+    over.abort()
+    untilMs = nowMs() + REUSED_MS
+    const peers = node.peers().filter(({ state }) => state !== 'left')
+    const online = peers.filter(({ state }) => state === 'alive').length
+    if (hasQuorum || (online > 1 && 2 * online > peers.length)) return
+    throw new CairnError('TOO_FEW_REPLICAS', 'this node cannot reach a quorum', { hint: 'cairn status' })
+  }
+  return () => {
+    if (result === undefined || nowMs() >= untilMs) {
+      untilMs = Number.POSITIVE_INFINITY
+      result = check()
+    }
+    return result
+  }
+}

@@ -1,0 +1,89 @@
+/** Records of finished S3 requests, for the access log and the metrics. They hold no secret or signature. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+/** nginx's status for a client that disconnected before the response was complete. */
+const DISCONNECTED = 499
+
+export interface S3RequestRecord {
+  /** The start, ms since 1970. */
+  atMs: number
+  requestId: string
+  /** The client's IP address. */
+  address: string
+  method: string
+  /** The name in AWS's API reference, `Health`, `Preflight` or `Unknown`. */
+  operation: string
+  bucket?: string
+  key?: string
+  /** Absent unless the signature was valid. */
+  accessKeyId?: string | undefined
+  status: number
+  /** The S3 error code. */
+  error?: string
+  /** The declared lengths of the request's and the response's body. 0 if there is none. */
+  bytesIn: number
+  bytesOut: number
+  ms: number
+  userAgent?: string | undefined
+}
+
+/** The part of a record that the dispatcher fills in as it learns it. */
+type RequestNotes = Pick<S3RequestRecord, 'operation' | 'bucket' | 'key' | 'accessKeyId' | 'error'>
+
+const NOTES = new WeakMap<ServerResponse, RequestNotes>()
+
+/** Adds to the record of a request, if one is made. */
+export function noteRequest(res: ServerResponse, more: Partial<RequestNotes>): void {
+  Object.assign(NOTES.get(res) ?? {}, more)
+}
+
+/** Reports the record when the response ends or its connection closes. */
+export function recordRequest(
+  req: IncomingMessage,
+  res: ServerResponse,
+  { atMs, requestId, report }: Pick<S3RequestRecord, 'atMs' | 'requestId'> & { report: RecordSink }
+): void {
+  const notes: RequestNotes = { operation: 'Unknown' }
+  NOTES.set(res, notes)
+  const startedMs = performance.now()
+  const { method = 'GET', headers, socket } = req
+  const address = socket.remoteAddress?.replace(/^::ffff:/, '') ?? ''
+  res.once('close', () => {
+    const ended = res.writableEnded ? res.statusCode : DISCONNECTED
+    report({
+      ...{ atMs, requestId, address, method, ...notes },
+      // A response that has begun is aborted when it fails.
+      status: notes.error !== undefined && !res.writableEnded ? 500 : ended,
+      bytesIn: Number(headers['x-amz-decoded-content-length'] ?? headers['content-length']) || 0,
+      bytesOut: (method !== 'HEAD' && Number(res.getHeader('content-length'))) || 0,
+      ms: performance.now() - startedMs,
+      userAgent: headers['user-agent']
+    })
+  })
+}
+
+export type RecordSink = (record: S3RequestRecord) => void
+
+export interface RequestTotals {
+  operation: string
+  status: number
+  requests: number
+  seconds: number
+}
+
+/** Totals by operation and status, of which there are a fixed number. */
+const TOTALS = new WeakMap<object, Map<string, RequestTotals>>()
+
+/** Adds a request to the totals of a node. */
+export function countRequest(node: object, { operation, status, ms }: S3RequestRecord): void {
+  const all = TOTALS.get(node) ?? new Map<string, RequestTotals>()
+  const name = `${operation} ${status}`
+  const totals = all.get(name) ?? { operation, status, requests: 0, seconds: 0 }
+  totals.requests++
+  totals.seconds += ms / 1_000
+  TOTALS.set(node, all.set(name, totals))
+}
+
+export function requestTotalsOf(node: object): RequestTotals[] {
+  return [...(TOTALS.get(node)?.values() ?? [])]
+}
