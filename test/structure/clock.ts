@@ -42,8 +42,10 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'page/state/uploads.ts',
     'page/views/names.tsx'
   ],
-  'expiry dates of tokens and links': [
+  'expiry dates of tokens, links and certificates': [
     'blocks/encryption/decrypt-tree.ts',
+    'cli/local/certificate.ts',
+    'cli/local/self-signed.ts',
     'client/upload/share.ts',
     'gateway/http/bearer-token.ts',
     'gateway/serve.ts',

@@ -136,6 +136,7 @@ function globalProgram(): Command {
     .description('A self-healing peer-to-peer store')
     .option('--home <DIR>', 'data directory (CAIRN_HOME; default: ~/.cairn)')
     .option('--node <URL>', 'node to connect to; repeat for failover (CAIRN_NODE)', collect)
+    .option('--trust <CERT>', 'certificate file or fingerprint to trust (CAIRN_TRUST)', collect)
     .option('--key <NAME>', "sign names with this key instead of the node's (CAIRN_KEY; see cairn key)")
     .option('--json', 'print JSON lines, including errors, to stdout')
     .option('-q, --quiet', 'print only results, warnings and errors')

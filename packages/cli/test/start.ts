@@ -209,4 +209,27 @@ start('on an external address, reads need the token unless --free-reads is given
   })
 })
 
+start('a restart serves the same, with the same certificate, until that is turned off', async () => {
+  await inScope(async ({ begin, run }) => {
+    const servedWith = async (flags: string[], check?: (home: string) => Promise<void>) => {
+      const { home, ended } = await begin('one', ['start', ...flags])
+      const { url, s3, files, tls } = (await readRunning(home)) ?? {}
+      await check?.(home)
+      assert.is((await run('one', 'stop')).exit, 0)
+      assert.is((await ended).exit, 0)
+      return [...[url, s3, files].map((each) => each?.replace(/:\d+$/, '')), tls?.fingerprint]
+    }
+    const flags = '--port 0 --s3 --s3-port 0 --files 0 --tls --host 0.0.0.0 --hostname nas.test'.split(' ')
+    const first = await servedWith(flags, async (home) => {
+      assert.match((await run('one', 'open', '--no-browser')).stdout, /^https:\/\/nas\.test:/)
+      await cairn(['s3', 'keys', 'import', 'app', '--no-delete', '--home', home], { stdin: 'old secret\r\n' })
+      assert.match((await run('one', 's3', 'keys')).stdout, /^app +old secret +read and add to all buckets$/m)
+    })
+    assert.equal(first.slice(0, 3), ['https://nas.test', 'https://nas.test', 'https://127.0.0.1'])
+    assert.equal(await servedWith(['--no-s3']), first.with(1, undefined))
+    const plain = await servedWith(['--no-tls', '--no-files', '--host', '127.0.0.1'])
+    assert.equal(plain, ['http://127.0.0.1', undefined, undefined, undefined])
+  })
+})
+
 start.run()

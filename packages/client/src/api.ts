@@ -50,6 +50,11 @@ export interface ClientOptions {
   urls?: readonly (string | { url: string; token?: string })[]
   /** The node's API token, from the `token` file in its data directory. Not needed for reads. */
   token?: string
+  /**
+   * For `https` URLs, on Node: PEM certificates or SHA-256 fingerprints to trust instead of the public
+   * authorities. It has no effect in browsers, or with `fetch`.
+   */
+  trust?: string | readonly string[]
   /** Used in place of the global `fetch`. It is called with the URL as text. */
   fetch?: Fetch
   /** How long a node may stall on a block before the next node is tried, ms. */

@@ -5,7 +5,7 @@
 import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { post } from '#post'
+import { post, trustingFetch } from '#post'
 import type { Client, ClientOptions } from './api.ts'
 import { blocksByUrl } from './download/by-url.ts'
 import type { Records } from './download/digest-lookup.ts'
@@ -51,8 +51,10 @@ export function createClient(options: ClientOptions): Client {
     token,
     ...(typeof at === 'string' ? { url: at } : at)
   }))
+  const trusted = [options.trust ?? []].flat().map(String) // JavaScript callers may pass a Buffer
+  const trusting = trusted.length > 0 ? trustingFetch?.(trusted) : undefined
   // wrapped, because a browser's fetch needs its window as `this`
-  const fetch: Fetch = options.fetch ?? ((input, init) => globalThis.fetch(input, init))
+  const fetch: Fetch = options.fetch ?? trusting ?? ((input, init) => globalThis.fetch(input, init))
   const ownPost = options.fetch === undefined ? postInto(options.sharedMemory === true) : undefined
   const { files, secrets = [], encrypt } = options
   const isAlone = listed.length === 0 && files !== undefined

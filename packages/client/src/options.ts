@@ -20,6 +20,7 @@ const CLIENT: Known<ClientOptions> = {
   url: true,
   urls: true,
   token: true,
+  trust: true,
   fetch: true,
   stallMs: true,
   key: true,

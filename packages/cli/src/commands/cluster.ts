@@ -1,6 +1,6 @@
 /** `cairn cluster`: a local test cluster of real nodes. */
 import { given } from '@cairn/core'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import {
   addNode,
   CLUSTER_NODES_MAX,
@@ -10,6 +10,7 @@ import {
   noCluster,
   returnNodes,
   runningNodes,
+  sharedServing,
   startCluster,
   stopCluster,
   targetsOf
@@ -18,9 +19,10 @@ import { until } from '../local/processes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, table } from '../output/format.ts'
 import { during } from '../output/progress.ts'
-import { parseCount, parseDuration, parsePort } from '../session/parse.ts'
+import { parseCount, parseDuration, parseHost, parsePort } from '../session/parse.ts'
+import { servingPlan } from '../session/serving.ts'
 import { act, clientOf, type Program, type Session, setting } from '../session/session.ts'
-import { replicasOption } from './options.ts'
+import { replicasOption, servingFlagsOf, tlsFlags } from './options.ts'
 
 const NODES_DEFAULT = 5
 
@@ -48,12 +50,16 @@ export function addCluster(root: Command, program: Program): void {
 }
 
 function addClusterStart(cluster: Command, program: Program): void {
-  cluster
+  const command = cluster
     .command('start')
     .summary('start N nodes, or restart the killed ones')
     .argument('[N]', 'number of nodes', String(NODES_DEFAULT))
     .option('-d, --detach', 'run in the background until `cairn cluster stop`')
     .option('--s3', 'also serve the S3 API')
+    .addOption(new Option('--no-s3').hideHelp())
+    .option('--host <ADDRESS>', 'address of the HTTP API, web UI and S3; 0.0.0.0 for all', (text) =>
+      parseHost(text)
+    )
     .option('--s3-port <PORT>', 'S3 port of the first node (default: 7480)', (text) => parsePort(text))
     .addOption(replicasOption())
     .option('--port <PORT>', 'HTTP port of the first node (default: 7401)', (text) => parsePort(text))
@@ -62,7 +68,7 @@ function addClusterStart(cluster: Command, program: Program): void {
       'delay before repairing a block that lacks one copy (default: 15s)',
       (text) => parseDuration(text)
     )
-    .action(act(program, start))
+  tlsFlags(command).action(act(program, start))
 }
 
 interface StartOptions {
@@ -76,7 +82,9 @@ async function start(session: Session, count: string, command: Command): Promise
   const { out, home, signal } = session
   const n = parseCount(count, 'a number of nodes', { least: 1, most: CLUSTER_NODES_MAX })
   const { detach, port, s3, s3Port } = command.opts<StartOptions>()
-  const options = { ...clusterOptions(session, command), ...given({ port, s3, s3Port }) }
+  const serving = sharedServing(servingFlagsOf(command))
+  servingPlan(serving) // refuses half a certificate before any node starts
+  const options = { ...clusterOptions(session, command), serving, ...given({ port, s3, s3Port }) }
   const back = await during(out.live, 'starting nodes', () => returnNodes(options))
   if (back !== undefined) {
     const value = { event: 'ready', home, nodes: back.map(withoutToken) }
@@ -142,6 +150,7 @@ async function reportStart(
   const stop = detached ? 'cairn cluster stop' : 'Ctrl-C, or cairn cluster stop'
   out.note(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
   out.note(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
+  for (const { k, tls } of nodes) if (tls) out.note(`  n${k} SHA-256 ${tls.fingerprint}`)
   if (nodes[0]?.s3 !== undefined) out.note('  S3 credentials: cairn s3 keys')
 }
 

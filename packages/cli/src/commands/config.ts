@@ -6,7 +6,8 @@ import type { Command } from 'commander'
 import { parse } from 'smol-toml'
 import { safe, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
-import type { LendingLimits } from '../session/parse.ts'
+import type { FilesAddress, LendingLimits } from '../session/parse.ts'
+import { readServing } from '../session/serving.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { keyOf, SETTINGS_FILE, type Settings } from '../session/settings.ts'
 import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/settings-table.ts'
@@ -62,8 +63,13 @@ async function show({ home, out }: Session): Promise<void> {
 
 function textOf(key: string, value: unknown): string {
   if (key === 'capacity' && typeof value === 'number') return size(value)
+  if (key === 'files' && typeof value === 'object') return filesText(value as FilesAddress)
   if (Array.isArray(value)) return value.join(', ')
   return typeof value === 'object' ? lendingText(value as LendingLimits) : String(value)
+}
+
+function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
 /** Formats limits in the syntax of `--lend`. */
@@ -79,7 +85,10 @@ async function keptIn(home: string): Promise<Settings> {
   )
   const { listen, capacity, lend, zone, name } = node as Settings
   const { replicas } = network as Settings
-  return given({ listen, capacity, lend, zone, name, replicas })
+  return {
+    ...((await readServing(home)) as Settings),
+    ...given({ listen, capacity, lend, zone, name, replicas })
+  }
 }
 
 async function recordIn(path: string): Promise<object> {

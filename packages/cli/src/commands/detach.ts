@@ -15,9 +15,10 @@ export function shouldDetach(command: Command): boolean {
 export async function detach({ home, out, signal }: Session, stdin?: string): Promise<number> {
   const args = process.argv.slice(2)
   const start = () => startDetached(home, args, { signal, stdin })
-  const { pid, url, s3, files, offer, log } = await during(out.live, 'starting the node', start)
-  out.result({ pid, url, s3, log }, () => `running as process ${pid}, at ${url}`)
+  const { pid, url, s3, files, tls, offer, log } = await during(out.live, 'starting the node', start)
+  out.result({ pid, url, s3, tls, log }, () => `running as process ${pid}, at ${url}`)
   if (s3 !== undefined) out.note(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
+  if (tls !== undefined) out.note(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
   out.note(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)
   if (files !== undefined) {
     out.note(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)

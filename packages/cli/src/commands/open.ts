@@ -1,6 +1,7 @@
 /** `cairn open`: open the node's web UI with a single-use sign-in link. */
 import { spawn } from 'node:child_process'
 import type { Command } from 'commander'
+import { publicLink } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addOpen(root: Command, program: Program): void {
@@ -17,7 +18,7 @@ export function addOpen(root: Command, program: Program): void {
 
 async function open(session: Session, command: Command): Promise<void> {
   const { out } = session
-  const url = await (await session.firstClient()).page()
+  const url = publicLink(await (await session.firstClient()).page(), await session.targets())
   out.result({ url }, () => url)
   if (command.opts<{ browser: boolean }>().browser && !(await startBrowser(url)))
     out.note('Could not start a browser. Open the link above in one.')

@@ -10,6 +10,7 @@ import {
   parseDuration,
   parseFilesAddress,
   parseHost,
+  parseHostname,
   parseLending,
   parseListen,
   parsePort,
@@ -17,6 +18,13 @@ import {
   parseSize
 } from '../session/parse.ts'
 import { type RuleFlags, rulesOf } from '../session/seat-rules.ts'
+import {
+  mergeServing,
+  readServing,
+  type ServingSettings,
+  servingIn,
+  servingPlan
+} from '../session/serving.ts'
 import { type Session, setting } from '../session/session.ts'
 import { variableOf } from '../session/settings-table.ts'
 
@@ -56,7 +64,7 @@ export function replicasOption(): Option {
 
 /** The options that `start` and `join` have in common. */
 export function nodeFlags(command: Command): Command {
-  return command
+  command
     .option('-d, --detach', 'run in the background until cairn stop')
     .option(
       '--listen <ADDRESS>',
@@ -64,27 +72,7 @@ export function nodeFlags(command: Command): Command {
       (text, all) => collect(parseListen(text), all as unknown as string[] | undefined)
     )
     .addOption(settable('--bulk-port <PORT>', 'port for block transfers (default: any free port)', parsePort))
-    .addOption(settable('--port <PORT>', 'HTTP port (default: 7401, or any free port)', parsePort))
-    .addOption(
-      settable('--host <ADDRESS>', 'address of the HTTP API and web UI (default: 127.0.0.1)', parseHost)
-    )
-    .option('--free-reads', 'allow reads over HTTP without a token')
-    .option(
-      '--origin <ORIGIN>',
-      'allow requests from this web origin, e.g. https://app.example (repeatable)',
-      collect
-    )
-    .option('--s3', 'also serve the S3 API')
-    .option('--s3-domain <HOST>', 'S3 host name; BUCKET.HOST addresses a bucket (repeatable)', collect)
-    .option('--s3-stale-reads', 'without a quorum, serve S3 reads from the last known state')
-    .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
-    .addOption(
-      settable(
-        '--files [ADDRESS]',
-        'serve unencrypted files by URL, without a token (default: 127.0.0.1:7490)',
-        parseFilesAddress
-      ).preset('true')
-    )
+  return servingFlags(command)
     .addOption(
       settable(
         '--capacity <SIZE>',
@@ -116,20 +104,68 @@ export function nodeFlags(command: Command): Command {
     )
 }
 
-export const PLANNED = [
-  ...(['listen', 'port', 'host', 'freeReads', 'files', 'origin', 'bulkPort'] as const),
-  ...([
-    'capacity',
-    'lend',
-    'zone',
-    'name',
-    'mdns',
-    's3',
-    's3Port',
-    's3Domain',
-    's3StaleReads',
-    'encrypt'
-  ] as const)
+/** Options of the node's servers. Those in `SERVING` are remembered until their `--no-` form is given. */
+function servingFlags(command: Command): Command {
+  command
+    .addOption(settable('--port <PORT>', 'HTTP port (default: 7401, or any free port)', parsePort))
+    .addOption(
+      settable(
+        '--host <ADDRESS>',
+        'address of the HTTP API, web UI and S3; 0.0.0.0 for all (default: 127.0.0.1)',
+        parseHost
+      )
+    )
+  tlsFlags(command)
+    .option('--free-reads', 'allow reads over HTTP without a token')
+    .option(
+      '--origin <ORIGIN>',
+      'allow requests from this web origin, e.g. https://app.example (repeatable)',
+      collect
+    )
+    .option('--s3', 'also serve the S3 API')
+    .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
+    .option('--s3-stale-reads', 'without a quorum, serve S3 reads from the last known state')
+    .option('--access-log <FILE>', 'append a JSON line for each S3 request')
+    .addOption(
+      settable(
+        '--files [ADDRESS]',
+        'serve unencrypted files by URL, without a token (default: 127.0.0.1:7490)',
+        parseFilesAddress
+      ).preset('true')
+    )
+  for (const name of ['s3', 'access-log', 'files']) command.addOption(new Option(`--no-${name}`).hideHelp())
+  return command.addHelpText(
+    'after',
+    '\nAddresses, host names, TLS, S3 and --files are remembered. Turn one off with its\n' +
+      '--no- form, such as --no-s3 or --no-tls.'
+  )
+}
+
+/** Host names and TLS, which `cluster start` has too. */
+export function tlsFlags(command: Command): Command {
+  const names = (text: string, all: string[] | false | undefined) => collect(parseHostname(text), all || [])
+  command
+    .option('--hostname <NAME>', 'name by which clients reach the node (repeatable)', names)
+    .option('--s3-domain <HOST>', 'S3 host name; BUCKET.HOST addresses a bucket (repeatable)', names)
+    .option('--tls', 'serve HTTPS with a self-signed certificate')
+    .addOption(
+      settable('--tls-cert <FILE>', 'serve HTTPS with this PEM certificate; reloaded when it changes')
+    )
+    .addOption(settable('--tls-key <FILE>', 'PEM private key of --tls-cert'))
+  for (const name of ['hostname', 's3-domain', 'tls'])
+    command.addOption(new Option(`--no-${name}`).hideHelp())
+  return command
+}
+
+/** The serving settings that were given as flags, and not through the environment. */
+export function servingFlagsOf(command: Command): ServingSettings {
+  const typed = Object.entries(command.opts()).filter(([key]) => command.getOptionValueSource(key) === 'cli')
+  return servingIn(Object.fromEntries(typed), '.')
+}
+
+const PLANNED = [
+  ...(['listen', 'freeReads', 'origin', 'bulkPort'] as const),
+  ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3StaleReads', 'encrypt'] as const)
 ]
 
 /** The options that apply to every start, not only the first. */
@@ -141,7 +177,10 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
   const notify = given({ url, command: notifyCommand, mail })
   if (Object.keys(notify).length > 0) plan.notify = notify
-  return given(plan) as unknown as NodePlan
+  const { home, settings } = session
+  const sources = [servingIn(command.opts(), '.'), servingIn(settings, home), await readServing(home)]
+  const serving = { ...servingPlan(mergeServing(...sources)), remember: servingFlagsOf(command) }
+  return { ...given(plan), ...serving } as unknown as NodePlan
 }
 
 export async function creation(session: Session, command: Command): Promise<Pick<NodePlan, 'create'>> {

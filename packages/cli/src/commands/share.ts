@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { momentText } from '../output/format.ts'
-import { readRunning } from '../session/home.ts'
+import { publicLink, readRunning } from '../session/home.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
@@ -12,7 +12,7 @@ interface ShareFlags {
   expires?: number | undefined
 }
 
-const LOOPBACK = /^http:\/\/(127\.|localhost|\[::1\])/
+const LOOPBACK = /^https?:\/\/(127\.|localhost|\[::1\])/
 const FILES_URL = 'http://127.0.0.1:7490'
 
 export function addShare(root: Command, program: Program): void {
@@ -66,10 +66,11 @@ async function sharePlain(session: Session, what: string, flags: ShareFlags): Pr
       hint: 'leave them out, or store it with cairn put --encrypt'
     })
   }
-  const { url: link, untilMs: endsMs } = await (await session.client()).link(what, { signal })
+  const { url, untilMs: endsMs } = await (await session.client()).link(what, { signal })
+  const link = publicLink(url, await session.targets())
   out.result({ link, endsMs }, () => link)
   out.note(`Expires on ${momentText(endsMs)}.`)
-  if (LOOPBACK.test(link)) out.note('Only this machine can open it. For others: cairn start --host ADDRESS')
+  if (LOOPBACK.test(link)) out.note('Only this machine can open it. For others: cairn start --host 0.0.0.0')
 }
 
 /** Replaces a wildcard host with an external address of this machine. */

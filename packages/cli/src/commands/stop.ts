@@ -27,10 +27,11 @@ export function addStop(root: Command, program: Program): void {
 }
 
 /** Stops the first of these nodes that responds. Returns its name once its process has exited. */
-export async function stopNode({ home, out }: Session, targets: readonly Target[]): Promise<string> {
+export async function stopNode({ home, out, trust }: Session, targets: readonly Target[]): Promise<string> {
   const here = await readRunning(home)
-  const running = here?.url === targets[0]?.url ? here : undefined // --node may name another node
-  const client = await clientOf(targets)
+  // --node may name another node
+  const running = (here?.localUrl ?? here?.url) === targets[0]?.url ? here : undefined
+  const client = await clientOf(targets, { trust: await trust() })
   const { name } = await client.node()
   await client.stop()
   const isGone = () => running === undefined || untilGone(running.pid, STOP_WAIT_MS)

@@ -7,10 +7,12 @@ import { join } from 'node:path'
 import { CairnError, given } from '@cairn/core'
 import { codeOfNode, type Failure } from '../output/failure.ts'
 import { JSON_VERSION } from '../output/output.ts'
-import { CLUSTER_FOLDER, readRunning, readToken } from '../session/home.ts'
+import { CLUSTER_FOLDER, type Running, readRunning, readToken } from '../session/home.ts'
+import { readServing, type ServingSettings } from '../session/serving.ts'
+import { keyOf } from '../session/settings.ts'
 import { ownCommand } from './own-command.ts'
 import { type Limits, until } from './processes.ts'
-import { HTTP_PORT } from './run-node.ts'
+import { HTTP_PORT } from './run-servers.ts'
 
 /** Startup timeout, ms. Startup takes 1 s on an idle machine; this allows for a very busy one. */
 const READY_LIMIT_MS = 60_000
@@ -24,6 +26,9 @@ export interface ClusterNode {
   home: string
   pid: number
   url: string
+  /** The URL without TLS, if that differs. */
+  localUrl?: string
+  tls?: NonNullable<Running['tls']>
   /** The S3 endpoint, if enabled. */
   s3?: string
   token: string | undefined
@@ -40,6 +45,8 @@ export interface ClusterOptions {
   s3Port?: number
   /** The HTTP port of n1. The others get the ports after it if those are free. */
   port?: number
+  /** Host names, TLS and the address, which every node gets. */
+  serving?: ServingSettings
   /** The nodes stop when this process exits. */
   whilePid?: number
   /** Called with each node once it answers. */
@@ -65,7 +72,7 @@ export async function readNode(k: number, home: string): Promise<ClusterNode | u
     home,
     pid: running.pid,
     url: running.url,
-    ...given({ s3: running.s3 }),
+    ...given({ localUrl: running.localUrl, tls: running.tls, s3: running.s3 }),
     token
   }
 }
@@ -104,13 +111,14 @@ export async function startNode(
   const home = join(options.home, CLUSTER_FOLDER, `n${k}`)
   await mkdir(home, { recursive: true, mode: 0o700 })
   const untilMs = performance.now() + readyLimitMs(options.nodes ?? k)
+  const hasS3 = options.s3 ?? (await readServing(home)).s3 === true
   const usual = {
     http: await freePort((options.port ?? HTTP_PORT) + k - 1),
-    s3: options.s3 === true ? await freePort((options.s3Port ?? S3_PORT) + k - 1) : 0
+    s3: hasS3 ? await freePort((options.s3Port ?? S3_PORT) + k - 1) : 0
   }
   for (let ports = usual; ; ) {
     try {
-      return await startAt(ports, { k, home, invite }, options)
+      return await startAt(ports, { k, home, invite }, { ...options, s3: hasS3 })
     } catch (error) {
       // Another process, such as a second cluster, may take the port after it was probed.
       const isTaken = ports === usual && CairnError.is(error, 'PORT_IN_USE')
@@ -157,7 +165,12 @@ function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess
   const flags = ['--home', home, '--json', '--port', String(ports.http)]
   if (invite === undefined && replicas !== undefined) flags.push('--replicas', String(replicas))
   if (repairDelayMs !== undefined) flags.push('--repair-delay', `${repairDelayMs}ms`)
-  if (options.s3 === true) flags.push('--s3', '--s3-port', String(ports.s3))
+  flags.push(...(options.s3 === true ? ['--s3', '--s3-port', String(ports.s3)] : ['--no-s3']))
+  for (const [field, values] of Object.entries(options.serving ?? {})) {
+    const name = keyOf(field)
+    if (typeof values === 'boolean') flags.push(values ? `--${name}` : `--no-${name}`)
+    else flags.push(...[values].flat().map((value) => `--${name}=${value}`))
+  }
   if (whilePid !== undefined) flags.push('--while-pid', String(whilePid))
   const { command, args } = ownCommand()
   return spawn(command, [...args, 'start', ...flags], {

@@ -9,7 +9,8 @@ import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { CairnError, given } from '@cairn/core'
-import { CLUSTER_FOLDER, clusterHomes, makeHome, type Target } from '../session/home.ts'
+import { CLUSTER_FOLDER, clusterHomes, localTarget, makeHome, type Target } from '../session/home.ts'
+import { mergeServing, readServing, type ServingSettings } from '../session/serving.ts'
 import { clientOf } from '../session/session.ts'
 import {
   type ClusterNode,
@@ -39,7 +40,7 @@ export async function runningNodes(home: string): Promise<ClusterNode[]> {
 }
 
 export function targetsOf(nodes: readonly ClusterNode[]): Target[] {
-  return nodes.map(({ url, token }) => ({ url, token }))
+  return nodes.map((node) => localTarget(node, node.token))
 }
 
 /**
@@ -140,7 +141,14 @@ export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
 async function likeOthers(running: readonly ClusterNode[], options: ClusterOptions): Promise<ClusterOptions> {
   const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
   const { whilePid, port, s3Port } = await startedWith(running)
-  return { ...given({ port, s3Port }), ...options, s3, ...given({ whilePid }) }
+  const serving = sharedServing(options.serving ?? {}, await readServing((running[0] as ClusterNode).home))
+  return { ...given({ port, s3Port }), ...options, s3, serving, ...given({ whilePid }) }
+}
+
+/** The settings that all nodes of a cluster have in common. Earlier sources win. */
+export function sharedServing(...sources: readonly ServingSettings[]): ServingSettings {
+  const { host, hostname, s3Domain, tls, tlsCert, tlsKey } = mergeServing(...sources)
+  return given({ host, hostname, s3Domain, tls, tlsCert, tlsKey })
 }
 
 type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>

@@ -5,7 +5,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
-import type { ServingFiles } from '@cairn/gateway'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
@@ -14,15 +13,15 @@ import type { Output } from '../output/output.ts'
 import { offerLines } from '../output/quota.ts'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
-import type { FilesAddress } from '../session/parse.ts'
-import { needSecret, secretsOf } from '../session/secret.ts'
+import { secretsOf } from '../session/secret.ts'
+import { rememberServing, type ServingSettings } from '../session/serving.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { runScheduler } from './backup-scheduler.ts'
 import { noteMount, refuseUnmounted } from './mount-check.ts'
-import { type RunningS3, reportS3, runS3 } from './run-s3.ts'
+import { reportS3 } from './run-s3.ts'
+import { runServers, type Servers, type ServersPlan } from './run-servers.ts'
 
 type OfNode =
-  | 'home'
   | 'create'
   | 'join'
   | 'local'
@@ -34,28 +33,12 @@ type OfNode =
   | 'name'
   | 'config'
 
-export interface NodePlan extends Pick<NodeOptions, OfNode> {
+export interface NodePlan extends Pick<NodeOptions, OfNode>, ServersPlan {
   /** The port for block transfers between nodes, in addition to that of `listen`. */
   bulkPort?: number
   repairDelayMs?: number
-  /** The HTTP port. By default the standard port, or any free one if that is taken. */
-  port?: number
-  /** The HTTP address, loopback by default; `freeReads` allows reads without a token. */
-  host?: string
-  freeReads?: boolean
-  /**
-   * Also serve S3, on the same address. By default on the standard port, or any free one if that is taken.
-   */
-  s3?: boolean
-  s3Port?: number
-  s3Domain?: string[]
-  s3StaleReads?: boolean
-  /** Encrypt the buckets that S3 clients create. */
-  encrypt?: boolean
-  /** The address of the file server, which has its own origin. Off by default. */
-  files?: FilesAddress
-  /** Web origins that may call the node and read files by URL. */
-  origin?: string[]
+  /** The flags to remember once the node is up. */
+  remember?: ServingSettings
   /** Recipients of alerts. */
   notify?: Receivers
   /** Stop when this process exits. */
@@ -64,8 +47,6 @@ export interface NodePlan extends Pick<NodeOptions, OfNode> {
   anew?: boolean
 }
 
-/** The default HTTP port. No registered service uses it. */
-export const HTTP_PORT = 7401
 /** Interval between checks that the parent process is alive, ms. */
 const PARENT_CHECK_MS = 500
 /**
@@ -91,30 +72,29 @@ export interface RunOptions {
 export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Promise<number> {
   const startedMs = performance.now()
   setYoung(YOUNG_BYTES)
-  const { createNode, serveNode } = await import('./node-imports.ts')
+  const { createNode } = await import('./node-imports.ts')
   if (plan.anew !== true) await refuseUnmounted(plan.home)
   const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
   const ended = Promise.withResolvers<string>()
   try {
-    const served = await servePlanned(node, plan, serveNode, () => ended.resolve('asked to stop'))
-    let files: ServingFiles | undefined
-    let s3: RunningS3 | undefined
+    const servers = await runServers(node, plan, { out, onStop: () => ended.resolve('asked to stop') })
+    const { api, files, s3, tls } = servers
     try {
-      files = plan.files && (await servedFiles(node, plan.files, plan.origin))
-      s3 = plan.s3 === true ? await serveS3(node, plan, out) : undefined
-      node.announceHttp(served.url)
-      const addresses = node.addresses()
+      await rememberServing(plan.home, plan.remember ?? {})
+      // Clients on this machine read directly from a loopback node, and need not trust its certificate.
+      node.announceHttp(/^https:\/\/(127\.|\[::1\])/.test(api.url) ? api.localUrl : api.url)
       await writeRunning(plan.home, {
         pid: process.pid,
-        url: served.url,
-        addresses,
+        url: api.url,
+        addresses: node.addresses(),
         offer: offered(node),
-        ...given({ files: files?.url, s3: s3?.url })
+        ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
+        ...given({ files: files?.url, s3: s3?.url, tls })
       })
       await noteMount(plan.home, node.name).catch((error: Error) => {
         out.note(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
       })
-      report(node, { served, files: files?.url, startedMs, out })
+      report(node, servers, { startedMs, out })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       const own = logEvents(node.events(), out)
       const over = new AbortController()
@@ -122,7 +102,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       const watching = receivers && { home, receivers, out, signal: over.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
-      const scheduler = runScheduler({ home, url: served.url, out, signal: over.signal })
+      const scheduler = runScheduler({ home, url: api.localUrl, out, signal: over.signal })
       try {
         const why = await untilEnd({ asked: ended.promise, own, plan, signal })
         out.note(`stopping: ${why}`)
@@ -133,7 +113,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       }
     } finally {
       await removeRunning(plan.home)
-      await withinLimit(Promise.all([served.close(), files?.close(), s3?.close()]))
+      await withinLimit(servers.close())
     }
   } finally {
     await withinLimit(node.stop())
@@ -142,47 +122,11 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   return EXIT.ok
 }
 
-async function servedFiles(node: CairnNode, at: FilesAddress, origins: string[] = []): Promise<ServingFiles> {
-  const { serveFiles } = await import('@cairn/gateway')
-  return await serveFiles(node, { ...at, origins })
-}
-
-async function serveS3(
-  node: CairnNode,
-  { home, host, s3Port, s3Domain, s3StaleReads, encrypt = node.network.rules !== undefined }: NodePlan,
-  out: Output
-): Promise<RunningS3> {
-  if (encrypt) await needSecret(home, out)
-  return await runS3(
-    node,
-    given({ encrypt, host, port: s3Port, domains: s3Domain, staleReads: s3StaleReads })
-  )
-}
-
 function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
   const own = given({ create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name })
   return { home, ...own, secrets: secretsOf(home), config: { ...plan.config, ...given({ repairDelayMs }) } }
-}
-
-type Serve = typeof import('@cairn/gateway').serveNode
-type Served = Awaited<ReturnType<Serve>>
-
-async function servePlanned(
-  node: CairnNode,
-  plan: NodePlan,
-  serve: Serve,
-  onStop: () => void
-): Promise<Served> {
-  const { port, host, freeReads, origin: origins = [] } = plan
-  const options = { origins, onStop, ...given({ host, freeReads }) }
-  try {
-    return await serve(node, { ...options, port: port ?? HTTP_PORT })
-  } catch (error) {
-    if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
-    return await serve(node, { ...options, port: 0 })
-  }
 }
 
 interface Ends {
@@ -250,13 +194,11 @@ function offered(node: CairnNode): string[] {
 
 function report(
   node: CairnNode,
-  {
-    served,
-    files,
-    startedMs,
-    out
-  }: { served: Served; files: string | undefined; startedMs: number; out: Output }
+  servers: Servers,
+  { startedMs, out }: { startedMs: number; out: Output }
 ): void {
+  const { api: served, tls } = servers
+  const files = servers.files?.url
   const { network } = node
   const { url } = served
   // Print the sign-in link only to a terminal: others might read a log while the link is valid.
@@ -272,6 +214,7 @@ function report(
     name: node.name,
     url,
     ...(files && { files }),
+    ...(tls && { tls }),
     network,
     addresses: node.addresses(),
     notes
@@ -290,6 +233,7 @@ function report(
       `  HTTP API   ${url}`,
       `  web UI     ${page}`,
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),
+      ...(tls ? [`  TLS        ${tls.certFile}`, `  SHA-256    ${tls.fingerprint}`] : []),
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((said) => `  note       ${safe(said)}`),
       ...offered(node),

@@ -1,24 +1,16 @@
 /** S3 server of the node in this process, and creation of the network's first access key. */
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
-import type { AccessKey, ServingS3 } from '@cairn/gateway'
+import type { AccessKey, S3OfNodeOptions, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
+import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 
 /** Retry interval for creating the first key while there is no quorum, ms. */
 const RETRY_MS = 500
 
-export interface S3Plan {
-  host?: string
-  /** 7480 by default, or any free port if that is taken. */
-  port?: number
-  /** Host names for virtual-hosted addressing. */
-  domains?: readonly string[]
-  /** Whether buckets created through S3 are encrypted. */
-  encrypt?: boolean
-  /** Whether reads without a quorum are served from the last known state. */
-  staleReads?: boolean
-}
+/** The port is 7480 by default, or any free one if that is taken. */
+export type S3Plan = S3OfNodeOptions
 
 export interface RunningS3 extends ServingS3 {
   region: string
@@ -28,8 +20,8 @@ export interface RunningS3 extends ServingS3 {
 
 export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
   const { keyRingOf, S3_PORT, S3_REGION, serveS3OfNode } = await import('@cairn/gateway')
-  const { host, port, encrypt = false, domains = [], staleReads = false } = plan
-  const at = { encrypt, domains, staleReads, ...(host === undefined ? {} : { host }) }
+  const { port, encrypt = false } = plan
+  const at = { ...plan, encrypt }
   const serving = await serveS3OfNode(node, { ...at, port: port ?? S3_PORT }).catch((error: unknown) => {
     if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
     return serveS3OfNode(node, { ...at, port: 0 })
@@ -70,5 +62,5 @@ export async function reportS3({ url, region, key }: RunningS3, out: Output): Pr
   if (first === undefined) return
   const isSeen = out.streams.stderr.isTTY === true
   const secret = isSeen ? `secret ${first.secret}` : 'show the secret: cairn s3 keys'
-  out.note(`  S3 key     ${first.id}   ${secret}`)
+  out.note(`  S3 key     ${first.id}   ${safe(secret)}`)
 }

@@ -16,6 +16,10 @@ export interface Running {
   pid: number
   /** The URL of the HTTP API. */
   url: string
+  /** Its URL for this machine, without TLS, if that differs. */
+  localUrl?: string
+  /** The TLS certificate at the start. */
+  tls?: { fingerprint: string; certFile: string }
   /** The multiaddrs that other nodes dial. */
   addresses: string[]
   /** The file server's URL, if enabled. */
@@ -29,6 +33,8 @@ export interface Running {
 export interface Target {
   url: string
   token: string | undefined
+  /** For a local node: the URL that other machines use. */
+  publicUrl?: string
 }
 
 export const CLUSTER_FOLDER = 'cluster'
@@ -97,12 +103,14 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, addresses, files, s3, offer } = JSON.parse(text) as Partial<Running>
+    const { pid, url, localUrl, tls, addresses, files, s3, offer } = JSON.parse(text) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
     return {
       pid: pid as number,
       url,
       addresses,
+      ...(typeof localUrl === 'string' && { localUrl }),
+      ...(tls && { tls }),
       ...(typeof files === 'string' && { files }),
       ...(typeof s3 === 'string' && { s3 }),
       ...(Array.isArray(offer) && offer.length > 0 && { offer })
@@ -156,7 +164,21 @@ export async function clusterHomes(home: string): Promise<{ k: number; home: str
 
 async function targetOf(home: string): Promise<Target | undefined> {
   const running = await readRunning(home)
-  return running === undefined ? undefined : { url: running.url, token: await readToken(home) }
+  return running && localTarget(running, await readToken(home))
+}
+
+/** Commands reach a node on their own machine without TLS, so its certificate and names do not matter. */
+export function localTarget(
+  { url, localUrl }: Pick<Running, 'url' | 'localUrl'>,
+  token: string | undefined
+): Target {
+  return localUrl === undefined ? { url, token } : { url: localUrl, token, publicUrl: url }
+}
+
+/** Rewrites a link to one of the nodes, so that other machines can open it. */
+export function publicLink(link: string, targets: readonly Target[]): string {
+  const target = targets.find(({ url }) => link.startsWith(`${url}/`))
+  return target?.publicUrl === undefined ? link : target.publicUrl + link.slice(target.url.length)
 }
 
 /** The data directory's own node, or else all running nodes of its cluster, for failover. */
@@ -182,8 +204,8 @@ export async function findTargets(home: string, named: readonly string[]): Promi
 
 function namedTarget(text: string, local: readonly Target[]): Target {
   const url = nodeUrl(text)
-  const known = local.find((target) => target.url === url)
-  return { url, token: process.env.CAIRN_TOKEN || known?.token }
+  const known = local.find((target) => target.url === url || target.publicUrl === url)
+  return { url, ...known, token: process.env.CAIRN_TOKEN || known?.token }
 }
 
 /** `127.0.0.1:7401` and `http://127.0.0.1:7401/` -> `http://127.0.0.1:7401`. */

@@ -157,12 +157,21 @@ export function parseListen(text: string): string {
   return v6 === undefined ? `/ip4/${v4}/tcp/${parsePort(port)}` : `/ip6/${v6}/tcp/${parsePort(port)}`
 }
 
-/** An address that can be announced to others, so not a wildcard. */
+/** An address to listen on. */
 export function parseHost(text: string): string {
-  if (isIP(text) === 0 || text === '0.0.0.0' || text === '::') {
-    throw refuse('the address of an interface', text, 'give an address of this machine, such as 192.168.1.7')
-  }
-  return text
+  const address = text.trim().replace(/^\[(.*)\]$/, '$1')
+  if (isIP(address) !== 0) return address === '::0' ? '::' : address
+  const hint = 'give an address of this machine, or 0.0.0.0 for all; a name goes into --hostname'
+  throw refuse('the address of an interface', text, hint)
+}
+
+/** A name or address by which clients reach a node. Accepts a URL or a wildcard too. */
+export function parseHostname(text: string): string {
+  const bare = text.trim().replace(/^(https?:\/\/)?(\*?\.)?|\.?\/?$/gi, '')
+  const url = URL.parse(`http://${isIP(bare) === 6 ? `[${bare}]` : bare}`)
+  const name = url?.href === `${url?.origin}/` ? url.hostname.replace(/^\[(.*)\]$/, '$1') : ''
+  if (isIP(name) !== 0 || /^[\w.-]{1,100}$/.test(name)) return name
+  throw refuse('a host name', text, 'write it as nas.example.org, with at most 100 characters')
 }
 
 /** The file server's address. Omitted parts take their defaults. */

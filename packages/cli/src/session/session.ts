@@ -13,10 +13,12 @@ import { findTargets, homePath, type Target } from './home.ts'
 import { readSeed, refMemory } from './keys.ts'
 import { readSecret } from './secret.ts'
 import { readSettings, type Settings } from './settings.ts'
+import { readTrusted } from './trust.ts'
 
 export interface GlobalOptions {
   home?: string
   node?: string[]
+  trust?: string[]
   key?: string
   json?: boolean
   quiet?: boolean
@@ -33,6 +35,8 @@ export interface Session {
   readonly signal: AbortSignal
   /** @throws CairnError UNREACHABLE if no local node is running and none was named */
   targets(): Promise<Target[]>
+  /** The certificates and fingerprints to trust. Empty for the public authorities. */
+  trust(): Promise<string[]>
   /** With a share link, the client can also read its target and needs no local node. */
   client(link?: Pick<Link, 'server' | 'secret'>): Promise<Client>
   /** A client of only the first node, for per-node state. */
@@ -143,11 +147,13 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
       targets ??= findTargets(home, named)
       return targets
     },
+    trust: () => readTrusted({ flags: globals.trust, settings, home }),
     renewed() {
       targets = undefined
       return session
     },
-    firstClient: async () => clientOf((await session.targets()).slice(0, 1)),
+    firstClient: async () =>
+      clientOf((await session.targets()).slice(0, 1), { trust: await session.trust() }),
     async client(link) {
       const name = globals.key ?? (process.env.CAIRN_KEY || undefined)
       const key = name === undefined ? undefined : await keyOf(home, name)
@@ -161,7 +167,14 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
         if (link !== undefined && CairnError.is(error, 'UNREACHABLE')) return []
         throw error
       })
-      return clientOf(targets, { key, direct, onProgress, secrets, files: link?.server })
+      return clientOf(targets, {
+        key,
+        direct,
+        onProgress,
+        secrets,
+        files: link?.server,
+        trust: await session.trust()
+      })
     }
   }
   return session
@@ -185,8 +198,9 @@ export async function clientOf(
     direct,
     onProgress,
     secrets = [],
+    trust = [],
     files
-  }: Pick<ClientOptions, 'direct' | 'onProgress' | 'secrets'> & {
+  }: Pick<ClientOptions, 'direct' | 'onProgress' | 'secrets' | 'trust'> & {
     key?: RefKey | undefined
     files?: string | undefined
   } = {}
@@ -195,6 +209,7 @@ export async function clientOf(
   const urls = targets.map(({ url, token }) => (token === undefined ? url : { url, token }))
   const how = {
     secrets,
+    trust,
     // With only two CPUs, the sending nodes need the second one.
     sharedMemory: availableParallelism() > 2,
     ...(files && { files }),

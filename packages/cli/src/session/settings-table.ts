@@ -68,8 +68,32 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   host: {
     type: 'IP address',
     without: '127.0.0.1',
-    about: 'Address of the HTTP API, web UI and S3',
+    about: 'Address of the HTTP API, web UI and S3; 0.0.0.0 or :: for all',
     example: '"192.168.1.7"'
+  },
+  hostname: {
+    type: 'list of host names',
+    without: 'those of tls-cert',
+    about: 'Names by which clients reach this node; the first appears in URLs',
+    example: '["nas.example.org"]'
+  },
+  tls: {
+    type: 'boolean',
+    without: 'only with tls-cert',
+    about: 'Serve HTTPS; self-signed without tls-cert',
+    example: 'true'
+  },
+  tlsCert: {
+    type: 'path',
+    without: 'none',
+    about: 'PEM certificate chain, reloaded when it changes',
+    example: '"/etc/cairn/fullchain.pem"'
+  },
+  tlsKey: {
+    type: 'path',
+    without: 'none',
+    about: 'PEM private key of tls-cert',
+    example: '"/etc/cairn/privkey.pem"'
   },
   freeReads: {
     type: 'boolean',
@@ -91,7 +115,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   },
   s3: { type: 'boolean', without: 'false', about: 'Serve the S3 API', example: 'true' },
   s3Domain: {
-    type: 'list of origins',
+    type: 'list of host names',
     without: 'only BUCKET.localhost',
     about: 'Host names of the S3 API; BUCKET.HOST addresses a bucket',
     example: '["s3.example.org"]'
@@ -103,6 +127,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     example: 'true'
   },
   s3Port: { type: 'port', without: '7480, or any free port', about: 'Port of the S3 API', example: '7480' },
+  accessLog: {
+    type: 'path',
+    without: 'none',
+    about: 'File that gets a JSON line for each S3 request',
+    example: '"access.log"'
+  },
   bulkPort: {
     type: 'port',
     without: 'any free port',
@@ -133,6 +163,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Nodes that commands connect to',
     example: '["http://127.0.0.1:7401"]'
   },
+  trust: {
+    type: 'list of paths or fingerprints',
+    without: 'the public authorities',
+    about: 'Certificates that commands trust for https nodes',
+    example: '["nas.pem"]'
+  },
   timeout: {
     type: 'duration',
     without: 'none',
@@ -146,7 +182,7 @@ export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', 
 
 /** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE =
-  /^(?:capacity|zone|name|replicas|repair-delay|port|host|files|s3-port|bulk-port|node)$/
+  /^(?:capacity|zone|name|replicas|repair-delay|(?:s3-|bulk-)?port|host|files|node|tls-(?:cert|key)|trust)$/
 
 /** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {

@@ -12,6 +12,7 @@ import {
   parseDuration,
   parseFilesAddress,
   parseHost,
+  parseHostname,
   parseLending,
   parseListen,
   parseSize
@@ -21,6 +22,8 @@ import { ifThere, readText } from './text-file.ts'
 export interface Settings {
   /** The URLs of the nodes that commands connect to. */
   node?: string[]
+  /** Certificate files and fingerprints that commands trust. */
+  trust?: string[]
   timeout?: number
   replicas?: number
   /** Whether puts encrypt. */
@@ -28,8 +31,12 @@ export interface Settings {
   listen?: string[]
   port?: number
   host?: string
+  hostname?: string[]
+  tls?: boolean
+  tlsCert?: string
+  tlsKey?: string
   freeReads?: boolean
-  files?: FilesAddress
+  files?: FilesAddress | false
   /** Web origins that may call the node. */
   origin?: string[]
   bulkPort?: number
@@ -43,6 +50,7 @@ export interface Settings {
   s3Port?: number
   s3Domain?: string[]
   s3StaleReads?: boolean
+  accessLog?: string
   repairDelay?: number
   /** Recipients of alerts. */
   notifyUrl?: string
@@ -93,15 +101,21 @@ function worded<T>(kind: string, read: (value: string) => T): Kind<T> {
 const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   node: texts(),
   timeout: worded('a duration such as "30s"', parseDuration),
+  trust: texts(),
   replicas: whole('a number of replicas', { least: 1, most: REPLICAS_MAX }),
   encrypt: flag,
   listen: texts(parseListen),
   port: whole('a port', { least: 0, most: 65_535 }),
   host: worded('an address such as "192.168.1.7"', parseHost),
+  hostname: texts(parseHostname),
+  tls: flag,
+  tlsCert: text,
+  tlsKey: text,
   freeReads: flag,
   files: {
     kind: 'true, a port, or an address such as "0.0.0.0:7490"',
     read(value) {
+      if (value === false) return false
       const text = value === true || typeof value === 'number' ? String(value) : value
       return typeof text === 'string' ? parseFilesAddress(text) : undefined
     }
@@ -120,8 +134,9 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   name: text,
   mdns: flag,
   s3: flag,
-  s3Domain: texts(),
+  s3Domain: texts(parseHostname),
   s3StaleReads: flag,
+  accessLog: text,
   s3Port: whole('a port', { least: 0, most: 65_535 }),
   repairDelay: worded('a duration such as "15s"', parseDuration),
   notifyUrl: {

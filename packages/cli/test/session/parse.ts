@@ -10,6 +10,7 @@ import {
   parseFilesAddress,
   parseHash,
   parseHost,
+  parseHostname,
   parseJoin,
   parseListen,
   parseName,
@@ -189,10 +190,18 @@ parse('the file server takes true, a port or an address', () => {
   for (const bad of ['here', '99999', '0.0.0.0:', ':80']) refused(() => parseFilesAddress(bad), bad)
 })
 
-parse('the host must be an address that can be announced', () => {
-  for (const good of ['127.0.0.2', '192.168.1.7', '::1', 'fd00::7']) assert.is(parseHost(good), good)
-  for (const bad of ['', '0.0.0.0', '::', 'nas', '192.168.1.7:80', '[::1]'])
-    refused(() => parseHost(bad), bad)
+parse('the host is an address, and a host name is taken in any usual form', () => {
+  for (const good of ['127.0.0.2', '192.168.1.7', '::1', 'fd00::7', '0.0.0.0', '::'])
+    assert.is(parseHost(good), good)
+  for (const bad of ['', 'nas', '192.168.1.7:80']) refused(() => parseHost(bad), bad)
+  for (const text of ['nas.lan', ' NAS.lan. ', 'https://nas.lan:7480/', '*.nas.lan'])
+    assert.is(parseHostname(text), 'nas.lan')
+  assert.equal(['[fd00::7]', 'fd00::7', 'büro.lan'].map(parseHostname), [
+    'fd00::7',
+    'fd00::7',
+    'xn--bro-hoa.lan'
+  ])
+  for (const bad of ['', 'a b', 'nas/s3', 'me@nas', 'a,b']) refused(() => parseHostname(bad), bad)
 })
 
 parse.run()

@@ -307,9 +307,12 @@ function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop:
 }
 
 function unreachable(node: NodeAt, cause: unknown): CairnError {
-  return new CairnError('UNREACHABLE', `${node.url} can't be reached: ${reasonOf(cause)}`, {
+  const reason = reasonOf(cause)
+  return new CairnError('UNREACHABLE', `${node.url} can't be reached: ${reason}`, {
     cause,
-    hint: 'is the node running? `cairn start` starts one'
+    hint: /cert/.test(reason)
+      ? 'give its certificate, or the fingerprint that it printed at its start, as --trust'
+      : 'is the node running? `cairn start` starts one'
   })
 }
 

@@ -8,6 +8,8 @@ import type { Post } from './nodes.ts'
 import { RECEIVE_BUFFER_BYTES_MAX, RECEIVE_BUFFER_BYTES_MIN, receiveBuffers } from './receive-buffers.ts'
 import type { Posted } from './responses.ts'
 
+export { trustingFetch } from './trust.node.ts'
+
 /**
  * Size of a socket's read buffer. Sizes from 64 KiB to 1 MiB perform alike; smaller ones need more event loop
  * turns.

@@ -1,4 +1,7 @@
 /** Browser stub of `post.node.ts`: without sockets, `fetch` is used. */
-import type { Post } from './nodes.ts'
+import type { Fetch, Post } from './nodes.ts'
 
 export const post: Post | undefined = undefined
+
+/** A browser decides itself which certificates it trusts. */
+export const trustingFetch: ((trusted: readonly string[]) => Fetch) | undefined = undefined

@@ -6,9 +6,19 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError, createLru, given, KEYS_BUCKET } from '@cairn/core'
-import type { Buckets, CairnNode, Files } from '@cairn/node'
-import { encryptKey, entryNameOf, entryNamesOf, entryOf, KEY_ID, readKey, VERSION_2 } from './key-entries.ts'
-import type { Access, Keys } from './signature-v4.ts'
+import type { Buckets, CairnNode } from '@cairn/node'
+import {
+  type AccessKey,
+  encryptKey,
+  entryNameOf,
+  entryNamesOf,
+  entryOf,
+  KEY_ID,
+  type KeyStore,
+  readKey,
+  VERSION_2
+} from './key-entries.ts'
+import type { Keys } from './signature-v4.ts'
 
 /** The bucket itself is not encrypted, because each key is. */
 const SEALED = { encrypt: false }
@@ -25,11 +35,7 @@ const BEGUN = 'begun'
 /** Length limits of an imported secret. MinIO's minimum, and more than any server generates. */
 const SECRET = /^\P{Cc}{8,256}$/u
 
-export interface AccessKey extends Access {
-  id: string
-  createdMs: number
-  private?: boolean
-}
+export type { AccessKey }
 
 export interface KeyRequest extends Partial<Pick<AccessKey, Limit | 'private'>> {
   /** With `secret`, imports an existing key instead of generating one. */
@@ -55,18 +61,11 @@ export interface KeyRing extends Keys {
   begin(options?: { private?: boolean }): Promise<void>
 }
 
-export interface KeyRingOptions {
-  files: Files
-  buckets: Buckets
-  /** Encrypts with the network secret. */
-  seal(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
-  /** @throws if the bytes were not encrypted in this network */
-  open(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
+export interface KeyRingOptions extends KeyStore {
   /** Ms since 1970. */
   now?: () => number
   /** The clock of cache ages, ms. */
   monotonicMs?: () => number
-  ownerSealers?: CairnNode['ownerSealers'] | undefined
   /** Whether other nodes can read shared keys. */
   hasOtherReaders?: () => boolean
   /** Whether a majority of all nodes is online, so that this node is not the one that is cut off. */

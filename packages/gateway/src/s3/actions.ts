@@ -1,4 +1,6 @@
-/** The kinds of S3 operation that authorization tells apart. */
+/** The actions of S3 operations, and which of them the limits of an access key allow. */
+import { toRefName } from '@cairn/core'
+import type { Access } from './signature-v4.ts'
 
 interface Needs {
   /** `adds` leaves all stored data as it is, and `destroys` may remove or expose some. */
@@ -23,3 +25,29 @@ export const ACTIONS = {
 } as const satisfies Record<string, Needs>
 
 export type Action = keyof typeof ACTIONS
+
+export interface Attempt {
+  action: Action
+  bucket: string
+  /** The object's key, or the prefix of a listing. Empty if the request names neither. */
+  key: string
+}
+
+/** Why the key's limits forbid the attempt. Undefined if they allow it. */
+export function refusalOf(access: Access, { action, bucket, key }: Attempt): string | undefined {
+  const { effect, scope } = ACTIONS[action]
+  const { readOnly, noDelete, prefix } = access
+  if (bucket !== '' && !opens(access, bucket)) return 'This access key has no access to the bucket.'
+  if (readOnly && effect !== 'reads') return 'This access key is read-only.'
+  if (noDelete && effect === 'destroys')
+    return 'This access key can add objects, but cannot delete or change objects or settings.'
+  if (prefix === undefined || scope === 'none') return undefined
+  // An operation that names its keys in the body asks again for each of them.
+  const isInside = key.startsWith(prefix) || (key === '' && action !== 'list')
+  if (scope === 'keys' && isInside) return undefined
+  return `This access key is limited to keys that begin with ${JSON.stringify(prefix)}.`
+}
+
+export function opens({ buckets }: Access, bucket: string): boolean {
+  return buckets?.some((one) => toRefName(one) === toRefName(bucket)) ?? true
+}

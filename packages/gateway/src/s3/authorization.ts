@@ -3,28 +3,18 @@
  * its action in the operation table, and asks again for whatever else it touches, such as a copy's source.
  */
 import type { IncomingHttpHeaders } from 'node:http'
-import { toRefName } from '@cairn/core'
 import { ACL_HEADER, checkAcl } from './acl-header.ts'
-import { ACTIONS, type Action } from './actions.ts'
-import { type Address, queryValue } from './address.ts'
+import { ACTIONS, type Action, refusalOf } from './actions.ts'
+import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-overwrite.ts'
 import { isPublic } from './public-access.ts'
 import type { S3Request } from './request.ts'
 import { isHidden, settingsOf } from './shared-snapshot.ts'
-import { type Access, ANONYMOUS, headerText } from './signature-v4.ts'
+import { ANONYMOUS, headerText } from './signature-v4.ts'
 
 /** The owner of every bucket and object. */
 export const OWNER = 'cairn'
-
-/** The subject of an authorization decision. */
-export interface Attempt extends Pick<Address, 'bucket' | 'query'> {
-  /** The name of the S3 operation. */
-  operation: string
-  action: Action
-  /** The object's key, or the prefix of a listing. Empty if the request names neither. */
-  key: string
-}
 
 /** Authorizes the request's own action, and returns the request with the backend that its principal gets. */
 export async function admit(request: S3Request): Promise<S3Request> {
@@ -48,10 +38,9 @@ export async function authorize(
   action: Action,
   target: { bucket?: string; key?: string } = {}
 ): Promise<void> {
-  const { s3, query, signed, operation } = request
+  const { s3, signed, operation } = request
   const own = action === 'list' ? (queryValue(request, 'prefix') ?? '') : request.key
   const { bucket = request.bucket, key = own } = target
-  const attempt = { operation: operation.name, action, bucket, key, query }
   const isOwnAndPublic = async () =>
     action === operation.action && bucket === request.bucket && key === own && (await isPublic(request))
   if (signed.access === ANONYMOUS) {
@@ -60,7 +49,7 @@ export async function authorize(
   }
   if (bucket !== '' && isHidden(bucket))
     throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
-  const refusal = refusalOf(signed.access, attempt)
+  const refusal = refusalOf(signed.access, { action, bucket, key })
   // What anyone may do, every key may do too.
   if (refusal !== undefined && (await isOwnAndPublic())) return
   if (refusal !== undefined)
@@ -73,21 +62,6 @@ export async function authorize(
     )
 }
 
-/** Why the key's limits forbid the attempt. Undefined if they allow it. */
-function refusalOf(access: Access, { action, bucket, key }: Attempt): string | undefined {
-  const { effect, scope } = ACTIONS[action]
-  const { readOnly, noDelete, prefix } = access
-  if (bucket !== '' && !opens(access, bucket)) return 'This access key has no access to the bucket.'
-  if (readOnly && effect !== 'reads') return 'This access key is read-only.'
-  if (noDelete && effect === 'destroys')
-    return 'This access key can add objects, but cannot delete or change objects or settings.'
-  if (prefix === undefined || scope === 'none') return undefined
-  // An operation that names its keys in the body asks again for each of them.
-  const isInside = key.startsWith(prefix) || (key === '' && action !== 'list')
-  if (scope === 'keys' && isInside) return undefined
-  return `This access key is limited to keys that begin with ${JSON.stringify(prefix)}.`
-}
-
 /** Checks the expected bucket owner, if the request names one. @throws S3Error AccessDenied */
 function checkOwner(headers: IncomingHttpHeaders): void {
   for (const name of ['x-amz-expected-bucket-owner', 'x-amz-source-expected-bucket-owner']) {
@@ -95,8 +69,4 @@ function checkOwner(headers: IncomingHttpHeaders): void {
     if (expected !== OWNER)
       throw new S3Error('AccessDenied', `All buckets belong to ${OWNER}, not to ${expected}.`)
   }
-}
-
-export function opens({ buckets }: Access, bucket: string): boolean {
-  return buckets?.some((one) => toRefName(one) === toRefName(bucket)) ?? true
 }

@@ -1,8 +1,9 @@
 /** Bucket operations: list, create, head, location and delete. */
 import { CairnError, given } from '@cairn/core'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
+import { opens } from './actions.ts'
 import { escapeBucketName, isBucketName } from './address.ts'
-import { authorize, opens } from './authorization.ts'
+import { authorize } from './authorization.ts'
 import { openBody, readWhole } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'

@@ -4,8 +4,8 @@
  * key instead of ignoring the limit. A further kind of limit needs another entry prefix for the same reason.
  */
 import { CairnError, KEYS_BUCKET } from '@cairn/core'
-import type { GetOptions, StoredObject } from '@cairn/node'
-import type { AccessKey, KeyRingOptions } from './access-keys.ts'
+import type { Buckets, CairnNode, Files, GetOptions, StoredObject } from '@cairn/node'
+import type { Access } from './signature-v4.ts'
 
 /** Prefix of the entries of private keys. Nodes of 0.1.0 do not look there. */
 const PRIVATE = 'private/'
@@ -14,6 +14,22 @@ export const VERSION_2 = '\0key2\0'
 const OWN_ID = /^CK[0-9A-F]{18}$/
 /** Printable ASCII, without the characters that delimit a signature's credential. */
 export const KEY_ID = /^(?!.*[/,=])[!-~]{3,128}$/
+
+export interface AccessKey extends Access {
+  id: string
+  createdMs: number
+  private?: boolean
+}
+
+export interface KeyStore {
+  files: Files
+  buckets: Buckets
+  /** Encrypts with the network secret. */
+  seal(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
+  /** @throws if the bytes were not encrypted in this network */
+  open(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>
+  ownerSealers?: CairnNode['ownerSealers'] | undefined
+}
 
 export function entryNameOf({ id, noDelete, prefix, private: isPrivate }: AccessKey): string {
   const isVersion1 = OWN_ID.test(id) && !noDelete && prefix === undefined
@@ -28,7 +44,7 @@ export function entryNamesOf(id: string): string[] {
 }
 
 export async function entryOf(
-  { buckets }: Pick<KeyRingOptions, 'buckets'>,
+  { buckets }: Pick<KeyStore, 'buckets'>,
   entry: string,
   options: GetOptions = {}
 ): Promise<StoredObject | undefined> {
@@ -40,10 +56,7 @@ export async function entryOf(
   }
 }
 
-export async function encryptKey(
-  { seal, ownerSealers }: KeyRingOptions,
-  key: AccessKey
-): Promise<Uint8Array> {
+export async function encryptKey({ seal, ownerSealers }: KeyStore, key: AccessKey): Promise<Uint8Array> {
   const json = Buffer.from(JSON.stringify(key))
   if (!key.private) return await seal(json)
   const [owner] = (await ownerSealers?.()) ?? []
@@ -55,7 +68,7 @@ export async function encryptKey(
 
 /** Undefined also for another owner's private key. The entry, never the JSON, decides what is private. */
 export async function readKey(
-  { files, buckets, open, ownerSealers }: KeyRingOptions,
+  { files, buckets, open, ownerSealers }: KeyStore,
   entry: string,
   options: GetOptions = {}
 ): Promise<AccessKey | undefined> {

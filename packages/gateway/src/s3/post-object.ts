@@ -15,6 +15,7 @@ import { storeObject } from './objects.ts'
 import { type Form, withForm } from './post-form.ts'
 import { checkPostPolicy, type PostPolicy, parsePostPolicy } from './post-policy.ts'
 import { type S3Request, sendEmpty } from './request.ts'
+import { noteRequest } from './request-records.ts'
 import { noSignedChunks } from './signature-v2.ts'
 import {
   type Access,
@@ -51,6 +52,8 @@ export async function postObject(received: S3Request): Promise<void> {
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
     const signed = { access, payload: UNSIGNED, chain: { next: noSignedChunks } }
+    const credential = fields.get('awsaccesskeyid') ?? fields.get('x-amz-credential')
+    noteRequest(res, { key, accessKeyId: credential?.split('/')[0] })
     const request = await admit({ ...received, key, signed })
     await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
     sendResult(request, fields)

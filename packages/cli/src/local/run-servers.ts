@@ -1,0 +1,109 @@
+/** The servers of a running node: HTTP API and web UI, file server and S3. They share one certificate. */
+import { isIP } from 'node:net'
+import { CairnError, given } from '@cairn/core'
+import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
+import type { CairnNode } from '@cairn/node'
+import type { Output } from '../output/output.ts'
+import { needSecret } from '../session/secret.ts'
+import type { ServingPlan } from '../session/serving.ts'
+import { openAccessLog } from './access-log.ts'
+import { type RunningS3, runS3 } from './run-s3.ts'
+
+/** The default HTTP port. No registered service uses it. */
+export const HTTP_PORT = 7401
+
+export interface ServersPlan extends ServingPlan {
+  home: string
+  /** Allow reads over HTTP without a token. */
+  freeReads?: boolean
+  s3StaleReads?: boolean
+  /** Encrypt the buckets that S3 clients create. */
+  encrypt?: boolean
+  /** Web origins that may call the node and read files by URL. */
+  origin?: string[]
+}
+
+export interface Servers {
+  api: Serving
+  files?: ServingFiles | undefined
+  s3?: RunningS3 | undefined
+  /** The certificate at the start. */
+  tls?: { fingerprint: string; certFile: string } | undefined
+  close(): Promise<unknown>
+}
+
+/** Starts all servers or none. @throws CairnError PORT_IN_USE, BAD_CONFIG */
+export async function runServers(
+  node: CairnNode,
+  plan: ServersPlan,
+  { out, onStop }: { out: Output; onStop: () => void }
+): Promise<Servers> {
+  const { serveNode } = await import('./node-imports.ts')
+  const { home, host, port, hostname = [], origin: origins = [] } = plan
+  const over = new AbortController()
+  const started: { close(): Promise<void> }[] = []
+  const close = (): Promise<unknown> => {
+    over.abort()
+    return Promise.all(started.map((server) => server.close()))
+  }
+  const keep = <T extends (typeof started)[number]>(server: T): T => {
+    started.push(server)
+    return server
+  }
+  try {
+    const { secure, names, tls } = await startTls(plan, out, over.signal)
+    const own = hostname.map((name) => (isIP(name) === 6 ? `[${name}]` : name))
+    const common = { ...secure, hosts: [...own, ...names], origins }
+    // A host name on a loopback address means a proxy, whose clients are not local.
+    const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
+    const options = { ...common, onStop, ...given({ host, freeReads }) }
+    const api = keep(
+      await serveNode(node, { ...options, port: port ?? HTTP_PORT }).catch((error: unknown) => {
+        if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
+        return serveNode(node, { ...options, port: 0 })
+      })
+    )
+    const files =
+      plan.files &&
+      keep(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
+    if (plan.s3 !== true) return { api, files, tls, close }
+    const { encrypt = node.network.rules !== undefined, s3Domain = [], s3Port, accessLog } = plan
+    if (encrypt) await needSecret(home, out)
+    const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)
+    const domains = [...s3Domain, ...hostname.filter((name) => isIP(name) === 0)]
+    const about = given({ host, port: s3Port, hostname: s3Domain[0] ?? common.hosts[0], onRequest: log?.add })
+    const s3 = await runS3(node, {
+      ...secure,
+      ...about,
+      encrypt,
+      domains,
+      staleReads: plan.s3StaleReads === true
+    })
+    keep({ close: () => s3.close().then(log?.flush) })
+    return { api, files, s3, tls, close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+interface StartedTls extends Pick<Servers, 'tls'> {
+  secure: Pick<ListenOptions, 'tls'>
+  /** The host names of a certificate that the user gave. */
+  names: readonly string[]
+}
+
+async function startTls(plan: ServersPlan, log: Output, signal: AbortSignal): Promise<StartedTls> {
+  const { home, tls, host, files, hostname = [], s3Domain = [] } = plan
+  if (tls === undefined) return { secure: {}, names: [] }
+  const { readCertificate, selfSignedFiles, watchCertificate } = await import('./certificate.ts')
+  const buckets = [...s3Domain, ...hostname].filter((name) => isIP(name) === 0).map((name) => `*.${name}`)
+  const configured = [...hostname, ...s3Domain, ...buckets, host ?? [], files?.host ?? []].flat()
+  const at = tls === 'self-signed' ? await selfSignedFiles(home, configured, log) : tls
+  const first = await readCertificate(at)
+  return {
+    secure: { tls: watchCertificate(at, first, { log, signal }) },
+    names: tls === 'self-signed' ? [] : first.hostnames.filter((name) => name !== 'localhost'),
+    tls: { fingerprint: first.fingerprint, certFile: at.certFile }
+  }
+}
