@@ -27,6 +27,8 @@ export interface Daemons {
   start(command: string, args: readonly string[], env?: object): Promise<void>
   /** Waits for deferred work and dirty pages, so that one measurement does not pay for the previous one. */
   idle(): Promise<void>
+  /** User and system time of all of them so far. */
+  cpuSeconds(): number
   /** Kills them all. Their data is discarded, so there is no clean shutdown. */
   close(): Promise<void>
 }
@@ -37,6 +39,7 @@ export function createDaemons(directory: string): Daemons {
   const running = new Map<number, Promise<unknown>>()
   const cpuSeconds = (): number => [...running.keys()].reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
   return {
+    cpuSeconds,
     async start(command, args, env) {
       const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', log, log] })
       await once(child, 'spawn')
