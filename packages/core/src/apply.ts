@@ -16,6 +16,7 @@ import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
 import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
 import { placeOf } from './placement/place.ts'
 import { receive } from './receive.ts'
+import { probeSpace } from './refs/inline-support.ts'
 import { onRefEvent } from './refs/refs.ts'
 import { repairLost } from './repair.ts'
 import { startSurvey } from './safety/survey.ts'
@@ -115,9 +116,13 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'inquire':
     case 'ask-doomed':
       return startSurvey(surveys, surveyScene(core, dataMs), event)
+    case 'ref-probe':
+      return probeSpace(core, dataMs)
     case 'ref-read':
     case 'ref-draft':
     case 'ref-propose':
+    case 'ref-finish':
+    case 'ref-space':
     case 'ref-list':
     case 'ref-kept':
     case 'ref-tidied':

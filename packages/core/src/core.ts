@@ -23,6 +23,7 @@ import { members, deadline as membershipDeadline, step as membershipStep } from 
 import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { placeMember, vacancyDeadline, vacatePlaces } from './placement/holders.ts'
+import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
 import { livingCarriers } from './refs/table.ts'
@@ -164,11 +165,15 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
   const audit = auditMember(core.auditing, member.id, isLiving(member.state))
   if (isLiving(member.state)) {
-    if (core.lives.get(member.id) !== member.incarnation) reconcileRestart(core.reconciler, member.id)
+    if (core.lives.get(member.id) !== member.incarnation) {
+      reconcileRestart(core.reconciler, member.id)
+      resetInlinePeer(core.refs, member.id)
+    }
     core.lives.set(member.id, member.incarnation)
     return audit
   }
   core.lives.delete(member.id)
+  resetInlinePeer(core.refs, member.id)
   core.reconciler.lostMs = dataMs
   reconcileForget(core.reconciler, member.id)
   gcForget(core.gc, member.id)

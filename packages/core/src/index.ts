@@ -109,6 +109,7 @@ export { seatIn, votersIn } from './placement/seating.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
+export { mayInline } from './refs/inline-support.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
@@ -131,6 +132,15 @@ export { doubtOf, isPlaced } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export { RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
+export {
+  INLINE_HANDOFF_MS,
+  INLINE_MARK,
+  INLINE_MESSAGE_BYTES_MAX,
+  type InlineAction,
+  type InlineBlock,
+  isInline,
+  type LoggedBlock
+} from './refs/rules/inline.ts'
 export * from './refs/rules/name.ts'
 export {
   adoptedUploads,

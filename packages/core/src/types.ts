@@ -65,6 +65,8 @@ export type CoreEvent =
   | SurveyEvent
   | SeatEvent
   | RefEvent
+  /** An update could not be an inline commit. The other nodes are asked whether the next one can. */
+  | { type: 'ref-probe' }
   | MirrorEvent
 
 export type CoreAction =

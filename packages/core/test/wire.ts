@@ -99,7 +99,22 @@ const refMessages = {
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
   'ref-over': fc.record({ token: varint, id: hex(32), hash: hex(32) }),
-  'ref-over-too': fc.record({ token: varint })
+  'ref-over-too': fc.record({ token: varint }),
+  'ref-inline': fc.record({
+    token: varint,
+    record: bytes(300),
+    receipts: some(bytes(120)),
+    chain: some(known),
+    blocks: some(fc.record({ key, bytes: bytes(300), proof: bytes(120), isHolder: fc.boolean() }))
+  }),
+  'ref-logged': fc.record({ token: varint }),
+  'ref-committed': fc.record({
+    id: hex(32),
+    hash: hex(32),
+    receipts: some(bytes(120)),
+    isPlaced: fc.boolean()
+  }),
+  'ref-space': fc.record({ hasSpace: fc.boolean(), wantsReply: fc.boolean() })
 }
 
 /** One arbitrary for each type of message. */

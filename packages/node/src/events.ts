@@ -14,7 +14,10 @@ import type { TransportEvents } from './net/transport.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-type TransportEventsDeps = Pick<Shell, 'core' | 'roundTrips' | 'expediteSummaries' | 'beforeCompare' | 'fail'>
+type TransportEventsDeps = Pick<
+  Shell,
+  'core' | 'refs' | 'roundTrips' | 'expediteSummaries' | 'beforeCompare' | 'fail'
+>
 
 const TWIN_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
@@ -40,6 +43,7 @@ export function transportEvents(to: {
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
       const shell = to.shell()
+      if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
       shell?.roundTrips.heard(from, message, monotonicMs())
       const error = shell && twin.hear(message, shell.core.placed, monotonicMs())
       if (error === undefined) {

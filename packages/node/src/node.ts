@@ -38,6 +38,8 @@ import { transportEvents } from './events.ts'
 import { serveForget } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { answerOutlook } from './health/reachability.ts'
+import { withBacklog } from './home/backlog-store.ts'
+import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
 import { createLending, type Lending, persistEgress } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
@@ -176,7 +178,14 @@ async function start(
   })
   ending.add(() => withinLimit(transport.close()))
   const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, expected))
-  const refFiles = await openRefFiles(home.path, network.id, crypto, log)
+  const backlog = createBlockBacklog(store, {
+    log,
+    stored(keys) {
+      shell?.dispatch({ type: 'stored', keys })
+      shell?.changed()
+    }
+  })
+  const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog)
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
   const claimer = await claimerOf(network, home.identity)
@@ -195,7 +204,7 @@ async function start(
     home,
     network,
     claimer,
-    store,
+    store: withBacklog(store, backlog),
     damage,
     scrub,
     transport,

@@ -7,7 +7,12 @@ import type { PeerId } from '../base/block.ts'
 import type { Membership } from '../membership/state.ts'
 
 /** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
-const FEATURES = { 'bucket-deltas': 'd', 'bucket-rules': 'r', 'name-directory': 'n' } as const
+const FEATURES = {
+  'bucket-deltas': 'd',
+  'bucket-rules': 'r',
+  'name-directory': 'n',
+  'inline-commits': 'i'
+} as const
 export type Feature = keyof typeof FEATURES
 
 /** The version that a node of this release gossips. */

@@ -1,6 +1,6 @@
 /** Wire messages of the ref protocol. */
 
-import type { PeerId } from '../base/block.ts'
+import { blockKeyCodec, type PeerId } from '../base/block.ts'
 import {
   bool,
   bytes,
@@ -16,9 +16,11 @@ import {
   varint
 } from '../base/codec.ts'
 import { SHA256_BYTES } from '../base/crypto.ts'
+import { PART_BYTES_MAX } from '../claims/claim.ts'
 import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { START_BYTES } from './rules/ballot.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
+import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX } from './rules/inline.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
 
@@ -31,16 +33,24 @@ const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBy
 
 const REFUSALS = ['not-asked', 'stale', 'rival', 'unfounded', 'unproven'] as const
 
+const proposal = {
+  token: varint,
+  record: bytes(REF_BYTES_MAX),
+  /** The votes that the record already has. */
+  receipts: list(refReceiptBytes, 64),
+  chain: list(known, Math.max(RIVALS_MAX, PREDECESSORS_MAX) + 1)
+}
+const inlineBlock = struct({
+  key: blockKeyCodec,
+  bytes: bytes(INLINE_BYTES_MAX),
+  proof: bytes(PART_BYTES_MAX),
+  isHolder: bool
+})
+
 export const REF_MESSAGES = {
   ...DIRECTORY_MESSAGES,
   /** Requests a vote for a record. `chain` holds its predecessors with their receipts. */
-  'ref-propose': tagged(80, {
-    token: varint,
-    record: bytes(REF_BYTES_MAX),
-    /** The votes that the record already has. */
-    receipts: list(refReceiptBytes, 64),
-    chain: list(known, Math.max(RIVALS_MAX, PREDECESSORS_MAX) + 1)
-  }),
+  'ref-propose': tagged(80, proposal),
   'ref-vote': tagged(81, { token: varint, receipt: refReceiptBytes }),
   /** Refuses a vote, and returns the voter's entry. */
   'ref-refuse': tagged(82, { token: varint, why: oneOf(REFUSALS), entry: refEntryCodec }),
@@ -72,7 +82,14 @@ export const REF_MESSAGES = {
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-over': tagged(95, { token: varint, id, hash: id }),
-  'ref-over-too': tagged(96, { token: varint })
+  'ref-over-too': tagged(96, { token: varint }),
+  /** A proposal with its blocks. A voter answers as to `ref-propose`, any other holder with `ref-logged`. */
+  'ref-inline': tagged(110, { ...proposal, blocks: list(inlineBlock, INLINE_BLOCKS_MAX) }),
+  'ref-logged': tagged(111, { token: varint }),
+  /** Announces the commit of an inline record. `isPlaced`: its blocks are durable on all their holders. */
+  'ref-committed': tagged(112, { id, hash: id, receipts: list(refReceiptBytes, 64), isPlaced: bool }),
+  /** Reports whether the sender has the space for inline commits. */
+  'ref-space': tagged(113, { hasSpace: bool, wantsReply: bool })
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>

@@ -6,10 +6,18 @@
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
+import {
+  announceInline,
+  awaitsCopies,
+  noteInlineAnswer,
+  sendInline,
+  startInlineWrite
+} from './inline-write.ts'
 import type { RefMessage } from './messages.ts'
 import { isListed } from './rules/directory.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, recordsOf, writeEntry } from './rules/entry.ts'
+import { withoutVerification } from './rules/inline.ts'
 import { standsAlone } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
 import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
@@ -51,9 +59,10 @@ export function propose(refs: Refs, scene: RefStage, event: RefEvent & { type: '
   const about = { request, early: mayGoAhead(refs, record) }
   const update = newUpdate(about, known ?? { record, receipts: new Map() }, chain, scene.nowMs)
   refs.updates.set(request, update)
+  const logged = event.blocks === undefined ? [] : startInlineWrite(refs, scene, update, event.blocks)
   const voted = voteAtOnce(refs, scene, held, { record, chain })
   const kept = keep(refs, held, { type: 'update', request, id: record.id, hash: record.hash, voted })
-  return [...taken, ...kept, ...advance(refs, scene, update)]
+  return [...taken, ...logged, ...kept, ...advance(refs, scene, update)]
 }
 
 /**
@@ -71,18 +80,29 @@ export function advance(refs: Refs, scene: RefStage, update: Update): RefAction[
   const known = knownRef(refs.table, record.id)?.entry
   const told = known && recordsOf(known).find((one) => one.record.hash === record.hash)
   for (const [peer, receipt] of told?.receipts ?? []) update.receipts.set(peer, receipt)
+  const write = refs.inline.writes.get(request)
+  const { againAtMs } = update
   const asked = toAsk(update, scene.nowMs)
-  if (asked.length > 0) {
+  if (write !== undefined && update.againAtMs !== againAtMs) {
+    const proposal = proposalOf(update)
+    const { self } = refs.table
+    actions.push(...sendInline(refs, scene, { update, write, proposal }))
+    const hasVoted = knownRef(refs.table, record.id)?.ballot.vote?.hash === record.hash
+    if (asked.includes(self) && (update.kept || !hasVoted)) actions.push(...post(refs, scene, self, proposal))
+  } else if (asked.length > 0) {
     const proposal = proposalOf(update)
     for (const to of asked) actions.push(...post(refs, scene, to, proposal))
   }
   const isLiving = (peer: PeerId) => scene.holders.standing.get(peer)?.living === true
   const outcome = refs.updates.get(request) === update ? outcomeOf(update, scene.nowMs, isLiving) : undefined
   if (outcome === undefined) return actions
+  if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, scene, { update, write })) return actions
   refs.updates.delete(request)
+  refs.inline.writes.delete(request)
   if (outcome.type === 'acknowledged') {
     refs.mine.add(record.id)
-    actions.push(...tellCarriers(refs, scene, record.id))
+    const announced = write && announceInline(refs, { update, write })
+    actions.push(...(announced?.actions ?? []), ...tellCarriers(refs, scene, record.id, announced?.informed))
   } else refs.mine.delete(record.id)
   return [...actions, { type: 'ref-updated', request, outcome }]
 }
@@ -90,7 +110,12 @@ export function advance(refs: Refs, scene: RefStage, update: Update): RefAction[
 /** Bytes of all records and receipts in a proposal. The rest of the message is for its other fields. */
 const PROPOSAL_BYTES_MAX = 63 * 1024
 
-function proposalOf({ request, record, receipts, chain: past }: Update): RefMessage {
+function proposalOf({
+  request,
+  record,
+  receipts,
+  chain: past
+}: Update): RefMessage & { type: 'ref-propose' } {
   const votes = [...receipts.values()].map(({ bytes }) => bytes)
   const own = votes.reduce((sum, { length }) => sum + length + 2, record.bytes.length)
   const room = Math.min(ENTRY_BYTES_MAX, PROPOSAL_BYTES_MAX - own)
@@ -106,7 +131,9 @@ export function onVote(
 ): RefAction[] {
   const update = refs.updates.get(token)
   const { table } = refs
-  const receipt = readVote(bytes, table.network, table.crypto)
+  noteInlineAnswer(refs, scene, from, token)
+  const crypto = refs.inline.writes.has(token) ? withoutVerification(table.crypto) : table.crypto
+  const receipt = readVote(bytes, table.network, crypto)
   if (receipt.voter !== from) return []
   if (update === undefined) return onLateVote(refs, scene, receipt)
   if (receipt.hash !== update.record.hash || !votersOf(update.record).includes(from)) return []
@@ -116,6 +143,14 @@ export function onVote(
     { record: update.record, receipts: new Map([[from, receipt]]) }
   ])
   return [...taken, ...advance(refs, scene, update)]
+}
+
+/** A holder that does not vote has logged its blocks of an inline record. */
+export function onLogged(refs: Refs, scene: RefStage, from: PeerId, token: number): RefAction[] {
+  noteInlineAnswer(refs, scene, from, token)
+  refs.inline.writes.get(token)?.confirmed.add(from)
+  const update = refs.updates.get(token)
+  return update === undefined ? [] : advance(refs, scene, update)
 }
 
 /**
@@ -136,15 +171,21 @@ function onLateVote(refs: Refs, scene: RefStage, receipt: RefReceipt): RefAction
   if (!voters.every((peer) => best.receipts.has(peer))) return taken
   // A single late voter already has all other receipts.
   const isAlone = voters.length - majorityOf(voters) === 1
-  return [...taken, ...tellCarriers(refs, scene, held.entry.id, isAlone ? voter : undefined)]
+  return [...taken, ...tellCarriers(refs, scene, held.entry.id, isAlone ? [voter] : [])]
 }
 
 /** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
-function tellCarriers(refs: Refs, { holders }: RefScene, id: string, but?: PeerId): RefAction[] {
+function tellCarriers(
+  refs: Refs,
+  { holders }: RefScene,
+  id: string,
+  but: readonly PeerId[] = []
+): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
+  const to = livingCarriers(refs.table, holders, id).filter((peer) => !but.includes(peer))
+  if (to.length === 0) return []
   const message = { type: 'ref-take' as const, token: undefined, entry: writeEntry(entry) }
-  const to = livingCarriers(refs.table, holders, id).filter((peer) => peer !== but)
   return to.map((peer) => ({ type: 'send', to: peer, message }))
 }
 
@@ -213,6 +254,7 @@ export function onUpdateKept(
   }
   if (update === undefined) return []
   refs.updates.delete(request)
+  refs.inline.writes.delete(request)
   refs.mine.delete(id)
   const reason = update.early
     ? `${failed}; the outcome is unknown, and the update may still take effect`

@@ -15,6 +15,7 @@ import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.t
 import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import type { QuorumCount } from './rules/errors.ts'
+import { isInline } from './rules/inline.ts'
 import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
 import { askAgainAt, LOOK_AGAIN_MS, PATIENCE_MS } from './rules/update.ts'
 import { type QuorumRead, type RefAction, type RefEvent, type RefScene, type Refs, take } from './state.ts'
@@ -347,7 +348,17 @@ function over(refs: Refs, scene: RefScene, open: QuorumRead, quorum: boolean): R
   }
   if (!mayDraft(refs, scene, entry, { want, quorum }))
     return [{ type: 'ref-drafted', request, draft: { type: 'unknown' } }]
-  return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, entry, want) }]
+  const basis = quorum && isAbandoned(entry, heard) ? { ...entry, rivals: [] } : entry
+  return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, basis, want) }]
+}
+
+/**
+ * Whether the only rival is an inline record for which none of a quorum has voted. It is not committed and
+ * its blocks may be lost, so the next record competes with it instead of finishing it.
+ */
+function isAbandoned({ rivals: [rival, other] }: RefEntry, heard: ReadonlySet<PeerId>): boolean {
+  if (rival === undefined || other !== undefined || !isInline(rival.record)) return false
+  return ![...heard].some((peer) => rival.receipts.has(peer))
 }
 
 /** Refuses a draft that could mistake an existing ref for a new one. */

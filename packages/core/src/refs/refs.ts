@@ -19,15 +19,19 @@ import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } 
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
+import { advanceWait, watchInline } from './inline-finish.ts'
+import { onSpace } from './inline-support.ts'
+import { onCommitted, onInline } from './inline-voter.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
-import { advance, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
+import { advance, onLogged, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
 import { draft, gatherTick, onTold, read } from './quorum-read.ts'
 import { lookedUp, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import { createNodeRoster, removeFromRoster } from './roster.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
 import type { RefWant } from './rules/draft.ts'
 import { type KnownRef, writeEntry } from './rules/entry.ts'
+import { createInlineCommits } from './rules/inline.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { PROOF_WAIT_MS } from './rules/rollback-detection.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
@@ -83,6 +87,7 @@ export function createRefs(
     directory,
     spread: createAntiEntropy(nowMs),
     upkeep: createRefGc(options.shared, nowMs),
+    inline: createInlineCommits(),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
     boot: options.boot,
     start: options.start,
@@ -140,6 +145,11 @@ export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAct
       return draft(refs, scene, event)
     case 'ref-propose':
       return registerAndPropose(refs, scene, event)
+    case 'ref-finish':
+      return watchInline(refs, scene, event.request, event.record)
+    case 'ref-space':
+      refs.inline.hasSpace = event.hasSpace
+      return []
     case 'ref-list':
       return startListing(refs.spread, refs.table, spreadScene(refs, scene), event)
     case 'ref-kept':
@@ -183,6 +193,14 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
       return onVote(refs, scene, from, message)
     case 'ref-refuse':
       return onRefused(refs, scene, from, message)
+    case 'ref-inline':
+      return onInline(refs, scene, from, message)
+    case 'ref-logged':
+      return onLogged(refs, scene, from, message.token)
+    case 'ref-committed':
+      return onCommitted(refs, scene, message)
+    case 'ref-space':
+      return onSpace(refs, from, message)
     case 'ref-ask': {
       const entry = knownRef(refs.table, message.id)?.entry
       const { token, id } = message
@@ -190,6 +208,7 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
       return post(refs, scene, from, { type: 'ref-told', token, id, entry: told })
     }
     case 'ref-told':
+      if (refs.inline.waits.has(message.token)) return take(refs, scene, message.id, message.entry)
       return onTold(refs, scene, from, message)
     case 'ref-boot':
       return onBoot(refs, scene, from, message)
@@ -262,6 +281,7 @@ export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
   const { nowMs } = scene
   const actions: RefAction[] = []
   for (const update of [...refs.updates.values()]) actions.push(...advance(refs, scene, update))
+  for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, scene, request, wait))
   for (const gather of [...refs.gathers.values()]) actions.push(...gatherTick(refs, scene, gather))
   for (const [id, { proof }] of [...refs.proofs]) {
     if (nowMs < proof.againAtMs) continue
@@ -292,6 +312,7 @@ export function refsDeadline(refs: Refs): number {
   for (const { untilMs, againAtMs, widenAtMs = untilMs } of refs.gathers.values()) {
     next = Math.min(next, untilMs, againAtMs, widenAtMs)
   }
+  for (const { askAtMs } of refs.inline.waits.values()) next = Math.min(next, askAtMs)
   for (const { proof } of refs.proofs.values()) next = Math.min(next, proof.againAtMs)
   if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
   const [keepAtMs = next] = refs.unkept.values()

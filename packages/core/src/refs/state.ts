@@ -15,6 +15,7 @@ import type { NodeRoster } from './roster.ts'
 import type { Proposal } from './rules/ballot.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
+import type { InlineAction, InlineBlock, InlineCommits } from './rules/inline.ts'
 import type { RefRecord } from './rules/record.ts'
 import type { Proof } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
@@ -40,8 +41,15 @@ export type RefEvent =
   | { type: 'ref-read'; request: number; id: string; latest: boolean; own?: boolean }
   /** Requests the next record of a ref, for its owner to sign. */
   | { type: 'ref-draft'; request: number; want: RefWant }
-  /** Proposes a signed record. */
-  | { type: 'ref-propose'; request: number; record: RefRecord }
+  /**
+   * Proposes a signed record. Its blocks are stored already, or else it is an inline record and these are its
+   * `blocks` (see `mayInline`).
+   */
+  | { type: 'ref-propose'; request: number; record: RefRecord; blocks?: readonly InlineBlock[] }
+  /** Finishes an inline record whose blocks may not be stored. See also `ref-unstored`. */
+  | { type: 'ref-finish'; request: number; record: RefRecord }
+  /** Whether this node has ample free space for inline commits. */
+  | { type: 'ref-space'; hasSpace: boolean }
   /** Lists the refs that any node carries, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
   /** The state of a `keep-ref` is on disk, or could not be written. */
@@ -56,6 +64,7 @@ export type RefEvent =
 export type RefAction =
   | SpreadAction
   | UpkeepAction
+  | InlineAction
   /**
    * Replace the ref's stored state. With `awaited`, answer `ref-kept` once it is durable; otherwise the write
    * may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
@@ -73,6 +82,8 @@ export type RefAction =
   | { type: 'ref-read-over'; request: number; entry: RefEntry; quorum: boolean; begun: readonly RefRecord[] }
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
+  /** The record cannot be finished from here until its blocks are stored. Store them, then propose it. */
+  | { type: 'ref-unstored'; request: number }
   /** Reconfigure this ref by the update that `reconfigurationOf` describes. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
   /** The committed state of a ref has changed. */
@@ -118,6 +129,7 @@ export interface Refs {
   readonly directory: NameDirectory | undefined
   readonly spread: AntiEntropy
   readonly upkeep: RefGc
+  readonly inline: InlineCommits
   /** Boot counter of this run. */
   readonly boot: number
   readonly start: string

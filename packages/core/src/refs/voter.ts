@@ -40,16 +40,25 @@ export function onPropose(
   from: PeerId,
   message: RefMessage & { type: 'ref-propose' }
 ): RefAction[] {
-  const { table } = refs
   const told = [{ record: message.record, receipts: message.receipts }, ...message.chain]
-  const records = readTold(table, { records: told })
+  const records = readTold(refs.table, { records: told })
+  return considerProposal(refs, scene, { from, token: message.token, records })
+}
+
+/** @param records the proposed record, then its predecessors */
+export function considerProposal(
+  refs: Refs,
+  scene: RefStage,
+  { from, token, records }: { from: PeerId; token: number; records: readonly KnownRef[] }
+): RefAction[] {
+  const { table } = refs
   const [first, ...chain] = records as [KnownRef, ...KnownRef[]]
   const { record } = first
   if (!record.voters.some((group) => group.includes(table.self))) return []
   const held = holdRef(table, record.id, true)
   const taken = takeRecords(refs, scene, held, records)
   const proposal = { record, chain }
-  return [...taken, ...answer(refs, scene, held, { from, token: message.token, proposal })]
+  return [...taken, ...answer(refs, scene, held, { from, token, proposal })]
 }
 
 function answer(

@@ -1,9 +1,9 @@
 /**
- * Reads and durable updates of a bucket's ref. An update stores and claims its new blocks, then swaps the
- * ref. It is acknowledged only once both are durable on a quorum.
+ * Reads and durable updates of a bucket's ref. Small blocks travel with the proposal; others are stored and
+ * claimed first. An update is acknowledged only once its blocks and its record are durable on a quorum.
  */
 import { type Block, isInlined, linksOf } from '@cairn/blocks'
-import { CairnError, noSuchBucket, RULES_MARK } from '@cairn/core'
+import { CairnError, INLINE_MARK, METADATA_MAX, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -67,13 +67,23 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
         ack: 'quorum' as const,
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
+      const marked = withInlineMark(asked, () => roots.reserve !== true && refs.canInline(added.blocks))
       // A lifetime would end the bucket's versions and locks with it.
       const lifetime = asked.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
-      const update = { ...asked, ...lifetime, root: roots.root, settle: true }
+      const update = { ...marked, ...lifetime, root: roots.root, settle: true }
       return refs.set(name, update, claimer, { added, bucket: true })
     }
   }
   return bucketRefs
+}
+
+/** Marks the update as an inline commit if it can be one, and drops the mark of its predecessor. */
+function withInlineMark(asked: Omit<RefAsked, 'root'>, canInline: () => boolean): Omit<RefAsked, 'root'> {
+  const { ifSequence = 0 } = asked
+  if (asked.metadata === undefined) return asked
+  const { [INLINE_MARK]: _, ...metadata } = asked.metadata
+  const isInline = ifSequence > 0 && Object.keys(metadata).length < METADATA_MAX && canInline()
+  return { ...asked, metadata: isInline ? { ...metadata, [INLINE_MARK]: `${ifSequence + 1}` } : metadata }
 }
 
 function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {

@@ -8,7 +8,15 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
+import {
+  CairnError,
+  type Crypto,
+  checkRefState,
+  joinStates,
+  type LoggedBlock,
+  type RefOptions,
+  START_BYTES
+} from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import {
   errnoOf,
@@ -19,7 +27,8 @@ import {
   writeSynced
 } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
-import { createRefJournal, DROPPED, readJournals, removeJournals } from './ref-journal.ts'
+import type { BlockBacklog } from './block-backlog.ts'
+import { createRefJournal, DROPPED, type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
 
 const NAME = /^([0-9a-f]{64})\.ref$/
 const BOOT_FILE = 'boot'
@@ -45,6 +54,11 @@ export interface RefFiles {
   /** Resolves once all earlier states are durable. */
   flush(): Promise<void>
   drop(id: string): Promise<void>
+  /** Logs the blocks of an inline record. Even if this fails, no later state is durable before they are. */
+  logBlocks(hash: string, blocks: readonly LoggedBlock[]): Promise<void>
+  releaseBlocks: BlockBacklog['release']
+  /** Bytes of logged blocks that are in memory. */
+  backlogBytes(): number
   /** Stores the boot counter and the first boot after a restore, once all earlier writes are durable. */
   keepBoot(boot: number, restored: number | undefined): Promise<void>
   /** Writes a last checkpoint. Nothing can be stored afterwards. */
@@ -55,16 +69,21 @@ export async function openRefFiles(
   home: string,
   network: string,
   crypto: Crypto,
-  log: (level: 'error', text: string) => void
+  log: (level: 'error', text: string) => void,
+  backlog: BlockBacklog
 ): Promise<RefFiles> {
   const directory = join(home, 'refs')
   await makeDirectory(directory)
-  await recover(directory, { network, crypto })
+  const replayed = await recover(directory, { network, crypto })
+  backlog.add('', replayed.blocks)
+  await backlog.flush()
   const { states, lost } = await readStates(directory, { network, crypto, log })
   const boot = (await readCount(directory, BOOT_FILE)) + 1
   const restored = (await readCount(directory, RESTORED_FILE)) || undefined
   await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
-  const journal = createRefJournal(directory)
+  const journal = createRefJournal(directory, undefined, replayed.blocks.length > 0 ? replayed.next : 1)
+  /** Such a log is rotated soon: replaying old blocks could outlast their tombstones. */
+  let hasBlocks = replayed.blocks.length > 0
   const pathOf = (id: string) => join(directory, `${id}.ref`)
   /** States that are not in the files yet. */
   let behind = new Map<string, Uint8Array>()
@@ -78,16 +97,23 @@ export async function openRefFiles(
   const serial = serialQueue()
 
   const writeFiles = async (isLast = false): Promise<void> => {
-    const forget = isLast || journal.isLong() ? journal.turn() : undefined
+    const isDue = isLast || journal.isLong(backlog.bytes()) || (hasBlocks && backlog.bytes() === 0)
+    const forget = isDue ? journal.turn() : undefined
+    const carried = isDue ? backlog.all() : []
+    if (isDue) hasBlocks = carried.length > 0
     const batch = behind
     const written = [...batch]
     behind = new Map()
     try {
+      // The states may hold votes that promise these blocks.
+      await journal.blocksSynced()
+      if (carried.length > 0) await journal.addBlocks(carried)
       for (const [id, bytes] of batch) {
         await writeSynced(pathOf(id), bytes)
         batch.delete(id)
       }
     } catch (error) {
+      hasBlocks ||= isDue
       for (const id of dropped) batch.delete(id)
       behind = new Map([...batch, ...behind])
       throw error
@@ -107,7 +133,7 @@ export async function openRefFiles(
         nextMs = AGAIN_MS
       }
       timer = undefined
-      if (behind.size > 0) later(nextMs)
+      if (behind.size > 0 || hasBlocks) later(nextMs)
     }, afterMs)
     timer.unref() // the state is already in the write-ahead log
   }
@@ -116,6 +142,7 @@ export async function openRefFiles(
     dropped.delete(id)
     later(BEHIND_MS)
   }
+  if (hasBlocks) later(BEHIND_MS)
   return {
     options: { network, boot, restored, start: randomBytes(START_BYTES).toString('hex'), states, lost },
     keep(id, bytes) {
@@ -130,6 +157,14 @@ export async function openRefFiles(
     async flush() {
       await Promise.all([...unlogged].map(([id, bytes]) => journal.add(id, bytes)))
     },
+    logBlocks(hash, blocks) {
+      hasBlocks = true
+      later(BEHIND_MS)
+      backlog.add(hash, blocks)
+      return journal.addBlocks(blocks)
+    },
+    releaseBlocks: backlog.release,
+    backlogBytes: () => backlog.bytes() + journal.unsyncedBytes(),
     async drop(id) {
       behind.delete(id)
       unlogged.delete(id)
@@ -150,8 +185,13 @@ export async function openRefFiles(
     async close() {
       isClosed = true
       clearTimeout(timer)
-      await journal.close()
-      await serial(() => writeFiles(true))
+      await backlog.close()
+      try {
+        await journal.close()
+        await serial(() => writeFiles(true))
+      } finally {
+        await journal.close()
+      }
     }
   }
 }
@@ -161,8 +201,9 @@ export async function openRefFiles(
  * has unlogged state, or was written by a version without the log. A damaged file stays, and is reported when
  * it is read.
  */
-async function recover(directory: string, about: Pick<Reading, 'network' | 'crypto'>): Promise<void> {
-  const found = await readJournals(directory)
+async function recover(directory: string, about: Pick<Reading, 'network' | 'crypto'>): Promise<Replayed> {
+  const replayed = await replayJournals(directory)
+  const found = replayed.states
   for (const [id, bytes] of found) {
     const path = join(directory, `${id}.ref`)
     const held = await readIfExists(path)
@@ -171,10 +212,11 @@ async function recover(directory: string, about: Pick<Reading, 'network' | 'cryp
       await writeSynced(path, joinStates(held, bytes, about))
   }
   if (found.size > 0) await syncDirectory(directory)
-  await removeJournals(directory)
+  if (replayed.blocks.length === 0) await removeJournals(directory)
   for (const name of await readdir(directory)) {
     if (LEFT.test(name)) await rm(join(directory, name), { force: true })
   }
+  return replayed
 }
 
 interface Reading {

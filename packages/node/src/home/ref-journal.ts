@@ -1,11 +1,24 @@
 /**
- * Write-ahead log of ref states, with group commit: concurrent writers share one sync. A log file is deleted
+ * Write-ahead log of ref states and of the blocks of inline commits, with group commit: concurrent writers
+ * share one sync. No record becomes durable before the blocks that were added earlier. A log file is deleted
  * once the ref files have been checkpointed.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { type FileHandle, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CairnError } from '@cairn/core'
+import {
+  blockKeyCodec,
+  bytes as bytesCodec,
+  CairnError,
+  decode,
+  encode,
+  type LoggedBlock,
+  list,
+  struct,
+  text,
+  u8,
+  varint
+} from '@cairn/core'
 import { withDiskReserve } from '../base/disk-reserve.ts'
 import { readIfExists, syncDirectory } from '../base/files.ts'
 
@@ -16,16 +29,32 @@ const ID_BYTES = 32
 const HEAD_BYTES = DIGEST_BYTES + LENGTH_BYTES + ID_BYTES
 /** Size at which a log file is rotated: about 700 updates. */
 const FILE_BYTES = 1024 * 1024
-/** Limit of all log files while checkpoints fail: about 45,000 updates. A guess. */
-const ALL_BYTES_MAX = 64 * FILE_BYTES
+/** Limit of all log files while checkpoints fail. Above twice the backlog, which a rotation copies. */
+const ALL_BYTES_MAX = 256 * FILE_BYTES
 /** Tombstone for a ref that was handed over, so that replay does not restore it. */
 export const DROPPED = new Uint8Array(0)
+/** The id of a record of blocks. No ref has it. */
+const BLOCKS_ID = 'f'.repeat(2 * ID_BYTES)
+const BLOCKS_VERSION = 1
+
+const anyBytes = bytesCodec(ALL_BYTES_MAX)
+const claimCodec = struct({ claimant: text(128), sequence: varint, replicas: u8, proof: anyBytes })
+const blocksCodec = struct({
+  version: u8,
+  blocks: list(struct({ key: blockKeyCodec, bytes: anyBytes, claim: claimCodec }), ALL_BYTES_MAX)
+})
 
 export interface RefJournal {
   /** Resolves once this is durable. @throws CairnError FULL while too much awaits a checkpoint */
   add(id: string, bytes: Uint8Array): Promise<void>
-  /** Whether the log file is due for rotation by `turn`. */
-  isLong(): boolean
+  /** Resolves once the blocks are durable. After a failure they are written again with the next record. */
+  addBlocks(blocks: readonly LoggedBlock[]): Promise<void>
+  /** Resolves once all blocks added so far are durable. */
+  blocksSynced(): Promise<void>
+  /** Bytes of blocks that are not durable yet. */
+  unsyncedBytes(): number
+  /** Whether the log file is due for rotation by `turn`. @param carried bytes that would be copied */
+  isLong(carried?: number): boolean
   /**
    * Rotates the log. Call the returned function to delete the earlier files once their contents are durable
    * elsewhere.
@@ -37,18 +66,22 @@ export interface RefJournal {
 
 interface Waiting {
   record: Buffer
+  isBlocks: boolean
   resolve(): void
   reject(error: unknown): void
 }
 
-/** Creates an empty log. The directory must contain no log files. */
-export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): RefJournal {
+/** Starts a log. @param first above the numbers of existing files, which the first rotation deletes */
+export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, first = 1): RefJournal {
   const pathOf = (number: number) => join(directory, `${String(number).padStart(8, '0')}.journal`)
-  let number = 1
+  let number = first
   let file: { number: number; handle: FileHandle } | undefined
   /** The size of each remaining log file. */
   const sizes = new Map<number, number>()
   let waiting: Waiting[] = []
+  /** Records of blocks whose write has failed. */
+  let failed: Buffer[] = []
+  let unsynced = 0
   let writing: Promise<void> | undefined
   const sizeOf = (one: number): number => sizes.get(one) ?? 0
   const isFull = (): boolean => [...sizes.values()].reduce((sum, size) => sum + size, 0) >= bytesMax
@@ -73,18 +106,30 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): R
     if (isNew) await syncDirectory(directory)
   }
   const writeAll = async (): Promise<void> => {
+    await undefined // a vote follows its blocks in the same tick, and shares their sync
     while (waiting.length > 0) {
       const all = waiting
       waiting = []
+      const blocks = [...failed, ...all.flatMap(({ record, isBlocks }) => (isBlocks ? [record] : []))]
       try {
-        await write(Buffer.concat(all.map(({ record }) => record)))
+        await write(Buffer.concat([...failed, ...all.map(({ record }) => record)]))
+        failed = []
+        for (const { length } of blocks) unsynced -= length
         for (const { resolve } of all) resolve()
       } catch (error) {
+        failed = blocks
         number++ // replay stops at a partial record, and a file is not trusted after a failed sync
         for (const { reject } of all) reject(error)
       }
     }
     writing = undefined
+  }
+  const append = (record: Buffer, isBlocks: boolean): Promise<void> => {
+    const { promise, resolve, reject } = Promise.withResolvers<void>()
+    if (isBlocks) unsynced += record.length
+    waiting.push({ record, isBlocks, resolve, reject })
+    writing ??= writeAll()
+    return promise
   }
   return {
     async add(id, bytes) {
@@ -92,12 +137,17 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX): R
         const what = `the files in ${directory} can't be written, and their journal is full`
         throw new CairnError('FULL', what, { hint: 'make them writable: the node then resumes by itself' })
       }
-      const { promise, resolve, reject } = Promise.withResolvers<void>()
-      waiting.push({ record: recordOf(id, bytes), resolve, reject })
-      writing ??= writeAll()
-      await promise
+      await append(recordOf(id, bytes), false)
     },
-    isLong: () => sizeOf(number) > FILE_BYTES || isFull(),
+    addBlocks(blocks) {
+      const bytes = encode(blocksCodec, { version: BLOCKS_VERSION, blocks: [...blocks] })
+      return append(recordOf(BLOCKS_ID, bytes), true)
+    },
+    async blocksSynced() {
+      if (unsynced > 0) await append(Buffer.alloc(0), false)
+    },
+    unsyncedBytes: () => unsynced,
+    isLong: (carried = 0) => sizeOf(number) > FILE_BYTES + 2 * carried || isFull(),
     turn() {
       const before = number++
       return async () => {
@@ -123,26 +173,53 @@ function recordOf(id: string, bytes: Uint8Array): Buffer {
 }
 
 function digestOf(record: Uint8Array): Uint8Array {
-  return createHash('sha256').update(record.subarray(DIGEST_BYTES)).digest().subarray(0, DIGEST_BYTES)
+  return hash('sha256', record.subarray(DIGEST_BYTES), 'buffer').subarray(0, DIGEST_BYTES)
 }
 
-/** The last logged state of each ref. A partial record ends a file. */
-export async function readJournals(directory: string): Promise<Map<string, Uint8Array>> {
+export interface Replayed {
+  /** The last logged state of each ref. */
+  states: Map<string, Uint8Array>
+  /** Some may be stored already, or belong to other holders. */
+  blocks: LoggedBlock[]
+  /** The number after that of the last file. */
+  next: number
+}
+
+export async function readJournals(directory: string): Promise<Replayed['states']> {
+  return (await replayJournals(directory)).states
+}
+
+/** Reads all log files. A partial record ends a file. @throws CairnError NEWER_VERSION */
+export async function replayJournals(directory: string): Promise<Replayed> {
   const found = new Map<string, Uint8Array>()
+  const blocks: LoggedBlock[][] = []
+  let next = 1
   for (const name of (await readdir(directory)).sort()) {
     if (!FILE.test(name)) continue
+    next = Number.parseInt(name, 10) + 1
     const all = (await readIfExists(join(directory, name))) ?? Buffer.alloc(0) // a running node removes them
     for (let at = 0; at + HEAD_BYTES <= all.length; ) {
       const end = at + HEAD_BYTES + all.readUInt32BE(at + DIGEST_BYTES)
       const record = all.subarray(at, end)
       if (end > all.length || !record.subarray(0, DIGEST_BYTES).equals(digestOf(record))) break
       const id = record.toString('hex', DIGEST_BYTES + LENGTH_BYTES, HEAD_BYTES)
-      if (record.length === HEAD_BYTES) found.delete(id)
+      if (id === BLOCKS_ID) blocks.push(readBlocks(record.subarray(HEAD_BYTES), name))
+      else if (record.length === HEAD_BYTES) found.delete(id)
       else found.set(id, record.subarray(HEAD_BYTES))
       at = end
     }
   }
-  return found
+  return { states: found, blocks: blocks.flat(), next }
+}
+
+function readBlocks(bytes: Uint8Array, file: string): LoggedBlock[] {
+  if (bytes[0] !== BLOCKS_VERSION) {
+    throw new CairnError('NEWER_VERSION', `refs/${file} was written by a newer version of Cairn`, {
+      hint: 'start and stop that version once'
+    })
+  }
+  const { blocks } = decode(blocksCodec, new Uint8Array(bytes))
+  return blocks.map((block) => ({ ...block, claim: { ...block.claim, live: true }, isHolder: true }))
 }
 
 /** Deletes the log files up to a number, or all of them. */

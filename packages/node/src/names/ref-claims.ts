@@ -38,8 +38,16 @@ const SHARED_MAX = 1_000_000
 const SEND_BLOCKS = 8
 
 export interface RefClaims {
-  /** Resolves once every block that the record keeps is claimed. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
-  hold(record: RefRecord, last: RefRecord | undefined, added?: Added): Promise<void>
+  /**
+   * Resolves once every block that the record keeps is claimed. If only the added blocks are left, `inline`
+   * may take them over by returning true. @throws NO_PROVIDER, TOO_FEW_REPLICAS
+   */
+  hold(
+    record: RefRecord,
+    last: RefRecord | undefined,
+    added?: Added,
+    inline?: (claims: Holding) => boolean
+  ): Promise<void>
   /**
    * Ends the local claims on blocks that the committed record and its forks do not retain.
    * @param past further roots to release, so that they share the walk of what is retained
@@ -62,7 +70,7 @@ export function createRefClaims(
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
   return {
-    hold: (record, last, given) =>
+    hold: (record, last, given, inline) =>
       serial(record.id, async () => {
         const { id, root } = record
         // When another writer's proposal is finished first, the added blocks are not its own: their claims
@@ -77,6 +85,7 @@ export function createRefClaims(
             brief.noted.filter(({ root }) => own.includes(toHex(root)))
           )
           due.add(id)
+          if (inline?.(brief) === true) return
           return await putter(shell(), brief, added)(added.blocks)
         }
         const holding = toHold(by, record, last, await notes.of(id))

@@ -9,8 +9,11 @@ import {
   CairnError,
   checkRefName,
   DIRECTORY_NAME,
+  equalBytes,
   fromRefName,
   guardRefUpdate,
+  type InlineBlock,
+  isInline,
   newRefWriter,
   noQuorum,
   onRefWriter,
@@ -38,6 +41,7 @@ import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName, RefUpdateOptions } from '../shell/subsystems.ts'
+import { admitInline, canInline, claimInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims, type RefClaims } from './ref-claims.ts'
@@ -130,6 +134,14 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       if (!latest) return namesIn(shell(), await list())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
+    canInline(blocks) {
+      reportSpace(shell(), files)
+      return canInline(shell(), blocks)
+    },
+    admit(message) {
+      reportSpace(shell(), files)
+      return admitInline(files, message)
+    },
     perform(action) {
       if (action.type === 'renew-ref') background(state, renew(action))
       else perform(state, action)
@@ -140,6 +152,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     },
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
+      reportSpace(shell(), files)
       timer = setInterval(() => look(state), LOOK_MS)
       timer.unref()
     },
@@ -172,8 +185,14 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
   const { files, waiting } = state
   switch (action.type) {
     case 'keep-ref':
-      if (action.awaited) background(state, keep(state, action))
+      if (action.awaited) background(state, confirm(state, action.token, keep(files, action)))
       else files.note(action.id, action.bytes)
+      return
+    case 'log-blocks':
+      background(state, confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
+      return
+    case 'release-blocks':
+      files.releaseBlocks(action.hash)
       return
     case 'drop-ref':
       background(state, files.drop(action.id))
@@ -203,7 +222,8 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
     // A proposal that appears after the decision was not committed when this read began.
     if (one === undefined || isDecided) return entry.best && viewOf(state.shell(), entry, quorum)
     if (more === undefined) {
-      await ask<'ref-updated'>(state, { type: 'ref-propose', record: one })
+      if (isInline(one)) await claimAndPropose(state, one, undefined)
+      else await ask<'ref-updated'>(state, { type: 'ref-propose', record: one })
       isDecided = true
     } else if (splits < SPLITS_MAX) await delay(Math.random() * SPLIT_MS * 2 ** splits++)
     else if (ref.owner !== state.shell().claimer.id) throw split(ref.name)
@@ -286,8 +306,7 @@ async function vote(
   { added, onProgress }: RefUpdateOptions
 ): Promise<Told<'ref-updated'>['outcome']> {
   const shell = state.shell()
-  await state.claims.hold(record, bestRef(shell.core.refs, record.id), added)
-  const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record })
+  const { outcome } = await claimAndPropose(state, record, added)
   if (outcome.type !== 'acknowledged') return outcome
   // A removed name is released at once. If that fails, the ref's garbage collection retries it.
   if (record.root === undefined) {
@@ -302,16 +321,43 @@ async function vote(
   return outcome
 }
 
+/** Proposes a record with its blocks, or else after storing and claiming them. */
+async function claimAndPropose(
+  state: State,
+  record: RefRecord,
+  added: RefUpdateOptions['added']
+): Promise<Told<'ref-updated'>> {
+  const shell = state.shell()
+  const isMarked = isInline(record) && record.owner === shell.claimer.id
+  if (isMarked && !(added && record.root && equalBytes(added.root.bytes, record.root))) {
+    const finished = await ask<'ref-updated' | 'ref-unstored'>(state, { type: 'ref-finish', record })
+    if (finished.type === 'ref-updated') return finished
+  }
+  let inline: { blocks: InlineBlock[] } | undefined
+  await state.claims.hold(record, bestRef(shell.core.refs, record.id), added, (claims) => {
+    if (isMarked && added !== undefined && canInline(shell, added.blocks))
+      inline = { blocks: claimInline(shell, claims, added.blocks) }
+    return inline !== undefined
+  })
+  return await ask<'ref-updated'>(state, { type: 'ref-propose', record, ...inline })
+}
+
 function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
   const shell = state.shell()
   const { crypto } = owner === shell.id ? shell : shell.claimer
   return update(state, reconfigurationOf(shell.core.refs, { owner, name }), { crypto })
 }
 
-async function keep({ shell, files }: State, { token, id, bytes, barrier }: Told<'keep-ref'>): Promise<void> {
+async function keep(files: RefFiles, { id, bytes, barrier }: Told<'keep-ref'>): Promise<void> {
+  if (barrier === true) await files.flush()
+  await files.keep(id, bytes)
+}
+
+/** Reports the end of a write to the core, if it has asked for that with a token. */
+async function confirm({ shell }: State, token: number | undefined, write: Promise<void>): Promise<void> {
+  if (token === undefined) return await write
   try {
-    if (barrier === true) await files.flush()
-    await files.keep(id, bytes)
+    await write
     shell().dispatch({ type: 'ref-kept', token, atMs: Date.now() })
   } catch (error) {
     const failed = asCairnError(error).message
@@ -356,6 +402,7 @@ function isDue({ ending, claims }: State, id: string): boolean {
 
 function look(state: State): void {
   state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
+  reportSpace(state.shell(), state.files)
   state.checking ??= checkClaims(state).finally(() => {
     state.checking = undefined
   })

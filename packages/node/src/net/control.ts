@@ -3,7 +3,7 @@
  * connection. Delivery is best-effort: a full queue drops the oldest frames, a lost stream loses the newest,
  * and senders retry. A stream per request would cost seven times as much.
  */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, INLINE_MESSAGE_BYTES_MAX, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
 import { createRateLimit, type RateLimit } from './rate-limit.ts'
 
@@ -15,6 +15,10 @@ export const CONTROL_FRAME_BYTES_MAX = 64 * 1024
  */
 const QUEUE_FRAMES_MAX = 256
 const QUEUE_BYTES_MAX = 1024 * 1024
+/** Factor on the byte limit of the queue in a private network, whose proposals carry blocks. */
+const PRIVATE_QUEUE_FACTOR = 4
+/** Factor on the rate limit there: each S3 request may cost a frame. */
+const PRIVATE_RATE_FACTOR = 64
 /** Frames per write. */
 const BATCH_FRAMES_MAX = 32
 const LENGTH_BYTES = 4
@@ -37,7 +41,11 @@ interface Lane {
 export function createControl(options: {
   open(peer: PeerId): Promise<ByteChannel>
   deliver(peer: PeerId, bytes: Uint8Array): void
+  /** Whether all peers have proved the network's secret. */
+  isPrivate?(): boolean
 }): Control {
+  const { isPrivate = () => false } = options
+  const frameBytesMax = (): number => (isPrivate() ? INLINE_MESSAGE_BYTES_MAX : CONTROL_FRAME_BYTES_MAX)
   const lanes = new Map<PeerId, Lane>()
   const paces = new Map<PeerId, { pace: RateLimit; streams: number }>()
   let dropped = 0
@@ -77,20 +85,24 @@ export function createControl(options: {
 
   return {
     send(peer, bytes) {
-      if (bytes.length > CONTROL_FRAME_BYTES_MAX) throw new RangeError('a control frame above 64 KiB')
+      if (bytes.length > frameBytesMax())
+        throw new RangeError(`a control frame above ${frameBytesMax() / 1024} KiB`)
+      const queueBytesMax = QUEUE_BYTES_MAX * (isPrivate() ? PRIVATE_QUEUE_FACTOR : 1)
       const lane = lanes.get(peer) ?? { queue: [], bytes: 0, running: false }
       lanes.set(peer, lane)
       lane.queue.push(bytes)
       lane.bytes += bytes.length
-      while (lane.queue.length > QUEUE_FRAMES_MAX || lane.bytes > QUEUE_BYTES_MAX) dropOldest(lane)
+      while (lane.queue.length > QUEUE_FRAMES_MAX || lane.bytes > queueBytesMax) dropOldest(lane)
       start(peer, lane)
     },
     async receive(peer, channel) {
-      const known = paces.get(peer) ?? { pace: createRateLimit(() => performance.now()), streams: 0 }
+      const factor = isPrivate() ? PRIVATE_RATE_FACTOR : 1
+      const known = paces.get(peer) ?? { pace: createRateLimit(() => performance.now(), factor), streams: 0 }
+      const next = () => readFrame(channel, frameBytesMax())
       paces.set(peer, known)
       known.streams++
       try {
-        for (let frame = await readFrame(channel); frame !== undefined; frame = await readFrame(channel)) {
+        for (let frame = await next(); frame !== undefined; frame = await next()) {
           options.deliver(peer, frame)
           await known.pace.spend(frame.length)
         }
@@ -104,11 +116,11 @@ export function createControl(options: {
 }
 
 /** The next frame, or undefined at the end. @throws CairnError BAD_MESSAGE */
-async function readFrame(channel: ByteChannel): Promise<Uint8Array | undefined> {
+async function readFrame(channel: ByteChannel, bytesMax: number): Promise<Uint8Array | undefined> {
   const length = new Uint8Array(LENGTH_BYTES)
   if (!(await channel.fill(length, true))) return undefined
   const size = new DataView(length.buffer).getUint32(0)
-  if (size > CONTROL_FRAME_BYTES_MAX) {
+  if (size > bytesMax) {
     throw new CairnError('BAD_MESSAGE', `malformed control frame: ${size} bytes`)
   }
   const frame = new Uint8Array(size)

@@ -13,8 +13,8 @@ export interface RateLimit {
   spend(bytes: number): Promise<void> | undefined
 }
 
-/** A token bucket for all streams of one peer. `nowMs` must be monotonic. */
-export function createRateLimit(nowMs: () => number): RateLimit {
+/** A token bucket for all streams of one peer. `nowMs` must be monotonic. `factor` scales both limits. */
+export function createRateLimit(nowMs: () => number, factor = 1): RateLimit {
   let frames = FRAMES_A_SECOND
   let bytes = FRAME_BYTES_A_SECOND
   let atMs = nowMs()
@@ -27,8 +27,8 @@ export function createRateLimit(nowMs: () => number): RateLimit {
   return {
     spend(size) {
       refill()
-      frames--
-      bytes -= size
+      frames -= 1 / factor
+      bytes -= size / factor
       const short = Math.max(-frames / FRAMES_A_SECOND, -bytes / FRAME_BYTES_A_SECOND)
       return short > 0 ? wait(Math.ceil(short * 1_000)) : undefined
     }

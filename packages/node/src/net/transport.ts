@@ -123,7 +123,7 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
    * next frame dials again instead.
    */
   disconnect(peer: PeerId): void
-  /** Sends a control frame of at most 64 KiB, which may get lost. */
+  /** Sends a control frame of at most 64 KiB, or 1 MiB in a private network. It may get lost. */
   send(peer: PeerId, bytes: Uint8Array): void
   /** Sends an RPC. Resolves with undefined for an unsupported subject. @throws CairnError UNREACHABLE */
   ask: Rpc['ask']
@@ -213,7 +213,11 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
   })
   const open = (peer: PeerId, role: Role) =>
     openChannel(links, peer, { role, stallMs: stallMsOf(role, limits) })
-  const control = createControl({ open: keptChannels((peer) => open(peer, 'control')), deliver: on.message })
+  const control = createControl({
+    open: keptChannels((peer) => open(peer, 'control')),
+    deliver: on.message,
+    isPrivate: () => credentials.secret !== undefined
+  })
   const budgets = serverBudgets()
   const serveOne = (peer: PeerId, channel: ByteChannel): Promise<void> => {
     const { bulk: server, servedOn = (same) => same } = options

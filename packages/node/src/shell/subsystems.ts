@@ -6,6 +6,7 @@ import type {
   CairnError,
   Change,
   CoreAction,
+  Message,
   MirrorAction,
   PeerId,
   RefAction,
@@ -126,6 +127,10 @@ export interface NodeRefs {
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
   list(owner?: PeerId, options?: { latest?: boolean }): Promise<RefRecordView[]>
+  /** Whether an update that adds these blocks can be an inline commit now. */
+  canInline(blocks: readonly Pending[]): boolean
+  /** Whether the core may see a peer's inline proposal. */
+  admit(message: Message & { type: 'ref-inline' }): boolean
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
   tidyPast(ref: { owner: PeerId; name: string }): Promise<void>

@@ -1,8 +1,11 @@
-import { cp, mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises'
+import { cp, mkdir, open as openFile, readdir, readFile, rmdir, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { type Crypto, recordsInState } from '@cairn/core'
+import { cidOf, keyOf } from '@cairn/blocks'
+import { CairnError, type Crypto, type LoggedBlock, recordsInState } from '@cairn/core'
+import type { Store } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createBlockBacklog } from '../../src/home/block-backlog.ts'
 import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
 import { openRefFiles, type RefFiles } from '../../src/home/ref-files.ts'
 import { readJournals } from '../../src/home/ref-journal.ts'
@@ -40,18 +43,23 @@ await keys[Symbol.asyncDispose]()
 const { id, states, network } = await madeStates()
 const [first, second, third, last] = states as [Uint8Array, Uint8Array, Uint8Array, Uint8Array]
 
-const open = (home: string): Promise<RefFiles> => openRefFiles(home, network, crypto, () => undefined)
+const ignore = (): void => undefined
+const open = (home: string, store: Pick<Store, 'put'> = { put: async () => undefined }): Promise<RefFiles> =>
+  openRefFiles(home, network, crypto, ignore, createBlockBacklog(store, { stored: ignore, log: ignore }))
 const sequencesOf = ({ options }: RefFiles): number[] =>
   options.states.map((bytes) => {
     return Math.max(...recordsInState(bytes, network, crypto).map(({ sequence }) => sequence))
   })
 
 /** Simulates a kill after `work` by copying the data directory, because this process keeps running. */
-async function killed(work: (files: RefFiles, directory: string) => Promise<void>) {
+async function killed(
+  work: (files: RefFiles, directory: string) => Promise<void>,
+  store?: Pick<Store, 'put'>
+) {
   const [home, left] = [await temporary(), await temporary()]
   const directory = join(left.path, 'refs')
   try {
-    const running = await open(home.path)
+    const running = await open(home.path, store)
     await work(running, join(home.path, 'refs'))
     // Skip temporary files, which may vanish during the copy.
     const filter = (path: string) => !basename(path).startsWith('.')
@@ -195,6 +203,83 @@ files('a failed write rejects its waiters, and the next goes to a new file', asy
   } finally {
     await home[Symbol.asyncDispose]()
   }
+})
+
+function loggedBlock(text: string, isHolder: boolean): LoggedBlock {
+  const bytes = new Uint8Array(Buffer.from(text))
+  const claim = { claimant: '00'.repeat(33), sequence: 1, live: true, replicas: 3, proof: bytes }
+  return { key: keyOf(cidOf(bytes)), bytes, claim, isHolder }
+}
+
+const FULL_STORE = { put: () => Promise.reject(new CairnError('FULL', 'the store is full')) }
+
+/** Starts and stops the node, and returns the blocks that reached its store. */
+async function replayed(home: string): Promise<string[]> {
+  const stored = new Set<string>()
+  const put: Store['put'] = async (entries) => {
+    for (const { bytes = [] } of entries) stored.add(Buffer.from(bytes).toString())
+  }
+  await (await open(home, { put })).close()
+  return [...stored]
+}
+
+files('a vote is never durable without the blocks before it, also if their write has failed', async () => {
+  const home = await killed(async (running, directory) => {
+    const blocked = join(directory, '00000001.journal')
+    await mkdir(blocked)
+    assert.match(
+      await running.logBlocks('a', [loggedBlock('own', true)]).then(() => 'kept', String),
+      'EISDIR'
+    )
+    await running.keep(id, first)
+    await rmdir(blocked)
+  }, FULL_STORE)
+  try {
+    assert.equal(await replayed(home.path), ['own'])
+    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot'].sort())
+  } finally {
+    await home[Symbol.asyncDispose]()
+  }
+})
+
+files(
+  'blocks stay in the log across stops while the store is full, unless their holders have them',
+  async () => {
+    const home = await killed(async (running) => {
+      await running.logBlocks('a', [loggedBlock('own', true), loggedBlock('placed', false)])
+      await running.logBlocks('b', [loggedBlock('not placed', false)])
+      running.releaseBlocks('a')
+      await running.close()
+    }, FULL_STORE)
+    try {
+      await (await open(home.path, FULL_STORE)).close()
+      assert.equal(await replayed(home.path), ['own', 'not placed'])
+      assert.equal(await replayed(home.path), [])
+    } finally {
+      await home[Symbol.asyncDispose]()
+    }
+  }
+)
+
+files('blocks and the vote for them share one sync', async () => {
+  const home = await killed(async (running, directory) => {
+    const file = await openFile(join(directory, 'boot'))
+    const handles = Object.getPrototypeOf(file) as typeof file
+    const { datasync } = handles
+    await file.close()
+    let syncs = 0
+    handles.datasync = function () {
+      syncs++
+      return datasync.call(this)
+    }
+    try {
+      await Promise.all([running.logBlocks('a', [loggedBlock('own', true)]), running.keep(id, first)])
+    } finally {
+      handles.datasync = datasync
+    }
+    assert.is(syncs, 1)
+  })
+  await home[Symbol.asyncDispose]()
 })
 
 files.run()

@@ -62,6 +62,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const role = roleOf(options, node, life)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
       if (directory !== undefined) facts.version = withFeatures('0.2.0')
+      facts.version = options.version?.(node) ?? facts.version
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
       const incarnation = options.incarnation?.(node, life) ?? life
@@ -291,6 +292,9 @@ const ACTS: Acts = {
   inquired: ({ inquiries }, _node, { request, silent }) => void inquiries.set(request, silent),
   'keep-ref': performRef,
   'drop-ref': performRef,
+  'log-blocks': performRef,
+  'release-blocks': performRef,
+  'ref-unstored': performRef,
   'keep-boot': performRef,
   'ref-read-over': performRef,
   'ref-drafted': performRef,

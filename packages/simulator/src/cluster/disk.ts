@@ -15,6 +15,7 @@ import {
   isMirrored,
   isMirrorsOnly,
   type Listed,
+  type LoggedBlock,
   mergeClaims,
   replicasOf,
   SLOTS,
@@ -47,6 +48,8 @@ export interface SimulatedDisk {
   /** The places reported as non-empty, so that an emptied slot is reported once. */
   readonly told: Set<number>
   readonly written: Written[]
+  /** Logged blocks of inline commits of which this node is no holder, by record. */
+  readonly logged: Map<string, readonly LoggedBlock[]>
   /** The tombstones of blocks that were collected. */
   readonly collected: Map<BlockKey, HeldClaim[]>
   /** When the disk first saw that a claim had ended, by key and claimant. */
@@ -75,6 +78,7 @@ export function createDisk(sha256: Crypto['sha256']): SimulatedDisk {
     changed: new Set(),
     told: new Set(),
     written: [],
+    logged: new Map(),
     collected: new Map(),
     endedMs: new Map(),
     rotten: new Set(),

@@ -2,6 +2,8 @@
 
 import {
   DIRECTORY_NAME,
+  type InlineBlock,
+  isInline,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -18,6 +20,7 @@ import {
 import { hash256 } from '../engine/hash.ts'
 import { seals } from '../engine/members.ts'
 import { feed } from '../engine/simulation.ts'
+import { performBlockLog } from './block-log.ts'
 import { type Cluster, later, type RefWorld } from './state.ts'
 
 /** Time to write and sync a small file and its directory, ms. */
@@ -67,6 +70,10 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
         feed(cluster, node, { type: 'ref-kept', token: action.token, atMs: cluster.nowMs })
       })
       return
+    case 'log-blocks':
+    case 'release-blocks':
+      performBlockLog(cluster, node, action, KEEP_MS)
+      return
     case 'drop-ref':
       disk.states.delete(action.id)
       return
@@ -93,7 +100,7 @@ type Ask = { type: 'ref-draft'; want: RefWant } | { type: 'ref-read'; id: string
 function ask<T extends RefAction['type']>(
   cluster: Cluster,
   node: number,
-  event: Ask | { type: 'ref-propose'; record: RefRecord },
+  event: Ask | { type: 'ref-propose' | 'ref-finish'; record: RefRecord; blocks?: InlineBlock[] },
   done: (action: RefAction & { type: T }) => void
 ): void {
   const request = cluster.nextId++
@@ -128,11 +135,12 @@ export function setRef(
         return
       }
       case 'propose':
-        cluster.refs.onHold(node, next.record, () => {
-          ask<'ref-updated'>(cluster, node, { type: 'ref-propose', record: next.record }, ({ outcome }) => {
-            go(onRefWriter(writer, { type: 'updated', outcome }))
-          })
-        })
+        proposeAt(
+          cluster,
+          node,
+          { record: next.record, isOwn: writer.signed.includes(next.record) },
+          ({ outcome }) => go(onRefWriter(writer, { type: 'updated', outcome }))
+        )
         return
       case 'end':
         done(next.result)
@@ -147,6 +155,24 @@ export function reconfigure(cluster: Cluster, node: number, ref: Pick<RefWant, '
     const { refs } = cluster.cores[node] as Cluster['cores'][0]
     setRef(cluster, node, reconfigurationOf(refs, ref), () => undefined)
   })
+}
+
+/** Proposes a record after `onHold`. Another writer's inline record is first left to the core to finish. */
+export function proposeAt(
+  cluster: Cluster,
+  node: number,
+  { record, isOwn }: { record: RefRecord; isOwn: boolean },
+  done: (action: RefAction & { type: 'ref-updated' }) => void
+): void {
+  const propose = (blocks?: InlineBlock[]): void =>
+    ask(cluster, node, { type: 'ref-propose', record, ...(blocks && { blocks }) }, done)
+  const hold = (): void => cluster.refs.onHold(node, record, propose, isOwn)
+  if (isOwn || !isInline(record)) hold()
+  else {
+    ask<'ref-updated' | 'ref-unstored'>(cluster, node, { type: 'ref-finish', record }, (answer) =>
+      answer.type === 'ref-updated' ? done(answer) : hold()
+    )
+  }
 }
 
 /** Reads a ref through a node. */

@@ -9,6 +9,7 @@ import {
   enqueue,
   type FaultKind,
   type HeldClaim,
+  type InlineBlock,
   type KeptMirror,
   type Message,
   type Core as NodeCore,
@@ -30,6 +31,8 @@ export interface ClusterOptions extends MembersOptions {
   /** A node's capacity in bytes. One TiB by default. */
   capacity?: (node: number) => number
   zone?: (node: number) => string | undefined
+  /** The version that a node gossips, with its features. */
+  version?: (node: number) => string
   /** Per-node overrides of the settings. */
   configOf?: (node: number) => Partial<Config>
   /** The incarnation that a starting node remembers. By default, its restart count. */
@@ -185,8 +188,11 @@ export interface RefWorld {
   onRef: (node: number, action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'tidy-ref' }) => void
   /** Called for every record that a writer signs. */
   onSigned: (record: RefRecord) => void
-  /** Writes a record's claims, then calls `propose` to start the vote. */
-  onHold: (node: number, record: RefRecord, propose: () => void) => void
+  /**
+   * Writes a record's claims, then calls `propose` to start the vote. If the writer has signed the record
+   * itself, it may pass the blocks instead.
+   */
+  onHold: (node: number, record: RefRecord, propose: (blocks?: InlineBlock[]) => void, isOwn: boolean) => void
   /** A mutant: the disk acknowledges a write several seconds before it is durable. */
   keepsLate: boolean
 }

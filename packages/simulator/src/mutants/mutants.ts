@@ -5,6 +5,7 @@
 
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { directoryChurn, divergedRosters } from '../experiments/directory.ts'
+import { inlineCommits } from '../experiments/inline-commits.ts'
 import { leases } from '../experiments/leases.ts'
 import { minorityCreation, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
@@ -29,6 +30,7 @@ export const EXPERIMENTS = {
   slander: byzantineGossip,
   leases,
   swarm: surviveSwarm,
+  inlineCommits,
   minorityCreation: (seed) => minorityCreation(seed, false),
   divergedRosters,
   directoryChurn,
@@ -38,6 +40,13 @@ export const EXPERIMENTS = {
 const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'an inline record is finished without its blocks',
+    experiment: 'inlineCommits',
+    file: 'core/src/refs/inline-finish.ts',
+    find: 'const wait = {',
+    put: 'return propose(refs, scene, { request, record }); const wait = {'
+  },
   {
     name: 'dead nodes leave the roster',
     experiment: 'minorityCreation',

@@ -1,0 +1,53 @@
+/** The receiver's part of an inline commit: it logs the blocks, and then votes as on any other proposal. */
+import type { PeerId } from '../base/block.ts'
+import { spaceReport } from './inline-support.ts'
+import type { RefMessage } from './messages.ts'
+import { type KnownRef, readEntry, recordsOf } from './rules/entry.ts'
+import { isInline, toLogged, withoutVerification } from './rules/inline.ts'
+import { votersOf } from './rules/update.ts'
+import { type RefAction, type RefStage, type Refs, takeRecords } from './state.ts'
+import { readTold } from './table.ts'
+import { considerProposal } from './voter.ts'
+
+export function onInline(
+  refs: Refs,
+  scene: RefStage,
+  from: PeerId,
+  { token, record: bytes, receipts, chain, blocks }: RefMessage & { type: 'ref-inline' }
+): RefAction[] {
+  const { table, inline, upkeep } = refs
+  if (upkeep.shared === undefined) return []
+  const crypto = withoutVerification(table.crypto)
+  const records = readTold({ ...table, crypto }, { records: [{ record: bytes, receipts }, ...chain] })
+  const { record } = records[0] as KnownRef
+  if (!isInline(record) || record.owner !== upkeep.shared) return []
+  const logged = {
+    type: 'log-blocks',
+    hash: record.hash,
+    blocks: toLogged(record, blocks, crypto.sha256)
+  } as const
+  const warning = inline.hasSpace ? [] : [spaceReport(refs, from)]
+  if (!votersOf(record).includes(table.self)) {
+    refs.kept.set(refs.nextToken, { type: 'reply', to: from, message: { type: 'ref-logged', token } })
+    return [...warning, { ...logged, token: refs.nextToken++ }]
+  }
+  inline.recent.set(record.hash, blocks)
+  const voted = considerProposal(refs, scene, { from, token, records })
+  return [...warning, { ...logged, token: undefined }, ...voted]
+}
+
+export function onCommitted(
+  refs: Refs,
+  scene: RefStage,
+  { id, hash, receipts, isPlaced }: RefMessage & { type: 'ref-committed' }
+): RefAction[] {
+  const { table, upkeep } = refs
+  const held = table.carried.get(id)
+  if (held === undefined || upkeep.shared === undefined) return []
+  const released: RefAction[] = isPlaced ? [{ type: 'release-blocks', hash }] : []
+  const known = recordsOf(held.entry).find(({ record }) => record.hash === hash)
+  if (known === undefined || known.record.owner !== upkeep.shared) return released
+  const entry = { records: [{ record: known.record.bytes, receipts }] }
+  const records = readEntry(entry, table.network, withoutVerification(table.crypto), held.entry)
+  return [...takeRecords(refs, scene, held, records), ...released]
+}

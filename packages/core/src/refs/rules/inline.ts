@@ -1,0 +1,129 @@
+/**
+ * Inline commits: the proposal carries the new root's blocks, so a commit is one round trip and one sync.
+ * Invariant: a vote for an inline record implies that its blocks are durable, in that voter's write-ahead log
+ * or on a quorum of their holders.
+ */
+import type { BlockKey, PeerId } from '../../base/block.ts'
+import type { Crypto } from '../../base/crypto.ts'
+import { createLru, type Lru } from '../../base/lru.ts'
+import { claimantOf, type HeldClaim } from '../../claims/claim.ts'
+import type { RefRecord } from './record.ts'
+import { claimSequence } from './retention.ts'
+
+/**
+ * Metadata key that marks an inline record. Its value is the record's sequence, so a later record that merely
+ * copies the metadata is not marked.
+ */
+export const INLINE_MARK = 'inline'
+/** Limits of one commit's blocks. With their claims and the record they fit into one message. */
+export const INLINE_BYTES_MAX = 512 * 1024
+export const INLINE_BLOCKS_MAX = 256
+export const INLINE_MESSAGE_BYTES_MAX = 1024 * 1024
+/**
+ * Time after which a voter stores the blocks of other holders itself, as surplus replicas, unless it has
+ * heard that they have arrived there, ms. Above the proposer's grace period.
+ */
+export const INLINE_HANDOFF_MS = 5_000
+/** Blocks of recent proposals that are cached, so that any voter can finish one, bytes. */
+const RECENT_BYTES_MAX = 2 * 1024 * 1024
+
+/** A block with the proof of the claim that the ref makes at the record's sequence. */
+export interface InlineBlock {
+  readonly key: BlockKey
+  readonly bytes: Uint8Array
+  readonly proof: Uint8Array
+}
+
+export interface LoggedBlock {
+  readonly key: BlockKey
+  readonly bytes: Uint8Array
+  readonly claim: HeldClaim
+  /** If so, the block goes on to the store. Otherwise it waits for `release-blocks`. */
+  readonly isHolder: boolean
+}
+
+export type InlineAction =
+  /**
+   * Append the blocks of a record to the write-ahead log. No later `keep-ref` may become durable before they
+   * are. From then on they must be readable, also after a crash. With a `token`, answer `ref-kept`.
+   */
+  | { type: 'log-blocks'; hash: string; blocks: LoggedBlock[]; token: number | undefined }
+  /** The record's blocks are durable on their holders. Discard those of which this node is no holder. */
+  | { type: 'release-blocks'; hash: string }
+
+/** The distribution of one proposal's blocks to its voters and to their holders. */
+export interface InlineWrite {
+  readonly blocks: readonly InlineBlock[]
+  /** The keys that each holder must store. */
+  readonly placement: ReadonlyMap<PeerId, ReadonlySet<BlockKey>>
+  readonly sent: Set<PeerId>
+  /** Holders without a vote that have logged their blocks. */
+  readonly confirmed: Set<PeerId>
+  /** End of the wait for further copies. Undefined until the record is committed. */
+  graceUntilMs: number | undefined
+}
+
+/** A wait for the decision on another node's inline record. */
+export interface InlineWait {
+  readonly record: RefRecord
+  readonly startedMs: number
+  askAtMs: number
+}
+
+export interface InlineCommits {
+  /** Whether this node has ample free space. */
+  hasSpace: boolean
+  /** The other nodes that have reported the same. */
+  readonly withSpace: Set<PeerId>
+  readonly probeAtMs: Map<PeerId, number>
+  /** Nodes that missed a grace period, each with the one proposal that tests whether it has caught up. */
+  readonly lagging: Map<PeerId, { token: number; sentMs: number } | undefined>
+  /** By request. */
+  readonly writes: Map<number, InlineWrite>
+  readonly waits: Map<number, InlineWait>
+  /** By record hash. */
+  readonly recent: Lru<string, readonly InlineBlock[]>
+}
+
+export function createInlineCommits(): InlineCommits {
+  return {
+    hasSpace: false,
+    withSpace: new Set(),
+    probeAtMs: new Map(),
+    lagging: new Map(),
+    writes: new Map(),
+    waits: new Map(),
+    recent: createLru<string, readonly InlineBlock[]>({ max: RECENT_BYTES_MAX, weigh: inlineBytes })
+  }
+}
+
+/** Whether the record may have been proposed before its blocks were stored. */
+export function isInline({ metadata, sequence, predecessors }: RefRecord): boolean {
+  if (predecessors.length !== 1) return false
+  return metadata.some(({ key, value }) => key === INLINE_MARK && value === `${sequence}`)
+}
+
+export function inlineBytes(blocks: readonly { bytes: Uint8Array }[]): number {
+  return blocks.reduce((sum, { bytes }) => sum + bytes.length, 0)
+}
+
+export function toLogged(
+  record: RefRecord,
+  blocks: readonly (InlineBlock & { isHolder: boolean })[],
+  sha256: Crypto['sha256']
+): LoggedBlock[] {
+  const { owner, id, replicas } = record
+  const claimant = claimantOf({ kind: 'ref', owner, id }, sha256)
+  const sequence = claimSequence(record)
+  return blocks.map(({ key, bytes, proof, isHolder }) => {
+    return { key, bytes, isHolder, claim: { claimant, sequence, live: true, replicas, proof } }
+  })
+}
+
+/**
+ * Skips signature checks. For inline commits only: their records and claims are signed with the key that
+ * every node of a private network has, and their votes arrive over authenticated connections.
+ */
+export function withoutVerification(crypto: Crypto): Crypto {
+  return { sha256: crypto.sha256, sign: crypto.sign, verify: () => true }
+}

@@ -1,0 +1,140 @@
+import { actingHolders, type CoreAction, isInline, type RefRecord, type RefResult, slotOf } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Cluster, diskOf } from '../../src/cluster/state.ts'
+import { cut, heal, partition } from '../../src/engine/network.ts'
+import { feed, freeze, kill, nodeOf, runTo, thaw } from '../../src/engine/simulation.ts'
+import {
+  durableOn,
+  type InlineWorld,
+  inlineCommits,
+  keysOf,
+  startInlineWorld,
+  writeInline
+} from '../../src/experiments/inline-commits.ts'
+import { seedsOr } from '../support/seeds.ts'
+
+const [FIRST, LAST] = seedsOr(3)
+
+/** Commits one write, and returns its record and duration. */
+function commit(world: InlineWorld, node: number): { record: RefRecord; ms: number } {
+  const { cluster } = world
+  const startedMs = cluster.nowMs
+  const results: RefResult[] = []
+  writeInline(world, node, (result) => results.push(result))
+  while (results.length === 0 && cluster.nowMs < startedMs + 20_000) runTo(cluster, cluster.nowMs + 1)
+  const [result] = results
+  if (result?.type !== 'acknowledged') throw new Error(`the write ended with ${result?.type}`)
+  return { record: result.record, ms: cluster.nowMs - startedMs }
+}
+
+const wait = ({ cluster }: InlineWorld, ms: number): void => runTo(cluster, cluster.nowMs + ms)
+
+function holdersOf(cluster: Cluster, key: Parameters<typeof slotOf>[0]): number[] {
+  const { holders } = cluster.cores[0] as Cluster['cores'][0]
+  return actingHolders(holders, slotOf(key), 3).map(nodeOf).sort()
+}
+
+/** Counts all nodes' syncs, uploads and ref messages from now on, apart from anti-entropy. */
+function countActions({ cluster }: InlineWorld): Record<string, number> {
+  const counts: Record<string, number> = {}
+  const { observe } = cluster.options
+  cluster.options.observe = (node: number, action: CoreAction, nowMs: number) => {
+    const name = action.type === 'send' ? action.message.type : action.type
+    const isSync = action.type === 'keep-ref' && action.awaited
+    const isCounted =
+      action.type === 'send' ? /^ref-(?!compare|page|want)/.test(name) : isSync || name === 'send-blocks'
+    if (isCounted) counts[name] = (counts[name] ?? 0) + 1
+    observe?.(node, action, nowMs)
+  }
+  return counts
+}
+
+const inline = suite('inline commits')
+
+inline('a commit on three nodes is one round trip, and one sync on each', () => {
+  const world = startInlineWorld(1, 3)
+  const counts = countActions(world)
+  const { record } = commit(world, 0)
+  assert.equal(counts, { 'keep-ref': 3, 'ref-inline': 2, 'ref-vote': 2, 'ref-committed': 2 })
+  for (const key of keysOf(world, record)) assert.equal(durableOn(world.cluster, key), [0, 1, 2])
+})
+
+inline('on 5 and 9 nodes all holders have a block when it is acknowledged, and no voter retains it', () => {
+  for (const nodes of [5, 9]) {
+    const world = startInlineWorld(2, nodes)
+    const { cluster } = world
+    const counts = countActions(world)
+    const keys = Array.from({ length: 10 }, () => {
+      const own = keysOf(world, commit(world, 0).record)
+      for (const key of own)
+        assert.ok(holdersOf(cluster, key).every((node) => diskOf(cluster, node).blocks.has(key)))
+      return own
+    })
+    assert.equal([counts['send-blocks'], counts['ref-propose']], [undefined, undefined])
+    wait(world, 10_000)
+    for (const key of keys.flat()) assert.equal(durableOn(cluster, key), holdersOf(cluster, key))
+  }
+})
+
+inline('an unreachable holder delays one commit by a second, and is awaited again when it is back', () => {
+  const world = startInlineWorld(3, 3)
+  cut(world.cluster.network, 0, 2)
+  const [first, second] = [commit(world, 0), commit(world, 0)]
+  assert.ok(first.ms >= 1_000 && first.ms < 1_100, `${first.ms} ms`)
+  assert.ok(second.ms < 100, `${second.ms} ms`)
+  heal(world.cluster.network)
+  wait(world, 3_000)
+  commit(world, 0)
+  wait(world, 100)
+  for (const key of keysOf(world, commit(world, 0).record)) assert.is(durableOn(world.cluster, key).length, 3)
+})
+
+inline('blocks are stored before the proposal while a node is older or short of space', () => {
+  assert.not.ok(
+    isInline(
+      commit(
+        startInlineWorld(4, 7, (node) => node === 6),
+        0
+      ).record
+    )
+  )
+  const world = startInlineWorld(4, 3)
+  feed(world.cluster, 2, { type: 'ref-space', hasSpace: false })
+  assert.equal([isInline(commit(world, 0).record), isInline(commit(world, 0).record)], [true, false])
+  feed(world.cluster, 2, { type: 'ref-space', hasSpace: true })
+  wait(world, 3_000)
+  assert.equal([isInline(commit(world, 0).record), isInline(commit(world, 0).record)], [false, true])
+})
+
+inline('a proposal whose blocks were lost with its proposer does not block the name', () => {
+  const world = startInlineWorld(5, 3)
+  const { cluster } = world
+  partition(cluster.network, [[0]])
+  writeInline(world, 0, () => undefined)
+  wait(world, 100)
+  heal(cluster.network)
+  // Node 1 learns of the proposal by a read, without its blocks.
+  feed(cluster, 1, {
+    type: 'ref-read',
+    request: cluster.nextId++,
+    id: [...world.committed.values()][0]?.id ?? '',
+    latest: true
+  })
+  freeze(cluster, 2)
+  wait(world, 200)
+  const rivals = [...(cluster.cores[1]?.refs.table.carried.values() ?? [])].flatMap(
+    ({ entry }) => entry.rivals
+  )
+  assert.is(rivals.length, 1)
+  kill(cluster, 0)
+  thaw(cluster, 2)
+  assert.is(commit(world, 1).record.sequence, rivals[0]?.record.sequence)
+  assert.equal(world.violations, [])
+})
+
+inline(`committed blocks are durable under crashes and partitions, seeds ${FIRST} to ${LAST}`, () => {
+  for (let seed = FIRST; seed <= LAST; seed++) assert.is(inlineCommits(seed), undefined, `seed ${seed}`)
+})
+
+inline.run()
