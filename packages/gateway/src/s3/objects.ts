@@ -48,7 +48,8 @@ export async function putObject(asked: S3Request): Promise<void> {
 export async function storeObject(asked: S3Request, body: Body): Promise<void> {
   const { s3, req, res } = asked
   const facts = await attributesOf(asked)
-  if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || req.headers.expect !== undefined) await asked.snapshot()
+  const isWaiting = req.headers.expect !== undefined && asked.isKnownToExist !== true
+  if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || isWaiting) await asked.snapshot()
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(
       file,

@@ -29,6 +29,8 @@ export interface S3Request extends Address {
   req: IncomingMessage
   res: ServerResponse
   signed: Signed
+  /** This node knows of the bucket, without having asked a quorum. */
+  isKnownToExist?: true
   operation: { name: string; action: Action }
   /** The bucket as the request first saw it. @throws CairnError NOT_FOUND */
   snapshot(): Promise<OpenBucket>

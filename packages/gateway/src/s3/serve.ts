@@ -12,7 +12,6 @@ import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { authenticate } from './authentication.ts'
-import { admit } from './authorization.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
@@ -24,6 +23,7 @@ import { isWrite, operationNameOf, operationOf } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
+import { admitOptimistically } from './small-put.ts'
 import { withStaleReads } from './stale-reads.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
@@ -172,7 +172,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
   const received: S3Request = { ...unsigned, s3: { ...s3, buckets }, signed, operation }
-  const asked = operation.signedInBody ? received : await admit(received)
+  const asked = operation.signedInBody ? received : await admitOptimistically(received)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
     await sandboxResponse(asked)

@@ -81,6 +81,11 @@ export interface Buckets {
    * exist. @throws WRONG_SECRET, TOO_FEW_REPLICAS
    */
   encrypted(name: string): Promise<Files | undefined>
+  /**
+   * Whether the bucket exists and is plain as far as this node knows. It asks no other node, so the answer
+   * may be outdated. Always false in a public network, where a wrong guess would show bytes to a stranger.
+   */
+  isKnownPlain?(name: string): Promise<boolean>
   /** @throws NOT_FOUND, NOT_EMPTY */
   remove(name: string): Promise<void>
   /**

@@ -40,6 +40,8 @@ export interface BucketRefs {
   latest(name: string): Promise<BucketRef>
   /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
   known(name: string): Promise<BucketRef>
+  /** The version in this node's memory, if the bucket exists there. It may be arbitrarily old. */
+  local(name: string): BucketRef | undefined
   /** Stores and claims the new blocks, then updates the ref to the new root. */
   point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
 }
@@ -59,6 +61,10 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
     },
     latest: async (name) => thatIsThere(name, await bucketRefs.look(name)),
     known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
+    local(name) {
+      const found = refs.local({ owner: claimer.id, name })
+      return found?.root && { ...found, root: found.root }
+    },
     point: (name, { nodes, files = [], ...roots }, asked) => {
       const made = nodes.map((block) => ({ ...block, verified: true as const }))
       const added = {

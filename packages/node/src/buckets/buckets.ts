@@ -83,6 +83,15 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       const secret = ref?.root && (await contents.secretOf({ ...ref, root: ref.root }))
       return secret && createFiles(shell, secret)
     },
+    async isKnownPlain(typed) {
+      try {
+        const ref = claimer.shared ? votes.local(toRefName(typed)) : undefined
+        return ref !== undefined && (await contents.secretOf(ref)) === undefined
+      } catch (error) {
+        if (CairnError.is(error)) return false // the quorum read that follows reports it
+        throw error
+      }
+    },
     async remove(typed) {
       await committer.remove(toRefName(typed), async (tree) => {
         for (const prefix of ['', VERSIONS_PREFIX]) {

@@ -1,5 +1,6 @@
 /** Conversion of the core's ref state to API types, with node names and CIDs. */
 import {
+  createLru,
   type Draft,
   encodeRefBody,
   type KnownRef,
@@ -24,10 +25,22 @@ export function changeOf({ record, forks }: RefAction & { type: 'ref-changed' })
 }
 
 function cidOf(bytes: Uint8Array | undefined): CID | undefined {
-  return bytes === undefined ? undefined : CID.decode(bytes)
+  return bytes === undefined ? undefined : sharedCid(bytes)
 }
 
 export const rootText = (root: Uint8Array): string => `${CID.decode(root)}`
+
+/** Every request to a bucket views its record, and successive records share all roots but one. */
+const decoded = createLru<string, CID>({ max: 1_024 })
+
+function sharedCid(bytes: Uint8Array): CID {
+  const key = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+  const known = decoded.get(key)
+  if (known !== undefined) return known
+  const cid = CID.decode(bytes)
+  decoded.set(key, cid)
+  return cid
+}
 
 export function recordView(shell: RefViewsDeps, record: RefRecord): RefRecordView {
   const root = cidOf(record.root)

@@ -45,7 +45,7 @@ import { admitInline, canInline, claimInline, reportSpace } from './inline-commi
 import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims, type RefClaims } from './ref-claims.ts'
-import { changeOf, draftView, outcomeView, rootText, updateOf, viewOf } from './ref-views.ts'
+import { changeOf, draftView, outcomeView, recordView, rootText, updateOf, viewOf } from './ref-views.ts'
 import { createTombstoneWriter, type TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -133,6 +133,10 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
       if (!latest) return namesIn(shell(), await list())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
+    },
+    local(ref) {
+      const record = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
+      return record && recordView(shell(), record)
     },
     canInline(blocks) {
       reportSpace(shell(), files)

@@ -127,6 +127,8 @@ export interface NodeRefs {
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
   list(owner?: PeerId, options?: { latest?: boolean }): Promise<RefRecordView[]>
+  /** The latest committed record in this node's memory. */
+  local(ref: RefName): RefRecordView | undefined
   /** Whether an update that adds these blocks can be an inline commit now. */
   canInline(blocks: readonly Pending[]): boolean
   /** Whether the core may see a peer's inline proposal. */
