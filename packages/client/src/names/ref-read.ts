@@ -29,6 +29,9 @@ import type { Ref, RefReceiptInfo, RefState } from './ref-types.ts'
 /** Maximum refs whose highest seen record is remembered. */
 const SEEN_MAX = 10_000
 
+/** Without this parameter a node folds a busy bucket before it returns its ref. */
+const READS_DELTAS = 'deltas=1'
+
 export type Json = Record<string, unknown>
 
 /** A client's state for refs. */
@@ -81,7 +84,7 @@ export async function read(
   { owner, name }: { owner: PeerId; name: string },
   { latest = false, signal }: { latest?: boolean } & Signalled
 ): Promise<RefState> {
-  const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
+  const path = `/v1/refs/${owner}/${encodeURIComponent(name)}?${READS_DELTAS}`
   const network = await networkOf(scene, signal)
   const whose = { network, owner, name }
   const seen = await seenOf(scene, whose)
@@ -89,7 +92,7 @@ export async function read(
     seen !== undefined && (found === undefined || compareRefs(found, seen) < 0)
   const ask = (strict: boolean) =>
     askAny(scene.nodes, async (node) => {
-      const asked = { path: strict ? `${path}?latest=1` : path, signal }
+      const asked = { path: strict ? `${path}&latest=1` : path, signal }
       const json = (await scene.nodes.json(node, asked)) as Json
       const known = json.ref as Json | undefined
       const found = known && (await understood(node, () => stateOf(known, whose)))
@@ -216,10 +219,10 @@ export async function list(
 ): Promise<Ref[]> {
   const network = await networkOf(scene, signal)
   const { owner, name } = wanted
-  const query = new URLSearchParams()
+  const query = new URLSearchParams(READS_DELTAS)
   if (owner !== undefined) query.set('owner', owner)
   if (name !== undefined) query.set('name', name)
-  const path = query.size === 0 ? '/v1/refs' : `/v1/refs?${query}`
+  const path = `/v1/refs?${query}`
   const isWanted = (ref: Ref): boolean =>
     (owner === undefined || ref.owner === owner) && (name === undefined || toRefName(ref.name) === name)
   const refOfOne = async (one: Json): Promise<Ref> => {

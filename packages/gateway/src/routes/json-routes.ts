@@ -4,7 +4,7 @@
  */
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
-import type { CairnNode } from '@cairn/node'
+import type { CairnNode, RefRecordView } from '@cairn/node'
 import type { Work } from '../http/heartbeat.ts'
 import { originOf } from '../http/host.ts'
 import { createReadiness } from '../http/readiness.ts'
@@ -160,14 +160,15 @@ function dataRoutes(node: CairnNode) {
 function nameRoutes(node: CairnNode) {
   return {
     refs: async (asked) => {
-      const { owner, name } = queryOf(QUERIES.refs, asked.query)
+      const { owner, name, deltas } = queryOf(QUERIES.refs, asked.query)
       const refs = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
-      return { self: node.id, refs: name === undefined ? refs : refs.filter((ref) => ref.name === name) }
+      const wanted = name === undefined ? refs : refs.filter((ref) => ref.name === name)
+      return { self: node.id, refs: deltas === '1' ? wanted : await foldedRefs(node, wanted) }
     },
     ref: async (asked) => {
-      const { latest } = queryOf(QUERIES.ref, asked.query)
+      const { latest, deltas } = queryOf(QUERIES.ref, asked.query)
       const found = await node.refs.get(nameIn(asked, node), { latest: latest === '1' })
-      return found === undefined ? {} : { ref: found }
+      return found === undefined ? {} : { ref: deltas === '1' ? found : await node.buckets.folded(found) }
     },
     'set-ref': async (asked) => {
       const { owner, name } = nameIn(asked, node)
@@ -263,4 +264,18 @@ function accessRoutes(node: CairnNode) {
       })
     }
   } satisfies Partial<JsonAnswers>
+}
+
+/** A listing needs no quorum, so a bucket that cannot be folded now is listed with its delta. */
+async function foldedRefs({ buckets }: CairnNode, refs: readonly RefRecordView[]): Promise<RefRecordView[]> {
+  const folded: RefRecordView[] = []
+  for (const ref of refs) {
+    try {
+      folded.push(await buckets.folded(ref))
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      folded.push(ref)
+    }
+  }
+  return folded
 }

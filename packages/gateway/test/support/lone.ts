@@ -170,6 +170,7 @@ export function loneNode({
       page: noBucket,
       snapshot: noBucket,
       usage: noBucket,
+      folded: async (ref) => ref,
       updateSettings: noBucket,
       change: noBucket,
       replace: noBucket

@@ -14,6 +14,7 @@ import type {
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Files } from './files.ts'
+import type { RefRecordView } from './refs.ts'
 
 export type {
   Applied,
@@ -129,6 +130,11 @@ export interface ChangedBucket {
 }
 
 export interface NodeBuckets extends Buckets {
+  /**
+   * For a reader that knows only trees: if the ref's root is a bucket's delta, folds the bucket and returns
+   * its later record. Returns any other ref as it is. @throws BUSY, NOT_FOUND, TOO_FEW_REPLICAS
+   */
+  folded(ref: RefRecordView): Promise<RefRecordView>
   /** The first call may scan a bucket that 0.1.0 wrote. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
   usage(name: string): Promise<BucketUsage>
   /** @throws REF_STALE if the bucket has changed since, BAD_REQUEST, TOO_FEW_REPLICAS */

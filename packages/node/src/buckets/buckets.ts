@@ -24,6 +24,7 @@ import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
+import { mayWriteDeltas, startFolds } from './folds.ts'
 import { withAgreedTime } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
 import { updateSettings } from './settings.ts'
@@ -56,7 +57,7 @@ const SETTINGS_ROOTS_MAX = 256
 
 export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const { refs, claimer } = shell
-  const contents = createBucketTrees(shell)
+  const contents = createBucketTrees(shell, () => mayWriteDeltas(shell))
   const votes = createBucketRefs(shell)
   const folding = createFlattener(shell, contents, votes)
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
@@ -70,6 +71,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   }
 
   const buckets: NodeBuckets = {
+    ...startFolds(shell, votes, committer),
     async list(options) {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },

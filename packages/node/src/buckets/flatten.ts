@@ -52,7 +52,7 @@ export function createFlattener(shell: FlattenDeps, contents: BucketTrees, votes
   return { due }
 }
 
-function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
+export function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
   try {
     shell.usable()
     return false

@@ -3,32 +3,40 @@
  * that points to a file or directory is opened as an empty bucket that overlays it.
  */
 import {
+  type Activity,
   applyChanges,
   type Base,
   type Block,
   type BucketSnapshot,
   bucketOver,
   encryptedRoot,
+  FOLD_KEY,
   type GetBlock,
   getObject,
+  isDeltaBlock,
   isEncrypted,
   isOverBase,
   linked,
   type ObjectChange,
   openPart,
+  paceCommit,
   pageOf,
   readNode,
   recordCids,
   sealBucket,
-  sealedIn
+  sealedIn,
+  writeBucket
 } from '@cairn/blocks'
-import { BUCKET_CREATED, CairnError, fromRefName } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, createLru, fromRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Size limit of the node cache: enough for the inner nodes of a few million objects. */
 const REMEMBERED_BYTES_MAX = 16 * 1024 * 1024
+
+/** Buckets whose recent commits are counted. */
+const ACTIVITIES_MAX = 1_000
 
 /** Limit on cached overlay roots. */
 const OVERS_MAX = 100
@@ -52,7 +60,8 @@ function dateMs(text: string | undefined): number {
 }
 
 export interface BucketTree extends BucketSnapshot {
-  /** The root of the bucket. */
+  readonly name: string
+  /** The root of the bucket: a tree, or a delta above one. */
   readonly root: CID
   readonly getBlock: GetBlock
   /** True if the bucket overlays a directory. */
@@ -66,33 +75,33 @@ export interface BucketTrees {
   open(ref: BucketRef, signal?: AbortSignal): Promise<BucketTree>
   /** The key that encrypts the ref's content. Undefined if it is plain. @throws WRONG_SECRET */
   secretOf(ref: BucketRef): Promise<Uint8Array | undefined>
-  /** Applies the changes and returns the new tree. Its new nodes are cached, because they are read next. */
+  /**
+   * Applies the changes, and returns the new root and its new blocks, which are cached. The root may change
+   * although no object does, because a commit also does a step of a fold.
+   */
   change(of: BucketTree, changes: readonly ObjectChange[]): Promise<{ root: CID; blocks: readonly Block[] }>
 }
 
 export type BucketRef = RefRecordView & { root: CID }
 
-export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'secrets'>): BucketTrees {
+/** @param mayDefer whether a busy plain bucket may get deltas now */
+export function createBucketTrees(
+  { reads, secrets }: Pick<Shell, 'reads' | 'secrets'>,
+  mayDefer: () => boolean = () => false
+): BucketTrees {
+  const activities = createLru<string, Activity>({ max: ACTIVITIES_MAX })
   /** The encryption key of each decrypted node, by its plain bytes. */
   const openedWith = new WeakMap<Uint8Array, Uint8Array>()
-  const nodes = new Map<string, Uint8Array>()
+  const nodes = createLru<string, Uint8Array>({ max: REMEMBERED_BYTES_MAX, weigh: ({ length }) => length })
   /** Node reads in flight. Callers share them, because after a commit all readers need the same few nodes. */
   const underWay = new Map<string, Promise<Uint8Array>>()
-  let bytesRemembered = 0
   /** Nodes known to be bucket roots, so that a request need not decode them again. */
   const roots = new WeakSet<Uint8Array>()
   /** Roots of empty overlays, by their base. */
   const overs = new Map<string, Block>()
 
   const remember = (cid: CID, bytes: Uint8Array): void => {
-    if (nodes.has(`${cid}`)) return
-    nodes.set(`${cid}`, bytes)
-    bytesRemembered += bytes.length
-    for (const [oldest, { length }] of nodes) {
-      if (bytesRemembered <= REMEMBERED_BYTES_MAX) break
-      nodes.delete(oldest)
-      bytesRemembered -= length
-    }
+    if (nodes.peek(`${cid}`) === undefined) nodes.set(`${cid}`, bytes)
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const kept = new Uint8Array(await reads.get(cid, signal))
@@ -108,11 +117,7 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
     async (cid) => {
       const id = `${cid}`
       const known = nodes.get(id)
-      if (known !== undefined) {
-        nodes.delete(id) // re-inserted as the most recent
-        nodes.set(id, known)
-        return known
-      }
+      if (known !== undefined) return known
       if (signal !== undefined) return await read(cid, signal)
       const reading = underWay.get(id) ?? read(cid).finally(() => underWay.delete(id))
       underWay.set(id, reading)
@@ -133,25 +138,40 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
     overs.set(id, over)
     return over
   }
+  const changePlain = async ({ name, root, getBlock: get }: BucketTree, changes: readonly ObjectChange[]) => {
+    const nowMs = performance.now()
+    const hasDeltas = isDeltaBlock({ cid: root, bytes: await get(root) })
+    const { pace, activity } = paceCommit(activities.get(name), {
+      changes,
+      hasDeltas,
+      mayDefer: mayDefer(),
+      nowMs
+    })
+    const own = changes.filter(({ key }) => key !== FOLD_KEY)
+    const written = await writeBucket(root, own, get, { pace })
+    activities.set(name, written.hasFolded ? { ...activity, foldedMs: nowMs } : activity)
+    return written
+  }
   return {
     async open(ref, signal) {
       const first = await getBlock(signal)(ref.root)
       const get = getBlock(signal)
       if (isBucket(ref, first)) {
         const isOver = isOverBase({ cid: ref.root, bytes: first })
-        return { ...snapshotOf(ref.root, get), isOverBase: isOver, secret: openedWith.get(first) }
+        return { ...snapshotOf(ref.name, ref.root, get), isOverBase: isOver, secret: openedWith.get(first) }
       }
       const { cid: root, bytes } = overOf(ref, first)
       const getOver: GetBlock = async (cid) => (cid.equals(root) ? bytes : await get(cid))
-      return { ...snapshotOf(root, getOver), isOverBase: true, secret: undefined }
+      return { ...snapshotOf(ref.name, root, getOver), isOverBase: true, secret: undefined }
     },
     async secretOf(ref) {
       return openedWith.get(await getBlock()(ref.root))
     },
-    async change({ root, getBlock: get, secret }, changes) {
+    async change(tree, changes) {
+      const { root, getBlock: get, secret } = tree
       if (secret === undefined) {
         checkPlain(changes)
-        const changed = await applyChanges(root, changes, get)
+        const changed = await changePlain(tree, changes)
         for (const { cid, bytes } of changed.blocks) remember(cid, bytes)
         return changed
       }
@@ -165,8 +185,9 @@ export function createBucketTrees({ reads, secrets }: Pick<Shell, 'reads' | 'sec
   }
 }
 
-function snapshotOf(root: CID, getBlock: GetBlock): Omit<BucketTree, 'isOverBase' | 'secret'> {
+function snapshotOf(name: string, root: CID, getBlock: GetBlock): Omit<BucketTree, 'isOverBase' | 'secret'> {
   return {
+    name,
     root,
     getBlock,
     get: (key) => getObject(root, key, getBlock),

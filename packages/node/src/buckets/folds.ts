@@ -1,0 +1,116 @@
+/**
+ * Complete folds of a bucket's deltas: when it has become idle, and for a reader that knows only trees. Each
+ * step is an ordinary write through the leader, so it takes its turn among the other writes, and any number
+ * of nodes may ask for steps at once.
+ */
+import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
+import {
+  allNodesSupport,
+  CairnError,
+  DEDUP_KEY,
+  fromRefName,
+  livingSlotCarriers,
+  members,
+  type RefRecord
+} from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import type { NodeBuckets } from '../api/buckets.ts'
+import { asCairnError } from '../base/errors.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { BucketRefs } from './bucket-refs.ts'
+import type { Committer } from './committer.ts'
+import { hasStopped } from './flatten.ts'
+
+type FoldsDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'reads' | 'usable' | 'log'>
+
+/** How long a reader waits for a fold, ms. A million objects take about half as long. */
+const WAIT_MS_MAX = 60_000
+/** Timeout of the read that shows whether a root is a delta, ms. */
+const PROBE_MS = 2_000
+/** Delay after a failed fold of an idle bucket, ms. */
+const RETRY_MS = 30_000
+
+/** Starts folding the idle buckets that this node leads, until the node stops. */
+export function startFolds(
+  shell: FoldsDeps,
+  { latest }: Pick<BucketRefs, 'latest'>,
+  { change }: Pick<Committer, 'change'>
+): Pick<NodeBuckets, 'folded'> {
+  const isDelta = async (cid: CID, signal?: AbortSignal) =>
+    isDeltaBlock({ cid, bytes: await shell.reads.get(cid, signal) })
+  const step = (name: string) => change(name, [{ key: FOLD_KEY }])
+
+  /** Gives way once somebody else writes: those commits go on with the fold. */
+  const foldIdle = async ({ name, root }: RefRecord): Promise<void> => {
+    if (!(await isDelta(CID.decode(root as Uint8Array)))) return
+    for (let ref = await latest(name); await isDelta(ref.root); ) {
+      const { sequence } = ref
+      await step(name)
+      ref = await latest(name)
+      if (ref.sequence !== sequence + 1) return
+    }
+  }
+  /** The record of each bucket at the last scan, and when to fold it if it stays the latest. */
+  let seen = new Map<string, { hash: string; dueMs: number }>()
+  const scan = async (): Promise<void> => {
+    const before = seen
+    seen = new Map()
+    for (const record of ledBuckets(shell)) {
+      const { id, hash, name } = record
+      const known = before.get(id)
+      const state = known?.hash === hash ? known : { hash, dueMs: performance.now() + IDLE_MS / 2 }
+      seen.set(id, state)
+      if (performance.now() < state.dueMs) continue
+      try {
+        await foldIdle(record)
+        state.dueMs = Number.POSITIVE_INFINITY
+      } catch (error) {
+        if (hasStopped(shell)) return
+        state.dueMs = performance.now() + RETRY_MS
+        shell.log('warn', `could not fold bucket ${fromRefName(name)} yet: ${asCairnError(error).message}`)
+      }
+    }
+  }
+  const scanLater = (): void =>
+    void setTimeout(() => {
+      if (!hasStopped(shell)) void scan().then(scanLater)
+    }, IDLE_MS).unref()
+  if (shell.claimer.shared) scanLater()
+
+  return {
+    async folded(found) {
+      const { owner, name, root, metadata } = found
+      if (root === undefined || owner !== shell.claimer.id || metadata[DEDUP_KEY] === undefined) return found
+      // A root that this node cannot read is passed on: a reader of trees refuses a delta by itself.
+      if (!(await isDelta(root, AbortSignal.timeout(PROBE_MS)).catch(() => false))) return found
+      for (const untilMs = performance.now() + WAIT_MS_MAX; performance.now() < untilMs; await step(name)) {
+        const ref = await latest(name)
+        if (!(await isDelta(ref.root))) return ref
+      }
+      throw new CairnError('BUSY', `${fromRefName(name)} is still being converted for an older client`, {
+        hint: 'retry in a moment, or upgrade the client'
+      })
+    }
+  }
+}
+
+/** Whether commits may write deltas. When space is short they do not, because only a fold frees any. */
+export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
+  if (!allNodesSupport(core, 'bucket-deltas')) return false
+  const online = members(core.membership).filter(({ state }) => state === 'alive')
+  return 2 * online.filter(({ full }) => full).length < online.length
+}
+
+/** All buckets that this node carries if an older node has joined, because that one may be the leader. */
+function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
+  const { refs, holders } = core
+  const isMixed = !allNodesSupport(core, 'bucket-deltas')
+  const led: RefRecord[] = []
+  for (const { entry } of refs.table.carried.values()) {
+    const record = entry.best?.record
+    if (record?.root === undefined || record.owner !== claimer.id) continue
+    if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
+    if (isMixed || livingSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
+  }
+  return led
+}
