@@ -4,6 +4,7 @@
  */
 import { CairnError, isLiving, type Member, members, missedMembers, type PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
+import { REQUESTS_MAX } from './name-status.ts'
 
 type ForgetDeps = Pick<
   Shell,
@@ -40,7 +41,11 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
     shell.transport.ask(peer, SUBJECT, Buffer.from(id)).catch(() => {
       shell.log('warn', `${shell.nameOf(peer)} did not answer, and still lists ${shell.nameOf(id)}`)
     })
-  await Promise.all(online.map((one) => notify(one.id)))
+  const waiting = online.values()
+  const notifyInTurn = async (): Promise<void> => {
+    for (const { id: peer } of waiting) await notify(peer)
+  }
+  await Promise.all(Array.from({ length: REQUESTS_MAX }, notifyInTurn))
 }
 
 export function serveForget(shell: ForgetDeps): void {

@@ -38,7 +38,7 @@ const PROBLEMS_MAX = 400
 /** Time for a node to answer, ms: as long as the three tries of the block survey together. */
 const TIMEOUT_MS = 3_000
 /** Requests in flight. Each may need a new connection, and the membership table can be huge. */
-const REQUESTS_MAX = 32
+export const REQUESTS_MAX = 32
 /** Names in the one-line summary. */
 const SUMMARY_NAMES_MAX = 3
 
