@@ -1,9 +1,9 @@
 /**
- * Garbage collection of refs: schedules tombstones for the claims that a ref no longer needs. The first
- * online holder of the ref's slot is responsible, whichever node made the update; if it fails, the next takes
- * over.
- * Each carrier measures a record's lifetime itself, from its vote or from when it learned the record. The
- * record expires once a majority of the slot's holders agrees, and none of those knows a later record.
+ * Schedule for releasing the blocks of a name's old, removed or expired versions. A name protects its blocks
+ * by claims, and a tombstone ends a claim. This file decides when tombstones are due and which node writes
+ * them: the first online holder of the name's slot, whichever node made the update.
+ * Each node measures a lifetime on its own clock, so a name expires only once a majority of the holders
+ * agrees, and none of those knows a later record.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'

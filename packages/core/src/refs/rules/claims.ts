@@ -1,8 +1,8 @@
 /**
- * Claim plans of a name: the trees to claim before a proposal, and the claims to end after its commit. A tree
- * is a root with all blocks below it. The node walks the trees and signs the claims.
- * Claims come first, so a name never points to blocks that garbage collection may delete. A node logs each
- * root that it claims until those claims have ended, so a proposal that loses leaks nothing.
+ * Plans that say which blocks a name must claim or release. A claim is a signed reference that protects a
+ * block from garbage collection; a plan lists whole trees, which the node walks to sign or end their claims.
+ * New trees are claimed before the vote and old ones released after the commit, so a name never points to
+ * unprotected blocks. A node logs the roots that it claims, so a proposal that loses leaks nothing.
  */
 import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
