@@ -15,7 +15,7 @@ import { storedSpelling } from './download/unicode-paths.ts'
 import { createReading, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
-import { shownWith, withHiddenNames } from './names/encrypted-names.ts'
+import { shownWith, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { createPins, keptBy } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
@@ -149,7 +149,8 @@ export function clientOver(
   function status(): Promise<NodeStatus>
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
   async function status(cid?: CID | string, { signal }: Signalled = {}): Promise<NodeStatus | DagStatus> {
-    if (cid === undefined) return toNodeStatus(await nodes.anyJson({ path: '/v1/status' }))
+    if (cid === undefined)
+      return withPlainNames(toNodeStatus(await nodes.anyJson({ path: '/v1/status' })), shown)
     return await statusAt(nodes, await cidAt(cid, signal), signal)
   }
   return withCheckedOptions({
@@ -162,12 +163,11 @@ export function clientOver(
       (decrypt === true ? reading.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
     done: receiveBuffers.give,
     status,
-    whatIf: async (lose, options = {}) =>
-      (await import('./lazy-calls.ts')).whatIf(
-        { nodes, refs, pins: pins.list({ signal: options.signal }) },
-        lose,
-        options
-      ),
+    async whatIf(lose, options = {}) {
+      const { whatIf } = await import('./lazy-calls.ts')
+      const found = await whatIf({ nodes, refs, pins: pins.list({ signal: options.signal }) }, lose, options)
+      return { ...found, network: await withPlainNames(found.network, shown) }
+    },
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
         signal?.throwIfAborted()
@@ -286,7 +286,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
       return first.url + toText(said, 'path')
     },
     safetyWithout: async (lose, { signal } = {}) =>
-      (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal),
+      withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), shown),
     ...adminCalls(nodes, first),
     invite: async () => toText(await nodes.anyJson({ path: '/v1/invite' }), 'invite'),
     prove: async (cid, options = {}) =>

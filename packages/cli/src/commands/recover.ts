@@ -49,8 +49,12 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
       if (owners.includes(owner)) await client.refs.set(name, 'same', { recover: true, signal })
     }
   }
+  // The first client has no keys, so that it never needs a quorum to rule out an encrypted form of a name.
+  const readable = ours.length === 0 ? [] : await (await session.client()).refs.list({ all: true, signal })
+  const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
   const rows = ours.map((ref) => {
-    const { name, owner, sequence } = ref
+    const { owner, sequence } = ref
+    const name = plainNames.get(ref.name) ?? ref.name
     const offline = offlineVoters(ref).map((voter) => voter.name)
     return { name, owner, sequence, offline, recovered: isConfirmed }
   })

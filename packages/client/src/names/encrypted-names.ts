@@ -2,8 +2,8 @@
  * Encrypted names, which nodes store but cannot read. A client with the encryption key looks them up and
  * lists them in plain text. A name stays encrypted or plain, as it was created.
  */
-import { hideName, openLabel, openName } from '@cairn/blocks'
-import { CairnError, fromRefName, toRefName } from '@cairn/core'
+import { hideName, openLabel, openName, type Safety } from '@cairn/blocks'
+import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
@@ -40,6 +40,29 @@ async function withName<T extends Named>(secret: Uint8Array, named: T): Promise<
 async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise<T | undefined> {
   const name = named.root === undefined ? named.name : await openLabel(secret, named.root, named.name)
   return name === named.name ? undefined : { ...named, name }
+}
+
+/** Spells out encrypted names in the sentences of a status. Each problem's `name` stays as nodes see it. */
+export async function withPlainNames<T extends Safety>(status: T, shown: Shown): Promise<T> {
+  if (status.nameProblems === undefined) return status
+  let { reason } = status
+  const nameProblems = []
+  for (const problem of status.nameProblems) {
+    const { name: title, hiddenAs } = await shown<Named>({ name: problem.name })
+    if (hiddenAs === undefined) {
+      nameProblems.push(problem)
+      continue
+    }
+    const command = problem.command.replace(refNameArgument(hiddenAs), () =>
+      refNameArgument(toRefName(title))
+    )
+    const message = problem.message
+      .replace(problem.command, () => command)
+      .replace(problem.title, () => title)
+    reason = reason.replaceAll(problem.title, () => title)
+    nameProblems.push({ ...problem, title, command, message })
+  }
+  return { ...status, reason, nameProblems }
 }
 
 /** Wraps the refs API so that it also finds encrypted names. */
