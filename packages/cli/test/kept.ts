@@ -214,4 +214,35 @@ kept('a bucket replaced by a put is retained unless --keep 0 is given', async ()
   })
 })
 
+kept('a restored state keeps its digests through the next put', async () => {
+  await inScope(async ({ folder, cairn, put }) => {
+    const tree = join(folder, 'tree')
+    const putVersion = async (text: string) => {
+      await writeFile(join(tree, 'a.txt'), text)
+      await put(tree, '--name', 'photos')
+    }
+    for (const text of ['one', 'two']) await putVersion(text)
+    assert.is((await cairn('ref', 'rollback', 'photos')).exit, 0)
+    await putVersion('three')
+    assert.is((await cairn('ref', 'rollback', 'photos')).exit, 0)
+    const got = await cairn('get', 'photos', '--check', '-o', join(folder, 'back'))
+    assert.is(await readFile(join(folder, 'back', 'a.txt'), 'utf8'), 'one')
+    assert.match(got.stderr, '5 files read back')
+  })
+})
+
+kept('an encrypted name is judged by its files when a put replaces some', async () => {
+  await inScope(async ({ node, url }) => {
+    const { token } = node
+    const client = createClient({ url, secrets: [new Uint8Array(32)], ...(token !== undefined && { token }) })
+    const replacedBy = async (...texts: string[]) => {
+      const entries = texts.map((text, i) => ({ path: `sub/${i}.txt`, content: text.repeat(20) }))
+      return (await client.putDir(entries, { encrypt: true, ref: { name: 'notes' } })).replaced
+    }
+    await replacedBy('a', 'b', 'c')
+    assert.is(await replacedBy('a', 'b', 'd'), undefined)
+    assert.ok((await replacedBy('a', 'e', 'f'))?.pin)
+  })
+})
+
 kept.run()

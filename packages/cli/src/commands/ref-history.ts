@@ -100,6 +100,21 @@ async function tree(client: Client, where: string, signal: AbortSignal): Promise
   return found
 }
 
+/**
+ * A name lists its digest records in the order of its retained roots, and later puts drop the last. So the
+ * record of the restored root moves to the front with it.
+ */
+function digestsFor(
+  now: RefState,
+  root: NonNullable<RefState['root']>
+): { metadata?: Record<string, string> } {
+  const records = now.metadata.digests?.split(' ') ?? []
+  const position = rootsKept(now).findIndex((kept) => kept.equals(root))
+  if (position < 1 || position >= records.length) return {}
+  const digests = [...records.splice(position, 1), ...records].join(' ')
+  return { metadata: { ...now.metadata, digests } }
+}
+
 async function rollback(
   { out, signal, ...session }: Session,
   name: string,
@@ -117,7 +132,7 @@ async function rollback(
       }
     )
   }
-  const set = await refs.set(name, to.root, { ifSequence: now.sequence, signal })
+  const set = await refs.set(name, to.root, { ifSequence: now.sequence, ...digestsFor(now, to.root), signal })
   out.result(set, () => refLine(set))
   out.note(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
 }

@@ -2,9 +2,11 @@
  * Overlap of two trees, in bytes. Shared subtrees are not read, and the walk stops at half, so a small update
  * only reads the directories above its changes.
  */
-import { CODECS, linksOf, readNode } from '@cairn/blocks'
-import { CID } from 'multiformats/cid'
+import { CODECS, cidOfLink, linksOf, readNode } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
+import type { Reading } from '../encryption/decrypting-reader.ts'
 
 /** Maximum directories and file nodes read per tree. Unread subtrees count as discarded. A guess. */
 const NODES_MAX = 2_000
@@ -31,6 +33,27 @@ interface Opened {
   /** Size of the node itself, if it has links. Any change below it changes the node, so it is not counted. */
   own: number
   links: { name: string; cid: CID; bytes: number }[]
+}
+
+/**
+ * Compares two encrypted trees by their plaintext. Their stored forms also differ in the head and the digest
+ * record, which can outweigh small files. @throws CairnError NO_PROVIDER, BAD_DAG
+ */
+export async function contentOverlap(
+  { fetchBlock, reading }: { fetchBlock: FetchBlock; reading: Pick<Reading, 'fetchBlock' | 'inside'> },
+  stored: { before: CID; now: CID },
+  signal: AbortSignal | undefined
+): Promise<Overlap> {
+  const plaintextOf = async (root: CID): Promise<CID | undefined> => {
+    const inside = await reading.inside(root, signal).catch((error: unknown) => {
+      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
+    })
+    return inside?.equals(root) === false ? inside : undefined // a bucket has no other root inside
+  }
+  const before = await plaintextOf(stored.before)
+  const now = before && (await plaintextOf(stored.now))
+  if (before === undefined || now === undefined) return await overlapOf(fetchBlock, stored, signal)
+  return await overlapOf(reading.fetchBlock, { before, now }, signal)
 }
 
 /** @throws CairnError NO_PROVIDER, BAD_DAG */
@@ -72,7 +95,7 @@ function linksWithNames(cid: CID, block: Uint8Array): Opened['links'] {
     return linksOf(cid, block).map((link) => ({ name: '', cid: link.cid, bytes: link.size ?? 0 }))
   const node = readNode(cid, block)
   const links = 'links' in node ? node.links : []
-  return links.map((link) => ({ name: link.name, cid: CID.decode(link.cid), bytes: link.size }))
+  return links.map((link) => ({ name: link.name, cid: cidOfLink(link), bytes: link.size }))
 }
 
 interface Counterpart {

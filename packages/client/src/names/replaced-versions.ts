@@ -5,12 +5,14 @@
 import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
+import type { Reading } from '../encryption/decrypting-reader.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
 import type { BringingRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
 export interface RetentionDependencies {
   fetchBlock: FetchBlock
+  reading: Pick<Reading, 'fetchBlock' | 'inside'>
   pins: Pick<Pins, 'add'>
   spared: SparedCounts
 }
@@ -66,7 +68,7 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
 export async function retainReplaced(
-  { fetchBlock, pins, spared }: RetentionDependencies,
+  { pins, spared, ...means }: RetentionDependencies,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
   { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
 ): Promise<Replaced | undefined> {
@@ -74,8 +76,8 @@ export async function retainReplaced(
   let bytes = 0
   const origin = foreign === true ? { foreign } : {}
   try {
-    const { overlapOf } = await import('./overlap.ts')
-    const staying = await overlapOf(fetchBlock, { before: root, now }, signal)
+    const { contentOverlap } = await import('./overlap.ts')
+    const staying = await contentOverlap(means, { before: root, now }, signal)
     bytes = staying.bytes
     if (foreign !== true) {
       if (!isToSpare({ ...staying, spared: 0 })) return undefined

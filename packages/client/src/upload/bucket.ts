@@ -68,7 +68,7 @@ interface BucketDependencies extends UploadDependencies {
   fetchBlock: FetchBlock
   refs: Refs
   encryption: Encryption
-  reading: Pick<Reading, 'fetchBlock'>
+  reading: Pick<Reading, 'fetchBlock' | 'inside'>
 }
 
 /** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
