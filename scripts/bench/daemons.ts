@@ -25,6 +25,7 @@ export async function run(command: string, args: readonly string[], env: object 
 
 export interface Daemons {
   start(command: string, args: readonly string[], env?: object): Promise<void>
+  pids(): number[]
   /** Waits for deferred work and dirty pages, so that one measurement does not pay for the previous one. */
   idle(): Promise<void>
   /** User and system time of all of them so far. */
@@ -40,6 +41,7 @@ export function createDaemons(directory: string): Daemons {
   const cpuSeconds = (): number => [...running.keys()].reduce((sum, pid) => sum + cpuSecondsOf(pid), 0)
   return {
     cpuSeconds,
+    pids: () => [...running.keys()],
     async start(command, args, env) {
       const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', log, log] })
       await once(child, 'spawn')

@@ -13,7 +13,7 @@ function argsOf(...args: string[]): string[] {
   return [command, ...args]
 }
 
-const cli = (...args: string[]): Promise<string> => run(process.execPath, argsOf(...args))
+export const cli = (...args: string[]): Promise<string> => run(process.execPath, argsOf(...args))
 
 async function startNode(home: string, daemons: Daemons, flags: string[], env: object = {}) {
   const own = ['--home', home, '--port', '0', '--listen', '127.0.0.1:0', '--while-pid', `${process.pid}`]

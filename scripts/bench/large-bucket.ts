@@ -1,0 +1,165 @@
+/**
+ * Cost of a large bucket on three nodes: 4 KiB objects with random keys are written, then deleted while
+ * another client lists them. CPU and disk are counted until the nodes are quiet, because folds and garbage
+ * collection are part of the price of a write. Linux only.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import { createDaemons, run } from './daemons.ts'
+import { flagsOf } from './flags.ts'
+import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
+import { cairn, cli } from './systems/cairn.ts'
+
+const { objects, clients, keep, now } = flagsOf({ objects: 120_000, clients: 32, keep: false, now: false })
+/** The grace period of garbage collection, and a minute for the last tombstones. */
+const GRACE_MS = 660_000
+const OBJECT_BYTES = 4_096
+const MIB = 2 ** 20
+const HOMES = ['0', '1', '2']
+/** The nodes are quiet after this many windows in a row with little more CPU than before the writes. */
+const WINDOW_MS = 5_000
+const QUIET_WINDOWS = 6
+const QUIET_CORES = 0.02
+const QUIET_TIMEOUT_MS = 3_600_000
+
+const directory = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
+const daemons = createDaemons(directory)
+const { cpuSeconds } = daemons
+const tell = (what: string, value: number, digits: number, aim = '') =>
+  console.log(`${what.padEnd(52)}${value.toFixed(digits).padStart(10)}${aim && `   aim: ${aim}`}`)
+
+/** The fullest home, bytes. A file that vanishes makes `du` fail, but it still prints the sums. */
+async function diskBytes(): Promise<number> {
+  const args = ['-s', '-B1', ...HOMES.map((name) => join(directory, name))]
+  const text = await run('du', args).catch((error: { stdout: string }) => error.stdout.trim())
+  return Math.max(...text.split('\n').map((line) => Number.parseInt(line, 10)))
+}
+
+/** The highest resident size of any node since the last call, MiB. */
+function peakMemory(): number {
+  const peaks = daemons.pids().map((pid) => {
+    const kib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+    writeFileSync(`/proc/${pid}/clear_refs`, '5')
+    return kib / 1_024
+  })
+  return Math.max(...peaks)
+}
+
+async function coresInWindow(): Promise<number> {
+  const before = cpuSeconds()
+  await wait(WINDOW_MS)
+  return (1_000 * (cpuSeconds() - before)) / WINDOW_MS
+}
+
+/** CPU seconds until the nodes are quiet, beyond what idle nodes use. */
+async function untilQuiet(idleCores: number, leastMs: number): Promise<number> {
+  let seconds = 0
+  for (let quiet = 0, waitedMs = 0; quiet < QUIET_WINDOWS || waitedMs < leastMs; waitedMs += WINDOW_MS) {
+    if (waitedMs > QUIET_TIMEOUT_MS) throw new Error('the nodes do not become quiet')
+    const cores = (await coresInWindow()) - idleCores
+    quiet = cores < QUIET_CORES ? quiet + 1 : 0
+    seconds += (cores * WINDOW_MS) / 1_000
+  }
+  return seconds
+}
+
+/** CPU seconds of folds and garbage collection. `--now` skips the grace period. */
+async function cleanUp(idleCores: number): Promise<number> {
+  const seconds = await untilQuiet(idleCores, now ? 0 : GRACE_MS)
+  if (!now) return seconds
+  const [startedMs, before] = [performance.now(), cpuSeconds()]
+  for (const name of HOMES) await cli('--home', join(directory, name), 'gc', '--now')
+  const forced = cpuSeconds() - before - (idleCores * (performance.now() - startedMs)) / 1_000
+  return seconds + forced + (await untilQuiet(idleCores, 0))
+}
+
+async function write(endpoint: Endpoint, count: number) {
+  const [startedMs, before] = [performance.now(), cpuSeconds()]
+  let left = count
+  const client = async (): Promise<void> => {
+    while (left-- > 0) await send(endpoint, 'PUT', randomBytes(16).toString('hex'), randomBytes(OBJECT_BYTES))
+  }
+  await Promise.all(Array.from({ length: clients }, client))
+  return { rate: (1_000 * count) / (performance.now() - startedMs), seconds: cpuSeconds() - before }
+}
+
+async function ask(endpoint: Endpoint, method: string, query: string, body?: string): Promise<string> {
+  const url = new URL(`/${BUCKET}?${query}`, endpoint.url)
+  const md5 = body === undefined ? {} : { 'content-md5': hash('md5', body, 'base64') }
+  const response = await fetch(url, {
+    method,
+    headers: { ...sign(endpoint, method, url), ...md5 },
+    body: body ?? null
+  })
+  const text = await response.text()
+  if (!response.ok || text.includes('<Error>')) throw new Error(`${method} ${url}: ${text.slice(0, 500)}`)
+  return text
+}
+
+async function keysAfter(endpoint: Endpoint, after: string): Promise<string[]> {
+  const page = await ask(endpoint, 'GET', `list-type=2&start-after=${after}`)
+  return [...page.matchAll(/<Key>(\w+)<\/Key>/g)].map(([, key]) => key as string)
+}
+
+/** Deletes page by page, as `aws s3 rm --recursive` does, while a second client lists again and again. */
+async function deleteAll(endpoint: Endpoint): Promise<void> {
+  let isOver = false
+  const list = async (): Promise<void> => {
+    for (let after = '0'; !isOver; ) after = (await keysAfter(endpoint, after)).at(-1) ?? '0'
+  }
+  const remove = async (): Promise<void> => {
+    let deleted = 0
+    for (let keys = await keysAfter(endpoint, '0'); keys.length > 0; ) {
+      const listed = keys.map((key) => `<Object><Key>${key}</Key></Object>`).join('')
+      await ask(endpoint, 'POST', 'delete=', `<Delete><Quiet>true</Quiet>${listed}</Delete>`)
+      deleted += keys.length
+      keys = await keysAfter(endpoint, keys.at(-1) as string)
+    }
+    isOver = true
+    if (deleted !== objects) throw new Error(`${deleted} of ${objects} objects were listed`)
+  }
+  await Promise.all([list(), remove()])
+}
+
+let peakDisk = 0
+const sampling = setInterval(async () => {
+  peakDisk = Math.max(peakDisk, await diskBytes())
+}, WINDOW_MS)
+try {
+  const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
+  await wait(WINDOW_MS)
+  const [idleCores, emptyDisk] = [await coresInWindow(), await diskBytes()]
+  // The first tenth warms the nodes up. The second is the rate of a nearly empty bucket.
+  const tenth = Math.min(50_000, Math.floor(objects / 10))
+  const phases = []
+  for (const count of [tenth, tenth, objects - 3 * tenth, tenth]) phases.push(await write(endpoint, count))
+  const [, early, , late] = phases as [unknown, (typeof phases)[0], unknown, (typeof phases)[0]]
+  const writeSeconds = phases.reduce((sum, { seconds }) => sum + seconds, 0)
+  tell('PUT/s, early', early.rate, 0)
+  tell('PUT/s, at the end', late.rate, 0)
+  tell('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 1,000,000')
+  tell('the same by CPU per PUT', early.seconds / late.seconds, 2)
+  tell('CPU of the writes, s', writeSeconds, 1)
+  tell('peak memory while writing, MiB', peakMemory(), 0)
+  const cleanup = await cleanUp(idleCores)
+  peakDisk = Math.max(peakDisk, await diskBytes())
+  tell('cleanup CPU, of that of the writes', cleanup / writeSeconds, 3, '0.1')
+  tell('disk of an empty node, MiB', emptyDisk / MIB, 1)
+  tell('peak disk beyond that, of the payload', (peakDisk - emptyDisk) / (objects * OBJECT_BYTES), 2, '1.6')
+  if (!keep) {
+    peakMemory()
+    const startedMs = performance.now()
+    await deleteAll(endpoint)
+    tell('deletes/s', (1_000 * objects) / (performance.now() - startedMs), 0)
+    await cleanUp(idleCores)
+    tell('peak memory while deleting and collecting, MiB', peakMemory(), 0, '400 at 1,000,000')
+  }
+} finally {
+  clearInterval(sampling)
+  await daemons.close()
+  await rm(directory, { recursive: true, force: true, maxRetries: 5 })
+}
