@@ -68,7 +68,7 @@ function cluster() {
         core: { refs: { table: { ...table, self: id, crypto: { sha256 } } }, holders }
       },
       ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
-      ...{ refs: { get: async () => ref, set }, transport: { ask } }
+      ...{ refs: { get: async () => ref, set, canInline: () => false }, transport: { ask } }
     } as unknown as Shell
     return createCommitter(shell, {
       trees: createBucketTrees(shell),
