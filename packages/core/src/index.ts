@@ -155,6 +155,7 @@ export {
   UPLOAD_LIVE
 } from './refs/rules/pin-claims.ts'
 export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
+export { mayAnswer, newRefReader, onQuorumRead } from './refs/rules/reader.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
 export {

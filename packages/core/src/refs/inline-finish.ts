@@ -4,6 +4,7 @@
  */
 import { fitsInline } from './inline-support.ts'
 import { propose } from './proposer.ts'
+import { isFinal } from './rules/finality.ts'
 import type { InlineWait } from './rules/inline.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import { UPDATES_MAX, type UpdateOutcome, votersOf } from './rules/update.ts'
@@ -30,6 +31,9 @@ export function advanceWait(refs: Refs, scene: RefStage, request: number, wait: 
   const best = knownRef(table, record.id)?.entry.best
   if (best !== undefined && compareRefs(best.record, record) >= 0) {
     inline.waits.delete(request)
+    // The majority that has committed it has its blocks, so the confirmation needs none.
+    if (best.record.hash === record.hash && !isFinal(best))
+      return propose(refs, scene, { type: 'ref-propose', request, record })
     const outcome: UpdateOutcome =
       best.record.hash === record.hash
         ? { type: 'acknowledged', record, receipts: [...best.receipts.values()] }

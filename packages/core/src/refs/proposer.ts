@@ -6,6 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
+import { confirm } from './confirmation.ts'
 import {
   announceInline,
   awaitsCopies,
@@ -94,7 +95,9 @@ export function advance(refs: Refs, scene: RefStage, update: Update): RefAction[
     for (const to of asked) actions.push(...post(refs, scene, to, proposal))
   }
   const isLiving = (peer: PeerId) => scene.holders.standing.get(peer)?.living === true
-  const outcome = refs.updates.get(request) === update ? outcomeOf(update, scene.nowMs, isLiving) : undefined
+  const voted = refs.updates.get(request) === update ? outcomeOf(update, scene.nowMs, isLiving) : undefined
+  const { outcome, actions: confirming } = confirm(refs, scene, update, voted)
+  actions.push(...confirming)
   if (outcome === undefined) return actions
   if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, scene, { update, write })) return actions
   refs.updates.delete(request)

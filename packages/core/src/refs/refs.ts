@@ -15,6 +15,7 @@ import {
   createAntiEntropy,
   onAntiEntropyMessage
 } from './anti-entropy.ts'
+import { isConfirmationToken, onShown, onStored } from './confirmation.ts'
 import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
@@ -186,6 +187,12 @@ function stageOf(refs: Refs, scene: RefScene): RefStage {
 }
 
 function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage): RefAction[] {
+  if (message.type === 'ref-taken' && isConfirmationToken(message.token))
+    return onStored(refs, scene, from, message.token)
+  if (message.type === 'ref-told' && isConfirmationToken(message.token)) {
+    const { update, actions } = onShown(refs, scene, from, message)
+    return update === undefined ? actions : [...actions, ...advance(refs, scene, update)]
+  }
   switch (message.type) {
     case 'ref-propose':
       return onPropose(refs, scene, from, message)

@@ -37,6 +37,7 @@ suiteOfRefs('messages with invalid signatures are dropped', () => {
 suiteOfRefs('a restarted node loads its refs and votes', () => {
   const at = world(3)
   assert.is(set(at, 0, 1), 'acknowledged')
+  tick(at, 5_000) // the write-back of the others' receipts
   const again = start(1, 2, [...(at.states[1]?.values() ?? [])])
   const [id, held] = [...again.table.carried][0] ?? []
   assert.is(bestRef(again, id ?? '')?.sequence, 1)

@@ -119,7 +119,7 @@ function writesOf(at: World, work: () => void): number[] {
 }
 
 voting(
-  'a new name costs at most two writes per voter and one more on the proposer; an update costs one',
+  'a new name costs at most three writes per voter and one more on the proposer; an update costs one',
   () => {
     const at = world(3)
     const atMost = (most: number[], work: () => void) => {
@@ -129,7 +129,7 @@ voting(
         `${writes} writes, at most ${most}`
       )
     }
-    atMost([3, 2, 2], () => assert.is(set(at, 0, 1), 'acknowledged'))
+    atMost([4, 3, 3], () => assert.is(set(at, 0, 1), 'acknowledged')) // one is for its confirmation
     const updates = () => {
       for (let root = 2; root < 12; root++) assert.is(set(at, 0, root), 'acknowledged')
     }

@@ -99,6 +99,8 @@ export function draftOf(at: World, n: number, want: RefWant): RefRecord | undefi
 export function propose(at: World, n: number, record: RefRecord): string | undefined {
   at.told.length = 0
   perform(at, n, onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-propose', request: 2, record }))
+  // A committed record waits briefly for the remaining votes.
+  if (at.refs[n]?.updates.get(2)?.confirmation !== undefined) tick(at, LATE_MS)
   return outcome(at)
 }
 

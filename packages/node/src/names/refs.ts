@@ -14,8 +14,11 @@ import {
   guardRefUpdate,
   type InlineBlock,
   isInline,
+  mayAnswer,
+  newRefReader,
   newRefWriter,
   noQuorum,
+  onQuorumRead,
   onRefWriter,
   type PeerId,
   quorumCount,
@@ -75,6 +78,8 @@ type RefsDeps = Pick<
 /** A reader's attempts to wait for a split vote to be settled, and the base of its backoff, ms. */
 const SPLITS_MAX = 4
 const SPLIT_MS = 50
+/** Quorum reads of one `latest` read. Each but the last met a record that was not final. */
+const READ_ROUNDS_MAX = 16
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
  */
@@ -219,21 +224,25 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
 async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
   const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
   const own = ref.owner === state.shell().id
-  for (let splits = 0, isDecided = false; ; ) {
+  const reader = newRefReader()
+  for (let rounds = 0, splits = 0; rounds < READ_ROUNDS_MAX; rounds++) {
     const { entry, quorum, begun } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
     if (latest && !quorum) throw unreadable(state.shell(), ref)
-    const [one, more] = begun
-    // A proposal that appears after the decision was not committed when this read began.
-    if (one === undefined || isDecided) return entry.best && viewOf(state.shell(), entry, quorum)
-    if (more === undefined) {
-      if (isInline(one)) await claimAndPropose(state, one, undefined)
-      else await ask<'ref-updated'>(state, { type: 'ref-propose', record: one })
-      isDecided = true
+    const step = latest ? onQuorumRead(reader, entry, begun) : undefined
+    if (step === undefined || step.type === 'answer')
+      return entry.best && viewOf(state.shell(), entry, quorum)
+    if (step.type !== 'split') {
+      const { record } = step
+      const { outcome } = await (step.type === 'finish' && isInline(record)
+        ? claimAndPropose(state, record, undefined)
+        : ask<'ref-updated'>(state, { type: 'ref-propose', record }))
+      if (mayAnswer(reader, entry)) return viewOf(state.shell(), entry, quorum)
+      if (outcome.type === 'too-few' && outcome.silent.length > 0) throw unreadable(state.shell(), ref)
     } else if (splits < SPLITS_MAX) await delay(Math.random() * SPLIT_MS * 2 ** splits++)
-    else if (ref.owner !== state.shell().claimer.id) throw split(ref.name)
-    else if ((await renewRef(state, ref)).type === 'acknowledged') isDecided = true
-    else throw split(ref.name)
+    else if (ref.owner !== state.shell().claimer.id || (await renewRef(state, ref)).type !== 'acknowledged')
+      break
   }
+  throw split(ref.name)
 }
 
 interface Change {

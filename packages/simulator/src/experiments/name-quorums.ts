@@ -2,10 +2,10 @@
  * Quorum experiments for names in a private network of five nodes, with outages that outlast every timeout.
  * Each plays one seed and returns the violated guarantee, if any.
  */
-import { type RefResult, refId, seeded } from '@cairn/core'
+import { type RefResult, refId, seeded, shuffle } from '@cairn/core'
 import { simulateCluster } from '../cluster/cluster.ts'
 import { readRefAt, SHARED, setRef } from '../cluster/refs.ts'
-import type { Cluster } from '../cluster/state.ts'
+import { type Cluster, later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { heal, LAN, partition } from '../engine/network.ts'
 import { feed, kill, nodeOf, peerOf, restart, runTo, runUntil } from '../engine/simulation.ts'
@@ -90,3 +90,40 @@ export function twoVotersLost(seed: number): string | undefined {
   if (later?.type !== 'acknowledged') return 'the name cannot be written later'
   return later.record.electorate.length === NODES.length ? undefined : 'an offline voter was dropped'
 }
+
+/**
+ * The vote is split three to two, and the three crash as soon as their record is acknowledged. One returns,
+ * so the next writer sees both records without a majority. It must not settle them on the earlier value.
+ */
+export function splitVote(seed: number): string | undefined {
+  const cluster = fiveNodes(seed)
+  const [winner, witness, other, loser, last] = shuffle(seeded(seed), [...NODES]) as Five
+  if (writeName(cluster, loser, 1)?.type !== 'acknowledged') return 'the name was not created'
+  runTo(cluster, cluster.nowMs + 10_000)
+  const majority = [winner, witness, other]
+  partition(cluster.network, [majority, [loser, last]])
+  const want = (value: number) => ({
+    owner: SHARED,
+    name: 'photos',
+    root: Uint8Array.of(1, 0x55, 0x12, value)
+  })
+  setRef(cluster, loser, { ...want(2), ifRoot: want(1).root }, () => undefined)
+  let result: RefResult | undefined
+  setRef(cluster, winner, want(3), (one) => {
+    result = one
+    later(cluster, loser, 0, () => {
+      for (const node of majority) kill(cluster, node)
+    })
+  })
+  runTo(cluster, cluster.nowMs + 2_000)
+  if (result?.type !== 'acknowledged') return 'the majority cannot write'
+  heal(cluster.network)
+  restart(cluster, witness)
+  feed(cluster, witness, { type: 'join', addresses: [peerOf(loser)] })
+  runTo(cluster, cluster.nowMs + 15_000)
+  const settled = writeName(cluster, last, 0, { root: 'same', settle: true })
+  if (settled?.type !== 'acknowledged') return 'the split vote is not settled'
+  return settled.record.root?.at(-1) === 3 ? undefined : 'an acknowledged write is lost'
+}
+
+type Five = [number, number, number, number, number]

@@ -7,7 +7,7 @@ import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { directoryChurn, divergedRosters } from '../experiments/directory.ts'
 import { inlineCommits } from '../experiments/inline-commits.ts'
 import { leases } from '../experiments/leases.ts'
-import { minorityCreation, twoVotersLost } from '../experiments/name-quorums.ts'
+import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
 
 export interface Mutant {
@@ -34,6 +34,7 @@ export const EXPERIMENTS = {
   minorityCreation: (seed) => minorityCreation(seed, false),
   divergedRosters,
   directoryChurn,
+  splitVote,
   twoVotersLost
 } satisfies Record<string, (seed: number) => string | undefined>
 
@@ -46,6 +47,13 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/src/refs/inline-finish.ts',
     find: 'const wait = {',
     put: 'return propose(refs, scene, { request, record }); const wait = {'
+  },
+  {
+    name: 'a commit is reported before it is final',
+    experiment: 'splitVote',
+    file: 'core/src/refs/confirmation.ts',
+    find: 'if (update.isFinal || isUnanimous(update)) return true',
+    put: 'if (update.kept) return true'
   },
   {
     name: 'dead nodes leave the roster',

@@ -6,6 +6,7 @@ import {
   minorityCreation,
   OUTAGE_MS,
   readName,
+  splitVote,
   twoVotersLost,
   writeName
 } from '../../src/experiments/name-quorums.ts'
@@ -19,6 +20,10 @@ quorums('a minority neither denies nor creates a name, however long the partitio
 
 quorums('a name survives the loss of any two of five nodes', () => {
   for (let seed = 1; seed <= 5; seed++) assert.is(twoVotersLost(seed), undefined, `seed ${seed}`)
+})
+
+quorums('a settlement does not supersede an acknowledged write', () => {
+  for (let seed = 1; seed <= 3; seed++) assert.is(splitVote(seed), undefined, `seed ${seed}`)
 })
 
 quorums('without a directory, two of five nodes create only pins until the others are forgotten', () => {

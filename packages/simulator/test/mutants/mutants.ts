@@ -9,6 +9,7 @@ const PLAYED = [
   'a receipt is sent before the sync',
   'a replica is released on N - 1 promises',
   'dead nodes leave the roster',
+  'a commit is reported before it is final',
   'a name has only N voters'
 ]
 const SIZE = { first: 1, seeds: 100, nodes: 12, minutes: 3 }

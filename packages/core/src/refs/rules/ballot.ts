@@ -7,6 +7,7 @@ import type { PeerId } from '../../base/block.ts'
 import { type Decoded, hex, list, optional, struct, text, u8, varint } from '../../base/codec.ts'
 import { SHA256_BYTES } from '../../base/crypto.ts'
 import { type KnownRef, knownAcknowledged, type RefEntry, recordsOf, refEntryCodec } from './entry.ts'
+import { supersedes } from './finality.ts'
 import { compareRefs, majorityOf, type RefRecord, votersAfter } from './record.ts'
 
 /** Bytes of the random id of one start. A restored disk must not repeat one. */
@@ -65,6 +66,7 @@ export interface Proposal {
 export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self: PeerId): Judgement {
   const { record } = proposal
   if (!record.voters.some((group) => group.includes(self))) return refuse('not-asked')
+  if (supersedesBest(entry, proposal)) return refuse('stale')
   const { vote } = ballot
   if (vote?.hash === record.hash) return { type: 'again' }
   if (vote !== undefined) {
@@ -75,25 +77,14 @@ export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self:
   const best = entry.best?.record
   if (best !== undefined && best.hash !== record.hash && compareRefs(record, best) <= 0)
     return refuse('stale')
-  if (replacesAcknowledged(entry, proposal)) return refuse('stale')
   if (!isFounded(ballot, entry, proposal)) return refuse('unfounded')
   if (record.sequence < ballot.floor && !isBacked(entry, record, self)) return refuse('unproven')
   return { type: 'vote' }
 }
 
-/**
- * Whether a settlement would supersede a record that has been committed meanwhile. Only its oldest
- * predecessor, the common base of the rivals, may be committed.
- */
-function replacesAcknowledged(entry: RefEntry, { record: { predecessors }, chain }: Proposal): boolean {
-  if (predecessors.length < 2) return false
-  const followed = chain.map(({ record }) => record).filter(({ hash }) => predecessors.includes(hash))
-  return recordsOf(entry).some(
-    (one) =>
-      knownAcknowledged(one) &&
-      predecessors.includes(one.record.hash) &&
-      followed.some((other) => other.hash !== one.record.hash && compareRefs(other, one.record) <= 0)
-  )
+/** Whether a settlement would supersede a record that has been committed meanwhile. */
+function supersedesBest({ best, rivals }: RefEntry, { record, chain }: Proposal): boolean {
+  return best !== undefined && supersedes(record, best.record, [...rivals, ...chain])
 }
 
 /** Whether so many others voted for the record that no other of its rank can get a majority. */

@@ -4,6 +4,7 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
+import { isContested } from './finality.ts'
 import { metadataAfter, standsAlone } from './promotion.ts'
 import {
   compareRefs,
@@ -73,16 +74,27 @@ export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Dra
     if (second !== undefined) return { type: 'split', rivals: begun.map(({ record }) => record) }
     return { type: 'finish', record: first.record, chain: chainOf(entry, first.record) }
   }
+  // Its proposer may be about to report a rival as unanimous, so only contested ones are settled.
+  const open = begun.find((rival) => !isContested(entry, rival))?.record
+  if (open !== undefined) return { type: 'finish', record: open, chain: chainOf(entry, open) }
   if (moved(before, want)) return { type: 'moved', best }
   if (want.root === 'same' && before?.root === undefined) return { type: 'absent' }
-  // A single rival that cannot be finished is settled together with its predecessor.
-  const settled = begun.length === 1 && best !== undefined ? [best, ...begun] : begun
-  const follows = begun.length > 0 ? settled.slice(0, PREDECESSORS_MAX) : best === undefined ? [] : [best]
+  const follows = predecessorsOf(entry, begun).slice(0, PREDECESSORS_MAX)
   const records = follows.map(({ record }) => record)
   const last = records.reduce((most, { sequence }) => Math.max(most, sequence), 0)
   const body = bodyOf(want, facts, { before, follows: records, sequence: last + 1 })
   const draft = { ...body, voters: records.length === 0 ? [body.electorate] : votersAfter(records) }
   return { type: 'draft', body: draft, chain: chainOf(entry, draft) }
+}
+
+/**
+ * The predecessors tell a voter which commit a settlement is built on: `best` is among them, unless two of
+ * them follow it directly.
+ */
+function predecessorsOf({ best, rivals }: RefEntry, heads: readonly KnownRef[]): KnownRef[] {
+  const isNext = ({ record }: KnownRef) => record.sequence === (best?.record.sequence ?? 0) + 1
+  if (heads.filter(isNext).length > 1) return [...heads]
+  return [...new Set([...(best === undefined ? rivals.filter(isNext) : [best]), ...heads])]
 }
 
 /** The rivals that no other rival settles. */

@@ -34,6 +34,8 @@ export interface KnownRef {
   readonly receipts: Map<PeerId, RefReceipt>
   /** Set once the record was found to be a fork, because the bounded history soon cannot show it any more. */
   forked?: boolean
+  /** Set once this node has had the record confirmed (`confirmation.ts`). Not stored. */
+  confirmed?: boolean
 }
 
 export interface RefEntry {

@@ -38,6 +38,14 @@ export type UpdateOutcome =
   /** Too few voters answered. It may still be acknowledged if the same record is sent again. */
   | { type: 'too-few'; record: RefRecord; receipts: RefReceipt[]; silent: PeerId[] }
 
+/** The second phase of a record that is committed but not yet final. */
+export interface Confirmation {
+  readonly startedMs: number
+  askAtMs: number
+  /** Whether each voter that has answered confirms the record. */
+  readonly answers: Map<PeerId, boolean>
+}
+
 export interface Update {
   readonly request: number
   readonly record: RefRecord
@@ -53,6 +61,8 @@ export interface Update {
    * the caller would see a commit that was replaced.
    */
   overtaken: boolean
+  confirmation?: Confirmation | undefined
+  isFinal?: boolean
   againAtMs: number
   readonly startedMs: number
   untilMs: number
@@ -92,7 +102,8 @@ export function askAgainAt({ startedMs }: { startedMs: number }, leastMs: number
 }
 
 /** The time of the update's next retransmission or timeout. */
-export function nextOf({ kept, early, againAtMs, untilMs }: Update): number {
+export function nextOf({ kept, early, againAtMs, untilMs, confirmation }: Update): number {
+  if (confirmation !== undefined) return Math.min(againAtMs, confirmation.askAtMs)
   return kept || early ? Math.min(againAtMs, untilMs) : untilMs
 }
 

@@ -7,6 +7,7 @@
 import { pick, type Random } from '../../base/random.ts'
 import type { Draft, RefWant } from './draft.ts'
 import type { KnownRef } from './entry.ts'
+import { isFinal } from './finality.ts'
 import type { RefReceipt } from './receipt.ts'
 import type { RefBody, RefRecord } from './record.ts'
 import type { UpdateOutcome } from './update.ts'
@@ -82,9 +83,11 @@ function end(result: RefResult): RefStep {
   return { type: 'end', result }
 }
 
-function acknowledged(known: readonly KnownRef[], record: RefRecord): RefStep {
-  const receipts = known.find((one) => one.record.hash === record.hash)?.receipts.values() ?? []
-  return end({ type: 'acknowledged', record, receipts: [...receipts] })
+/** Another node has committed this writer's record. Unless it is final, proposing it again confirms it. */
+function committed(writer: RefWriter, known: readonly KnownRef[], record: RefRecord): RefStep {
+  const own = known.find((one) => one.record.hash === record.hash)
+  if (own === undefined || !isFinal(own)) return propose(writer, record)
+  return end({ type: 'acknowledged', record, receipts: [...own.receipts.values()] })
 }
 
 function propose(writer: RefWriter, record: RefRecord): RefStep {
@@ -104,7 +107,7 @@ function drafted(writer: RefWriter, draft: Draft | { type: 'unknown' }): RefStep
     case 'draft': {
       const made = writer.signed.find(({ hash }) => draft.body.predecessors.includes(hash))
       const alone = draft.body.predecessors.length === 1
-      if (made !== undefined && alone) return acknowledged(draft.chain, made)
+      if (made !== undefined && alone) return committed(writer, draft.chain, made)
       return { type: 'sign', body: draft.body }
     }
     case 'finish':
@@ -115,7 +118,7 @@ function drafted(writer: RefWriter, draft: Draft | { type: 'unknown' }): RefStep
     case 'moved': {
       const best = draft.best?.record
       const made = writer.signed.find(({ hash }) => hash === best?.hash)
-      if (made !== undefined) return acknowledged(draft.best === undefined ? [] : [draft.best], made)
+      if (made !== undefined) return committed(writer, draft.best === undefined ? [] : [draft.best], made)
       return end({ type: 'moved', best })
     }
     case 'absent':

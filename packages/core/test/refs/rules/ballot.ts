@@ -80,6 +80,15 @@ ballots('a settlement of two settlements covers a vote for either', () => {
   assert.is(judged(last, chain, votedFor(record([first], { root: Uint8Array.of(8) }))), 'unfounded')
 })
 
+ballots('a settlement is refused unless it is built on the latest commit that the voter knows', () => {
+  const earlier = record([second, rival])
+  const known = [voted(second, 'a', 'b')]
+  const chain = [earlier, second, rival].map((each) => voted(each)).concat(voted(first, 'a', 'b'))
+  assert.is(judged(record([first, earlier]), chain, votedFor(second), known), 'stale')
+  assert.is(judged(earlier, chain, votedFor(earlier), known), 'stale', 'not even a vote is repeated')
+  assert.is(judged(record([second, earlier]), chain, votedFor(second), known), 'vote')
+})
+
 ballots('a voter abstains below its rollback floor', () => {
   const chain = [voted(first, 'b', 'c')]
   assert.is(judged(second, chain, { floor: 3 }), 'unproven')

@@ -32,7 +32,7 @@ checks('honest drafts are signed: first record, successor, settlement and recove
   assert.is(doubt(drafted([first]), [first]), undefined)
   assert.is(doubt(drafted([first], { keep: 5 }), [first], { keep: 5 }), undefined)
   assert.is(doubt(drafted([first], { root: 'same' }), [first], { root: 'same' }), undefined)
-  const rivals = [first, voted(record([first.record])), voted(record([first.record], { keep: 2 }))]
+  const rivals = [first, voted(record([first.record]), 'a'), voted(record([first.record], { keep: 2 }), 'b')]
   assert.is(doubt(drafted(rivals, { settle: true }), rivals, { settle: true }), undefined)
   assert.is(doubt(drafted([first], { recover: true }), [first], { recover: true }), undefined)
 })

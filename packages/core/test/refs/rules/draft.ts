@@ -61,6 +61,23 @@ drafts('rivals are reported, and settled only on request', () => {
   )
 })
 
+drafts('a rival that may still become unanimous is finished, not settled', () => {
+  const draft = drafted([voted(first, 'a', 'b'), voted(second, 'a'), voted(rival)], { settle: true })
+  assert.is(draft.type === 'finish' && draft.record.hash, second.hash)
+})
+
+drafts('first records are settled even without votes, because the registrars refuse both', () => {
+  const other = record([], { root: Uint8Array.of(9) })
+  assert.is(bodyOf(drafted([voted(first), voted(other)], { settle: true })).predecessors.length, 2)
+})
+
+drafts('a settlement of settlements names the commit that it is built on', () => {
+  const heads = [record([second, rival]), record([second, rival], { keep: 2 })]
+  const known = [voted(first, 'a', 'b'), ...[second, rival, ...heads].map((one) => voted(one))]
+  const { predecessors } = bodyOf(drafted(known, { settle: true }))
+  assert.equal(predecessors.toSorted(), [first, ...heads].map(({ hash }) => hash).sort())
+})
+
 drafts('a single first record is finished, not settled', () => {
   const other = record([], { root: Uint8Array.of(9) })
   for (const settle of [false, true]) {

@@ -76,15 +76,19 @@ writers('after a failover the writer recognizes its own committed record', () =>
   const one = begin({ ifSequence: 1 })
   one.on({ type: 'signed', record: second })
   assert.is(one.on({ type: 'lost' }).type, 'draft')
-  assert.is(endOf(one.on({ type: 'drafted', draft: { type: 'moved', best: voted(second) } })), 'acknowledged')
+  assert.is(
+    endOf(one.on({ type: 'drafted', draft: { type: 'moved', best: voted(second, 'a', 'b', 'c') } })),
+    'acknowledged'
+  )
   const two = begin()
   two.on({ type: 'signed', record: second })
   two.on({ type: 'lost' })
   const after = { ...body(record([second])), voters: votersAfter([second]) }
-  assert.is(
-    endOf(two.on({ type: 'drafted', draft: { type: 'draft', body: after, chain: [] } })),
-    'acknowledged'
-  )
+  const step = two.on({
+    type: 'drafted',
+    draft: { type: 'draft', body: after, chain: [voted(second, 'a', 'b')] }
+  })
+  assert.equal(step, { type: 'propose', record: second }, 'one that is not final is confirmed first')
 })
 
 writers('an update ends after too many rounds, without a quorum, or when its condition fails', () => {
