@@ -21,6 +21,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/s3/access-keys.ts',
     'gateway/web/serve.ts',
     'gateway/web/zip.ts',
+    'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
     'node/buckets/settings.ts',
     'node/cairn-node.ts',

@@ -15,6 +15,7 @@ export { writeBucket } from './bucket/delta-write.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf } from './bucket/folder.ts'
 export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
+export { bucketAt } from './bucket/history.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export {
   decodeFacts,
@@ -90,6 +91,7 @@ export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/
 export * from './digests/digests.ts'
 export * from './digests/record.ts'
 export { emptySealedBucket, type SealedChange, sealBucket } from './encryption/bucket.ts'
+export { openRequest, sealRequest } from './encryption/bucket-request.ts'
 export {
   accessTo,
   createOpener,

@@ -1,5 +1,6 @@
 /** The Cairn client library: the full node API, with every block verified. */
 
+export type { BucketQuota, BucketUsage } from '@cairn/blocks'
 export { CairnError, type ErrorCode } from '@cairn/core'
 export type { Client, ClientOptions } from './api.ts'
 export { createClient } from './client.ts'

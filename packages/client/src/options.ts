@@ -154,7 +154,9 @@ const BUCKET: Calls<Bucket> = {
   get: [1, GET],
   info: [1, SIGNAL],
   rm: [1, { ...SIGNAL, ...UNLESS }],
-  list: [0, { ...SIGNAL, prefix: true }]
+  list: [0, { ...SIGNAL, prefix: true }],
+  usage: [0, SIGNAL],
+  setQuota: [1, SIGNAL]
 }
 
 /** @throws TypeError */

@@ -56,7 +56,14 @@ export type {
   RequestTraits,
   Versioning
 } from './buckets/ports.ts'
-export { COUNTED_MARK, guardRefUpdate, isMarked, RULES_MARK, type RulesMark } from './buckets/ref-guard.ts'
+export {
+  COUNTED_MARK,
+  guardRefUpdate,
+  isMarked,
+  RULES_MARK,
+  type RulesMark,
+  writtenByNodesOnly
+} from './buckets/ref-guard.ts'
 export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'

@@ -5,13 +5,16 @@
 import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'
 import { utf8 } from '../dag/dag-pb.ts'
-import { getObject, listedEntries, pageOf } from './read.ts'
+import type { StoredObject } from './object.ts'
+import { getObject, listedEntries, pageOf, walkObjects } from './read.ts'
 
 export interface Folder {
   /** The bucket's root. */
   readonly bucket: CID
   /** The common prefix of its keys: empty, or ending in a slash. */
   readonly prefix: string
+  /** Replaces the current objects by those of an earlier time. */
+  readonly past?: { readonly timeMs: number; objects(prefix: string): AsyncIterable<StoredObject> }
 }
 
 const folders = new WeakMap<CID, Folder>()
@@ -21,27 +24,39 @@ export function folderOf(cid: CID): Folder | undefined {
   return folders.get(cid)
 }
 
-export function cidOfFolder({ bucket, prefix }: Folder): CID {
-  const cid = cidOf(utf8.encode(`folder of a bucket ${bucket} ${prefix}`), { codec: 'dag-pb' })
-  folders.set(cid, { bucket, prefix })
+export function cidOfFolder(folder: Folder): CID {
+  const { bucket, prefix, past } = folder
+  const root = past === undefined ? bucket : `${bucket}@${past.timeMs}`
+  const cid = cidOf(utf8.encode(`folder of a bucket ${root} ${prefix}`), { codec: 'dag-pb' })
+  folders.set(cid, folder)
   return cid
+}
+
+/** All objects below the folder, in key order. */
+export function objectsIn({ bucket, prefix, past }: Folder, getBlock: GetBlock): AsyncIterable<StoredObject> {
+  return past?.objects(prefix) ?? walkObjects(bucket, getBlock, { prefix })
+}
+
+async function firstOf(objects: AsyncIterable<StoredObject>): Promise<StoredObject | undefined> {
+  for await (const object of objects) return object
+  return undefined
 }
 
 /**
  * Resolves a path in a folder to an object's file or a subfolder. S3 clients mark a folder with an empty
  * object whose key ends in a slash.
  */
-export async function findIn(
-  { bucket, prefix }: Folder,
-  path: string,
-  getBlock: GetBlock
-): Promise<CID | undefined> {
-  const object = await getObject(bucket, prefix + path, getBlock)
+export async function findIn(folder: Folder, path: string, getBlock: GetBlock): Promise<CID | undefined> {
+  const { bucket, past } = folder
+  const key = folder.prefix + path
+  const object = await (past ? firstOf(past.objects(key)) : getObject(bucket, key, getBlock))
   const isFolder = path.endsWith('/')
-  if (object !== undefined && !(isFolder && object.size === 0)) return object.cid
-  const below = { bucket, prefix: `${prefix}${path}${isFolder ? '' : '/'}` }
-  const { entries } = await pageOf(bucket, getBlock, { prefix: below.prefix, limit: 1 })
-  return entries.length === 0 ? undefined : cidOfFolder(below)
+  if (object?.key === key && !(isFolder && object.size === 0)) return object.cid
+  const prefix = isFolder ? key : `${key}/`
+  const first = past
+    ? await firstOf(past.objects(prefix))
+    : (await pageOf(bucket, getBlock, { prefix, limit: 1 })).entries[0]
+  return first && cidOfFolder({ ...folder, prefix })
 }
 
 export interface FolderEntry {
@@ -53,17 +68,29 @@ export interface FolderEntry {
 }
 
 /** A folder's entries by name. A file and a folder with the same name are both listed. */
-export async function* entriesIn(
-  { bucket, prefix }: Folder,
-  getBlock: GetBlock
-): AsyncGenerator<FolderEntry, void> {
-  for await (const entry of listedEntries(bucket, getBlock, { prefix, delimiter: '/' })) {
+export async function* entriesIn(folder: Folder, getBlock: GetBlock): AsyncGenerator<FolderEntry, void> {
+  const { bucket, prefix, past } = folder
+  const entries = past
+    ? grouped(past.objects(prefix), prefix)
+    : listedEntries(bucket, getBlock, { prefix, delimiter: '/' })
+  for await (const entry of entries) {
     if ('prefix' in entry) {
-      const cid = cidOfFolder({ bucket, prefix: entry.prefix })
+      const cid = cidOfFolder({ ...folder, prefix: entry.prefix })
       yield { name: entry.prefix.slice(prefix.length, -1), cid, size: 0, type: undefined }
     } else if (entry.key !== prefix) {
       const { key, cid, size } = entry
       yield { name: key.slice(prefix.length), cid, size, type: 'file' }
     }
+  }
+}
+
+/** Replaces the objects of each subfolder by its prefix. */
+async function* grouped(objects: AsyncIterable<StoredObject>, prefix: string) {
+  let last: string | undefined
+  for await (const object of objects) {
+    const group = object.key.slice(0, object.key.indexOf('/', prefix.length) + 1)
+    if (group === '') yield object
+    else if (group !== last) yield { prefix: group }
+    last = group
   }
 }

@@ -23,6 +23,10 @@ export function checkSettingsChange(
   if (before.versioning && !after.versioning) refuse('versioning can be suspended, but not turned off')
   if (before.objectLock && !after.objectLock) refuse('object lock cannot be turned off')
   if (after.objectLock && after.versioning !== 'enabled') refuse('object lock needs versioning to be enabled')
+  const isLimit = ([unit, limit]: [string, number]) =>
+    (unit === 'bytes' || unit === 'objects') && Number.isSafeInteger(limit) && limit >= 0
+  if (!Object.entries(after.quota ?? {}).every(isLimit))
+    refuse('a quota is a whole number of bytes or objects')
   const isCounted = counters !== undefined && counters.cursor === undefined
   if (rulesMarkOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
 }

@@ -4,10 +4,9 @@
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { cidOfFolder, type Folder, folderOf } from '../bucket/folder.ts'
+import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
 import { type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
 import { leftOut, pathsOf } from '../bucket/paths.ts'
-import { walkObjects } from '../bucket/read.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { type Block, bytesAt, CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
@@ -148,9 +147,9 @@ async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
   }
 }
 
-async function* objectsBelow({ bucket, prefix }: Folder, getBlock: GetBlock) {
-  for await (const object of walkObjects(bucket, getBlock, { prefix })) {
-    const key = object.key.slice(prefix.length)
+async function* objectsBelow(folder: Folder, getBlock: GetBlock) {
+  for await (const object of objectsIn(folder, getBlock)) {
+    const key = object.key.slice(folder.prefix.length)
     if (key !== '') yield { ...object, key } // some clients mark the folder itself with an empty key
   }
 }

@@ -1,7 +1,7 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 import { stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { stat } from '@cairn/blocks'
+import { folderOf, stat } from '@cairn/blocks'
 import { type WriteProgress, writeTree } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -31,7 +31,8 @@ export function addGet(root: Command, program: Program): void {
     .summary('download a file or directory')
     .description(
       'Download a file or directory. Every block is verified, and nothing is written outside the target. ' +
-        'Run the command again to resume. With --range or -o -, the file goes to stdout.'
+        'Run the command again to resume. With --range or -o -, the file goes to stdout. ' +
+        'NAME@2026-01-31T120000 is a backup or a versioned bucket at that time, in UTC.'
     )
     .option(
       '-o, --output <PATH>',
@@ -75,6 +76,11 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   const startedMs = performance.now()
   const { client, what, name: called } = await resolveSource(session, text)
   const { cid, name } = await find(what, client, signal)
+  if (check === true && folderOf(cid)?.past !== undefined) {
+    throw new CairnError('BAD_REQUEST', '--check cannot be used with an earlier state of a bucket', {
+      hint: 'omit it: every block is verified anyway'
+    })
+  }
   const getBlock = withRoot(cid, blocksOf(client, signal))
   const { dagSize, type } = await stat(cid, getBlock)
   const target = await targetOf(output, called ?? name, type)

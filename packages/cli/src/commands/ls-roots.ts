@@ -1,6 +1,6 @@
 /** `cairn ls` without an argument: all names and pins, each labelled as other commands accept it. */
-import { type Pin, putFacts, type Ref } from '@cairn/client'
-import { KEYS_BUCKET } from '@cairn/core'
+import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
+import { BUCKET_CREATED, CairnError, DEDUP_KEY, KEYS_BUCKET } from '@cairn/core'
 import { duration, fitted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
@@ -15,6 +15,10 @@ interface Kept {
   createdMs: number | undefined
 }
 
+/** Buckets whose size is requested at once, and the wait for each, ms. A first count may take longer. */
+const SIZES_AT_ONCE = 16
+const SIZE_MS = 3_000
+
 export async function listKept({ out, signal, ...session }: Session): Promise<void> {
   const client = await session.client()
   const kept: Kept[] = []
@@ -26,12 +30,23 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   const owners = await client.refs.owners(signal)
   const refs = (await client.refs.list({ all: true, signal })).filter(({ root }) => root !== undefined)
   const isMeant = meaning(refs, owners)
+  const sizes = await bucketSizes(
+    client,
+    refs.filter(({ owner }) => owner === owners.at(-1)),
+    signal
+  )
   for (const ref of refs) {
     const { root, replicas, lifetimeMs, owner, sequence } = ref
     if (root === undefined) continue
     const facts = putFacts(ref)
     const name = isMeant(ref) ? ref.name : `${owner}/${ref.name}`
-    const about = { root, bytes: facts?.bytes, replicas, lifetimeMs, createdMs: facts?.putMs }
+    const about = {
+      root,
+      bytes: facts?.bytes ?? sizes.get(ref),
+      replicas,
+      lifetimeMs,
+      createdMs: facts?.putMs
+    }
     tell({ kind: 'name', name, ...about }, { owner, sequence })
   }
   for await (const pin of client.pins.list({ signal })) tell({ kind: 'pin', ...pin, name: pin.name }, pin)
@@ -41,6 +56,36 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   else if ((await client.status()).verdict !== 'healthy') {
     out.note('COPIES is the target; some copies are missing now. See cairn status.')
   }
+}
+
+/** The size of the current objects of each name that was written by key, where a node can tell it soon. */
+async function bucketSizes(
+  client: Client,
+  refs: readonly Ref[],
+  signal: AbortSignal
+): Promise<Map<Ref, number>> {
+  const isBucket = (ref: Ref) => [BUCKET_CREATED, DEDUP_KEY].some((key) => key in ref.metadata)
+  const waiting = refs.filter(
+    (ref) => isBucket(ref) && putFacts(ref) === undefined && ref.name !== KEYS_BUCKET
+  )
+  const sizes = new Map<Ref, number>()
+  const measure = async (): Promise<void> => {
+    for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
+      const late = AbortSignal.timeout(SIZE_MS)
+      try {
+        sizes.set(
+          ref,
+          (await client.bucket(ref.name).usage({ signal: AbortSignal.any([signal, late]) })).bytes
+        )
+      } catch (error) {
+        // The list must work without a quorum, without the bucket's key, and with an older node.
+        if (signal.aborted || !(late.aborted || CairnError.is(error))) throw error
+        if (late.aborted) return
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: SIZES_AT_ONCE }, measure))
+  return sizes
 }
 
 /** Returns a test for whether the bare name, without an owner, resolves to a given ref. */

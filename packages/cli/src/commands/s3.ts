@@ -1,4 +1,5 @@
 /** `cairn s3`: buckets, access keys, and a temporary S3 server for tests. */
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,6 +13,7 @@ import { encrypts } from '../session/encryption-choice.ts'
 import { parsePort } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { addS3Keys } from './s3-keys.ts'
+import { addS3Quota } from './s3-quota.ts'
 
 /** Capacity of the temporary server. Above any test's needs; no space is reserved in advance. */
 const TEMPORARY_BYTES = 64 * 2 ** 30
@@ -36,6 +38,7 @@ export function addS3(root: Command, program: Program): void {
     .option('--encrypt', 'encrypt it, so that only nodes with the encryption key can read it')
     .option('--no-encrypt', 'do not encrypt it, even if cairn.toml says so')
     .action(act(program, addBucket))
+  addS3Quota(s3, program)
   addS3Keys(s3, program)
 }
 

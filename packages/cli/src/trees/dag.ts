@@ -1,10 +1,12 @@
 /** Resolution of `NAME/path` and `CID/path` to a CID, and block getters for `@cairn/blocks`. */
+
 import { folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { findState } from './backup-states.ts'
+import { findPastBucket, type PastBucket } from './bucket-history.ts'
 
 type Cid = ReturnType<typeof parseCid>
 
@@ -23,6 +25,8 @@ export async function find(typed: string, client: Client, signal: AbortSignal): 
   const text = backup === undefined ? typed : backup.state.name + backup.path
   const where = backup === undefined ? typed : `${backup.state.root}${backup.path}`
   const getBlock = blocksOf(client, signal)
+  const past = backup === undefined ? await findPastBucket(typed, { client, getBlock, signal }) : undefined
+  if (past !== undefined) return await findInPast(past, typed, getBlock)
   const place = `${await client.place(where, { signal })}`
   const { cid: word, path } = parseDagPath(place)
   const root = parseCid(word)
@@ -41,6 +45,23 @@ export async function find(typed: string, client: Client, signal: AbortSignal): 
       hint: `list its contents: cairn ls ${operand(called)}`
     })
   }
+}
+
+async function findInPast(
+  { root, folder, ...past }: PastBucket,
+  typed: string,
+  getBlock: GetBlock
+): Promise<Found> {
+  const path = past.path.split('/').filter((name) => name !== '' && name !== '.')
+  const cid = await resolvePath(folder, past.path, getBlock).catch((cause: unknown) => {
+    if (!CairnError.is(cause, 'NOT_FOUND')) throw cause
+    const then = typed.slice(0, -past.path.length - 1)
+    throw new CairnError('NOT_FOUND', `${then} does not contain ${past.path}`, {
+      cause,
+      hint: `list its contents: cairn ls ${operand(then)}`
+    })
+  })
+  return { cid, root, path, name: path.at(-1) ?? nameOfRef(past.name) }
 }
 
 /** Extracts `photos` from `photos`, `photos@3` and `OWNER/photos`. */

@@ -2,7 +2,16 @@
  * Key-value API over a name. Any number of programs may write concurrently: each write commits separately,
  * and none overwrites another key's change.
  */
-import { bucketOver, getObject, parseCid, readNode, type StoredObject, walkObjects } from '@cairn/blocks'
+import {
+  type BucketQuota,
+  type BucketUsage,
+  bucketOver,
+  getObject,
+  parseCid,
+  readNode,
+  type StoredObject,
+  walkObjects
+} from '@cairn/blocks'
 import { CairnError, given, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
@@ -61,6 +70,14 @@ export interface Bucket {
   rm(key: string, options?: Unless & Signalled): Promise<void>
   /** Keys in order; with `prefix` those that begin with it. */
   list(options?: { prefix?: string } & Signalled): List<KeyInfo>
+  /** The space that the bucket uses, and its quota, which is empty if it has none. @throws NOT_FOUND */
+  usage(options?: Signalled): Promise<BucketUsage & { quota: BucketQuota }>
+  /**
+   * Limits the bytes and the number of objects, including noncurrent versions. A put beyond a limit fails
+   * with QUOTA_EXCEEDED. An omitted limit is removed.
+   * @throws NOT_FOUND, WRONG_VERSION while a node runs 0.1.0
+   */
+  setQuota(quota: BucketQuota, options?: Signalled): Promise<void>
 }
 
 interface BucketDependencies extends UploadDependencies {
@@ -89,9 +106,9 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
   const { nodes, encryption } = means
   const { fetchBlock } = means.reading
   const name = toRefName(typed)
-  const change = async (body: object, signal: AbortSignal | undefined): Promise<void> => {
-    const path = `/v1/buckets/${encodeURIComponent(name)}`
-    const asked = { method: 'POST', path, type: 'application/json', signal } as const
+  const path = `/v1/buckets/${encodeURIComponent(name)}`
+  const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
+    const asked = { method: 'POST', path: path + below, type: 'application/json', signal } as const
     await nodes.anyJson({ ...asked, body: JSON.stringify(body) })
   }
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
@@ -165,6 +182,16 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
       const asked = { method: 'POST', path: '/v1/buckets', type: 'application/json', body, signal } as const
       return ((await nodes.anyJson(asked)) as { created: boolean }).created
     },
+    usage: async ({ signal } = {}) =>
+      (await nodes.anyJson({ method: 'GET', path: `${path}/usage`, signal })) as BucketUsage & {
+        quota: BucketQuota
+      },
+    setQuota: (quota, { signal } = {}) =>
+      change(
+        { quota: Object.values(quota).some((limit) => limit !== undefined) ? quota : null },
+        signal,
+        '/settings'
+      ),
     info: (key, { signal } = {}) => info(key, signal),
     async get(key, options = {}) {
       const found = await info(key, options.signal)

@@ -19,6 +19,7 @@ import {
   runTask,
   sealBucket,
   sealFile,
+  sealRequest,
   settle,
   systemRuntime
 } from '@cairn/blocks'
@@ -26,9 +27,11 @@ import {
   CairnError,
   createClientWriter,
   fromRefName,
+  isMarked,
   NO_VERSION,
   type PreparedCommit,
-  type RefVersion
+  type RefVersion,
+  writtenByNodesOnly
 } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
@@ -47,7 +50,7 @@ export interface EncryptedBucketDeps {
   latest(): Promise<BucketVersion | undefined>
 }
 
-type BucketVersion = RefVersion & { root?: CID | undefined }
+type BucketVersion = RefVersion & { root?: CID | undefined; metadata: Readonly<Record<string, string>> }
 type Change = ObjectChange & Condition
 
 /** Existence and encryption key of a bucket. Encryption is fixed at creation. */
@@ -131,7 +134,10 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
       runtime: systemRuntime,
       traits: REQUEST_TRAITS,
       read: () => promiseTask(means.latest()),
-      prepare: ({ root }, writes) => promiseTask(prepare(means, name, root as CID, writes)),
+      *prepare({ root, metadata }, writes) {
+        if (isMarked(metadata)) throw writtenByNodesOnly(name)
+        return yield* promiseTask(prepare(means, name, root as CID, writes))
+      },
       install: (from, tree) => promiseTask(install(means, name, from, tree))
     },
     ([{ secret }]) => promiseTask(emptySealedBucket(secret))
@@ -140,8 +146,22 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
     kind: kindOf(means),
     file: sealedFile,
     create: async (secret) => await runTask(writer.create(await emptySealedBucket(secret))),
-    change: async (change, secret) => void (await runTask(writer.write([{ ...change, secret }])))
+    async change(change, secret) {
+      try {
+        await runTask(writer.write([{ ...change, secret }]))
+      } catch (error) {
+        if (!CairnError.is(error, 'WRONG_VERSION')) throw error
+        await delegate(means, name, change, secret)
+      }
+    }
   }
+}
+
+/** Has a node with the bucket's key make the change, because the bucket has versioning or a quota. */
+async function delegate({ nodes }: EncryptedBucketDeps, name: string, change: Change, secret: Uint8Array) {
+  const body = JSON.stringify({ request: base64url.baseEncode(await sealRequest(secret, name, change)) })
+  const path = `/v1/buckets/${encodeURIComponent(name)}/encrypted`
+  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body })
 }
 
 async function prepare(

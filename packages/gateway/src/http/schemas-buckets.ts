@@ -72,5 +72,9 @@ const BUCKET = z.strictObject({
   encrypt: z.boolean().optional()
 })
 
+const ENCRYPTED = z.strictObject({
+  request: z.base64url().describe("the change, encrypted with the bucket's key")
+})
+
 /** Exported for the OpenAPI description. */
-export const OBJECT_SCHEMAS = { change: CHANGE, bucket: BUCKET, changed: CHANGED }
+export const OBJECT_SCHEMAS = { change: CHANGE, bucket: BUCKET, changed: CHANGED, encrypted: ENCRYPTED }

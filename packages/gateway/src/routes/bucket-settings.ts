@@ -1,6 +1,6 @@
 /** Routes that read and change a bucket's settings as JSON. Values are validated as they are for S3. */
 import { CairnError, fromRefName } from '@cairn/core'
-import type { Buckets } from '@cairn/node'
+import type { NodeBuckets } from '@cairn/node'
 import * as z from 'zod'
 import { check } from '../http/schemas.ts'
 import { S3Error } from '../s3/errors.ts'
@@ -54,6 +54,14 @@ const removable = Object.entries(FIELDS).map(([name, field]) => [name, field.nul
 
 export const SETTINGS_SCHEMAS = {
   settings: z.object(FIELDS).partial(),
+  usage: z.object({
+    objects: z.int(),
+    bytes: z.int(),
+    noncurrentObjects: z.int(),
+    noncurrentBytes: z.int(),
+    uploadBytes: z.int().describe('the parts of unfinished multipart uploads'),
+    quota: FIELDS.quota
+  }),
   change: z.strictObject(Object.fromEntries(removable) as Removable<typeof FIELDS>)
 }
 
@@ -62,7 +70,7 @@ interface SettingsRequest {
   json(bytesMax: number): Promise<unknown>
 }
 
-export function bucketSettingsRoutes(buckets: Buckets) {
+export function bucketSettingsRoutes(buckets: NodeBuckets) {
   const bucketIn = ({ params: { name = '' } }: SettingsRequest): string => {
     checkOpen(name)
     return fromRefName(name)
@@ -71,6 +79,7 @@ export function bucketSettingsRoutes(buckets: Buckets) {
     'bucket-settings': async (request: SettingsRequest) => ({
       settings: await (await buckets.snapshot(bucketIn(request))).settings()
     }),
+    'bucket-usage': (request: SettingsRequest) => buckets.usage(bucketIn(request)),
     'change-bucket-settings': async (request: SettingsRequest) => {
       const change = check(SETTINGS_SCHEMAS.change, await request.json(BODY_BYTES_MAX))
       try {

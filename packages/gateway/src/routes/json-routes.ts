@@ -190,6 +190,13 @@ function nameRoutes(node: CairnNode) {
       await changeNamed(node, asked.params.name ?? '', parseObjectChange(await asked.json(), Date.now()))
       return {}
     },
+    'change-encrypted-object': async (asked) => {
+      const name = asked.params.name ?? ''
+      checkOpen(name)
+      const { request } = check(OBJECT_SCHEMAS.encrypted, await asked.json())
+      await node.buckets.changeEncrypted(fromRefName(name), Buffer.from(request, 'base64url'))
+      return {}
+    },
     'replace-bucket': async (asked) => {
       const name = asked.params.name ?? ''
       checkOpen(name)

@@ -90,6 +90,16 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     about: 'The settings of a bucket. An absent field means that the feature is off.',
     answer: json({ settings: SETTINGS_SCHEMAS.settings })
   },
+  'change-encrypted-object': {
+    about: 'Stores or deletes a key of an encrypted bucket that has versioning or a quota.',
+    body: OBJECT_SCHEMAS.encrypted,
+    answer: done
+  },
+  'bucket-usage': {
+    about:
+      'The objects and bytes of a bucket, and its quota. Noncurrent versions and uploads count towards it.',
+    answer: { json: SETTINGS_SCHEMAS.usage }
+  },
   'change-bucket-settings': {
     about: 'Replaces the given settings of a bucket, atomically. Null removes one.',
     body: SETTINGS_SCHEMAS.change,

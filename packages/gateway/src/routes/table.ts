@@ -88,6 +88,14 @@ const TABLE = [
     access: 'token',
     may: []
   },
+  {
+    kind: 'json',
+    name: 'change-encrypted-object',
+    path: '/v1/buckets/:name/encrypted',
+    ...act,
+    may: ['name']
+  },
+  { kind: 'json', name: 'bucket-usage', path: '/v1/buckets/:name/usage', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'change-bucket-settings', path: '/v1/buckets/:name/settings', ...act, may: [] },
   { kind: 'json', name: 'origins', path: '/v1/origins', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'add-origin', path: '/v1/origins', ...act, may: [] },

@@ -171,6 +171,7 @@ export function loneNode({
       snapshot: noBucket,
       usage: noBucket,
       folded: async (ref) => ref,
+      changeEncrypted: noBucket,
       updateSettings: noBucket,
       change: noBucket,
       replace: noBucket

@@ -4,6 +4,7 @@
  */
 import type {
   Applied,
+  BucketQuota,
   BucketSettings,
   BucketUsage,
   Condition,
@@ -136,7 +137,9 @@ export interface NodeBuckets extends Buckets {
    */
   folded(ref: RefRecordView): Promise<RefRecordView>
   /** The first call may scan a bucket that 0.1.0 wrote. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
-  usage(name: string): Promise<BucketUsage>
+  usage(name: string): Promise<BucketUsage & { quota: BucketQuota }>
+  /** Makes a change that a client has encrypted with the bucket's key. @throws as `change` does */
+  changeEncrypted(name: string, request: Uint8Array): Promise<void>
   /** @throws REF_STALE if the bucket has changed since, BAD_REQUEST, TOO_FEW_REPLICAS */
   replace(name: string, changed: ChangedBucket): Promise<void>
 }

@@ -11,6 +11,7 @@ import {
   emptyBucket,
   emptySealedBucket,
   NO_USAGE,
+  openRequest,
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
@@ -108,11 +109,19 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     async usage(name) {
       const ref = await votes.latest(toRefName(name))
       const tree = await contents.open(ref)
-      const counted = await countedUsage(tree)
-      if (counted !== undefined) return counted
-      // Libraries of 0.1.0 write to an encrypted bucket without a node. Counting must not alter a directory.
-      const isCountable = tree.secret === undefined && tree.root.equals(ref.root) && allObeyRules()
-      return await (isCountable ? counter.count(name) : counter.scan(tree, `${tree.root}`))
+      const { quota = {} } = decodeSettings(await tree.get(SETTINGS_KEY))
+      // Counting is a write. It must not turn a directory into a bucket, evict a retained root or renew a
+      // lifetime. Libraries of 0.1.0 would not maintain the counters of an encrypted bucket.
+      const isPlainBucket = tree.root.equals(ref.root) && ref.keep === 0 && ref.lifetimeMs === 0
+      const isCountable = isPlainBucket && tree.secret === undefined && allObeyRules()
+      const count = () => (isCountable ? counter.count(name) : counter.scan(tree, `${tree.root}`))
+      return { ...((await countedUsage(tree)) ?? (await count())), quota }
+    },
+    async changeEncrypted(typed, request) {
+      const name = toRefName(typed)
+      const secret = await contents.secretOf(await votes.latest(name))
+      if (secret === undefined) throw new CairnError('BAD_REQUEST', `the bucket ${typed} is not encrypted`)
+      await write(name, [await openRequest(secret, name, request, Date.now())])
     },
     async get(name, key, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))

@@ -1,5 +1,5 @@
 /** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
-import { parseCid } from '@cairn/blocks'
+import { type BucketQuota, type BucketSettings, parseCid } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
 import { CairnError, fromHex, fromRefName, given, type PeerId, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
@@ -142,6 +142,14 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
       nodes: nodes.map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),
       files: files.map(parseCid)
     })
+  },
+  'POST buckets/:/encrypted': (node, { params: [written = ''], body }) =>
+    node.buckets.changeEncrypted(fromRefName(written), Buffer.from(String(body.request), 'base64url')),
+  'GET buckets/:/usage': (node, { params: [written = ''] }) => node.buckets.usage(fromRefName(written)),
+  'POST buckets/:/settings': async (node, { params: [written = ''], body }) => {
+    const quota = body.quota as BucketQuota | null
+    const update = ({ quota: _, ...others }: BucketSettings) => (quota ? { ...others, quota } : others)
+    return { settings: await node.buckets.updateSettings(fromRefName(written), update) }
   },
   'GET tokens': (node) => ({ tokens: node.access.tokens.list() }),
   'GET origins': (node) => ({ origins: node.access.origins.list() }),

@@ -1,0 +1,102 @@
+// limit: 120 s
+/** The CLI and the library on buckets with versioning, object lock and a quota, plain and encrypted. */
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { createClient } from '@cairn/client'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { secretsOf } from '../src/session/secret.ts'
+import { nextTitle } from '../src/trees/backup-states.ts'
+import { jsonLines } from './support/run.ts'
+import { inScope } from './support/scope.ts'
+
+const versions = suite('versioned buckets')
+
+/** `NAME@TIME` for the present second, once that second is over. */
+async function stateNow(name: string): Promise<string> {
+  const now = new Date()
+  while (Math.floor(Date.now() / 1_000) === Math.floor(now.getTime() / 1_000)) await nextTurn()
+  return nextTitle(name, undefined, now)
+}
+
+versions('a locked bucket refuses every command that would drop it, and is restored as it was', () =>
+  inScope(async ({ cairn, node, url, folder, put }) => {
+    await cairn('key', 'phrase')
+    const secrets = await secretsOf(join(folder, 'home'))()
+    const client = createClient({ urls: [{ url, token: node.token }], secrets })
+    const other = await put(join(folder, 'tree', 'a.txt'), '--no-encrypt')
+    const big = 'x'.repeat(1_200_000)
+    for (const encrypt of [false, true]) {
+      const name = `vault-${encrypt}`
+      const bucket = client.bucket(name)
+      await bucket.create({ encrypt })
+      await bucket.put('docs/old', 'from before versioning')
+      const objectLock = { defaultRetention: { mode: 'compliance', days: 1 } } as const
+      await node.buckets.updateSettings(name, () => ({ versioning: 'enabled', objectLock }))
+      await bucket.put('docs/big', big)
+      await bucket.put('note', 'first')
+      const state = await stateNow(name)
+      await bucket.put('note', 'second')
+      await bucket.put('later', '')
+      assert.is((await cairn('rm', `${name}/docs`)).exit, 0)
+
+      for (const args of [
+        ['rm', name],
+        ['ref', 'rm', name],
+        ['ref', 'set', name, other],
+        ['put', join(folder, 'tree', 'a.txt'), '--name', name, '--no-encrypt']
+      ]) {
+        const { exit, stderr } = await cairn(...args)
+        assert.equal([exit, stderr.includes('a bucket with object lock')], [8, true], `${args}: ${stderr}`)
+      }
+      await cairn('gc')
+      const target = join(folder, name)
+      assert.is((await cairn('get', state, '-o', target)).exit, 0)
+      const files = ['docs/big', 'docs/old', 'note']
+      assert.equal((await readdir(target, { recursive: true })).sort(), ['docs', ...files])
+      const texts = await Promise.all(files.map((path) => readFile(join(target, path), 'utf8')))
+      assert.equal(texts, [big, 'from before versioning', 'first'])
+      const listed = async (what: string) =>
+        jsonLines((await cairn('ls', what, '--json')).stdout).map((one) => one.name)
+      assert.equal(
+        [await listed(state), await listed(`${state}/docs`)],
+        [
+          ['docs', 'note'],
+          ['big', 'old']
+        ]
+      )
+      assert.equal(await listed(name), ['later', 'note'])
+      assert.is((await cairn('cat', `${state}/note`)).stdout, 'first')
+      assert.match((await cairn('cat', `${state}/later`)).stderr, `${state} does not contain later`)
+    }
+  })
+)
+
+versions('cairn s3 quota sets a limit and shows the usage, and cairn ls shows the size', () =>
+  inScope(async ({ cairn, node, folder, put }) => {
+    await put(join(folder, 'tree', 'sub'), '--name', 'files') // a directory has no counters yet
+    const bucket = node.client.bucket('notes')
+    await bucket.put('a', '12345')
+    const quota = async (...args: string[]) =>
+      jsonLines((await cairn('s3', 'quota', ...args, '--json')).stdout)[0]
+    assert.is((await quota('files', '--objects', '3'))?.bytes, 2_500_001)
+    await node.client.bucket('files').put('third', '')
+    assert.is(
+      await node.client
+        .bucket('files')
+        .put('fourth', '')
+        .catch((error) => error.code),
+      'QUOTA_EXCEEDED'
+    )
+    await quota('notes', '--size', '1kB')
+    assert.equal((await quota('notes', '--objects', '7'))?.quota, { bytes: 1_000, objects: 7 })
+    assert.match((await cairn('s3', 'quota', 'notes')).stdout, /current +1 +5 B\n[^$]*quota +7 +1(\.0+)? kB/)
+    assert.match((await cairn('ls')).stdout, /\nnotes +5 B /)
+    assert.is((await cairn('put', join(folder, 'tree'), '--name', 'notes')).exit, 8)
+    assert.equal((await quota('notes', '--size', 'none', '--objects', 'none'))?.quota, {})
+    await put(join(folder, 'tree'), '--name', 'notes')
+  })
+)
+
+versions.run()
