@@ -1,5 +1,6 @@
 /** Write set: uncommitted key changes, and a view of the bucket that includes them. */
 import { CairnError } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import { compareKeys } from './keys.ts'
 import type { MadeChange } from './preconditions.ts'
 import type { BucketView } from './versions.ts'
@@ -15,8 +16,15 @@ export class Refusal extends CairnError {}
 
 export function createWriteSet(below: BucketView): WriteSet {
   const written = new Map<string, MadeChange>()
+  /** An inlined file is stored nowhere else, so its bytes follow an object that is moved or amended. */
+  const inlined = new Map<CID, Uint8Array>()
   return {
-    write: (change) => void written.set(change.key, change),
+    write(change) {
+      const cid = change.object?.cid
+      const bytes = change.bytes ?? (cid && inlined.get(cid))
+      if (cid !== undefined && bytes !== undefined) inlined.set(cid, bytes)
+      written.set(change.key, bytes === undefined ? change : { ...change, bytes })
+    },
     changes: () => [...written.values()],
     async get(key) {
       const change = written.get(key)

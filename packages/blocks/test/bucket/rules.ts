@@ -74,8 +74,15 @@ async function openBucket(settings?: BucketSettings) {
     root = changed.root
   }
   const commit = async (callers: RequestedChange[][], nowMs = 0) => {
+    const carried = new Set(callers.flat().flatMap(({ object, bytes }) => (bytes ? [`${object?.cid}`] : [])))
     const { changes, outcomes, marks } = await transact(snapshot, callers, nowMs)
     await store(changes)
+    for (const { object, bytes } of changes) if (object && bytes) blocks.set(`${object.cid}`, bytes)
+    for (const { key, object } of changes)
+      assert.ok(
+        !object?.size || !carried.has(`${object.cid}`) || blocks.has(`${object.cid}`),
+        `the inlined file of ${key} is lost`
+      )
     return { kinds: outcomes.map(kindOf), marks }
   }
   const one = async (change: RequestedChange, nowMs = 0) => (await commit([[change]], nowMs)).kinds[0]
@@ -132,7 +139,7 @@ function play(model: Model, { type, key, clockMs, pick }: Step, serial: number):
   const size = type === 'put' ? serial : undefined
   const added = size === undefined && model.versioning === undefined ? [] : [{ id, size, tag: undefined }]
   model.histories.set(key, [...added, ...without(id)])
-  return { key, newVersionId, object: size === undefined ? undefined : file(size) }
+  return { key, newVersionId, ...(size !== undefined && { object: file(size), bytes: Uint8Array.of(size) }) }
 }
 
 async function played(list: readonly Step[]) {
