@@ -54,7 +54,10 @@ export async function requestedObject(request: S3Request): Promise<StoredObject>
   const { key, res } = request
   const versionId = checkVersionId(queryOf(request, 'versionId'))
   const found = await lookUpVersion(await request.snapshot(), key, versionId)
-  if (found === undefined) throw noSuchObject(key, versionId)
+  if (found === undefined) {
+    res.setHeader(MARKER_HEADER, 'false')
+    throw noSuchObject(key, versionId)
+  }
   setVersionHeader(request, found.version?.id ?? versionId)
   if (!found.deleteMarker) return found
   res.setHeader(MARKER_HEADER, 'true')
