@@ -120,7 +120,7 @@ export async function listen(server: Server, where: Where): Promise<Listening> {
   }
   const shown = (LOOPBACK.includes(inBrackets(host)) ? undefined : name) ?? inBrackets(reachableAddress(host))
   return {
-    url: `${tls === undefined ? 'http' : 'https'}://${shown}:${port}`,
+    url: tls ? `https://${shown}${port === 443 ? '' : `:${port}`}` : `http://${shown}:${port}`,
     localUrl: `http://${inBrackets(local)}:${port}`,
     close: () => close(listeners)
   }

@@ -177,12 +177,12 @@ function oldSignature(): S3Error {
   return new S3Error('InvalidRequest', `Requests must be signed with ${ALGORITHM} (Signature Version 4).`)
 }
 
-/** `KEY/20261220/REGION/s3/aws4_request`. Any region is accepted, as every node serves every bucket. */
+/** `KEY/20261220/REGION/s3/aws4_request`. The region may be anything, also empty, as DuckDB leaves it. */
 export function credentialOf(
   credential: string,
   code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError' | 'InvalidArgument'
 ): Pick<Claim, 'accessKeyId' | 'scope'> {
-  const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]+\/s3\/aws4_request)$/.exec(credential) ?? []
+  const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? []
   if (accessKeyId === undefined || scope === undefined)
     throw new S3Error(code, 'The credential must be KEY/DATE/REGION/s3/aws4_request.')
   return { accessKeyId, scope }

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { parseAddress } from '../../src/s3/address.ts'
 import { S3Error } from '../../src/s3/errors.ts'
 import { checkSignedRoute, verifyV2 } from '../../src/s3/signature-v2.ts'
-import { type Keys, type Signed, verifyV4 } from '../../src/s3/signature-v4.ts'
+import { credentialOf, type Keys, type Signed, verifyV4 } from '../../src/s3/signature-v4.ts'
 
 // The examples of AWS's documentation of Signature Version 4 for S3.
 const KEY = 'AKIAIOSFODNN7EXAMPLE'
@@ -179,6 +179,11 @@ signature('a presigned URL is valid only for its lifetime', async () => {
   assert.is(await open(86_400, NOW + 86_401_000), 'AccessDenied')
   assert.is(await open(86_401, NOW), 'SignatureDoesNotMatch')
   assert.is(await open(7 * 86_400 + 1, NOW), 'AccessDenied')
+})
+
+signature('the region may be empty', () => {
+  const scope = '20130524//s3/aws4_request'
+  assert.equal(credentialOf(`${KEY}/${scope}`, 'InvalidArgument'), { accessKeyId: KEY, scope })
 })
 
 signature.run()
