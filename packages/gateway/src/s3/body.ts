@@ -177,7 +177,12 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
 export async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
   const late = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
-  yield* admitted(readBody(req, { copied: true, late }), res)
+  try {
+    yield* admitted(readBody(req, { copied: true, late }), res)
+  } finally {
+    // Discards the rest of a refused body. Browsers read the error only once they have sent everything.
+    req.resume()
+  }
 }
 
 /** Reads and verifies a small body. @throws S3Error EntityTooLarge, BadDigest */

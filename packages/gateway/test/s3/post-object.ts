@@ -1,5 +1,6 @@
 /** Uploads by POST form: signatures, policy conditions, and the two parsers. */
 import { createHmac, randomBytes } from 'node:crypto'
+import { connect } from 'node:net'
 import fc from 'fast-check'
 import { Client } from 'minio'
 import { test } from 'uvu'
@@ -112,6 +113,21 @@ test(
     const query = `id=1&bucket=photos&key=a%20b&etag=${encodeURIComponent(headers.get('etag') ?? '')}`
     assert.equal([status, headers.get('location')], [303, `https://app.example.org/done?${query}#top`])
     assert.is((await post({ success_action_redirect: 'javascript:1' })).status, 204)
+  })
+)
+
+test(
+  'a client that reads nothing until it has sent everything gets the refusal, and keeps its connection',
+  withOwner(async ({ serving }) => {
+    const fields = { key: 'a', ...signed([{ key: 'a' }, ['content-length-range', 0, 100_000]]) }
+    const form = new Response(formOf(fields, new Uint8Array(30_000_000)).body)
+    const body = Buffer.from(await form.arrayBuffer())
+    const head = `content-type: ${form.headers.get('content-type')}\r\ncontent-length: ${body.length}`
+    const socket = connect(Number(new URL(serving.url).port), '127.0.0.1')
+    socket.write(`POST /photos HTTP/1.1\r\nhost: a\r\n${head}\r\n\r\n`)
+    await new Promise((resolve) => socket.write(body, resolve))
+    socket.write('GET /photos HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n')
+    assert.match((await socket.toArray()).join(''), /EntityTooLarge.*AccessDenied/s)
   })
 )
 
