@@ -17,6 +17,7 @@ export { type Folder, folderOf } from './bucket/folder.ts'
 export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
 export { bucketAt } from './bucket/history.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
+export * from './bucket/lifecycle.ts'
 export {
   decodeFacts,
   EMPTY_FILE,

@@ -1,6 +1,7 @@
 /** Valid changes of versioning, object lock and quota, and the marks that they put on the bucket's ref. */
 import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
 import { isInlined } from '../dag/cid.ts'
+import { LIFECYCLE_MARK } from './lifecycle.ts'
 import type { MadeChange } from './preconditions.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
 import { type Counters, USAGE_KEY } from './usage.ts'
@@ -35,7 +36,11 @@ export function checkSettingsChange(
 export function refMarksOf(changes: readonly MadeChange[]): Record<string, string | undefined> {
   const marks: Record<string, string | undefined> = {}
   for (const { key, object } of changes) {
-    if (key === SETTINGS_KEY) marks[RULES_MARK] = rulesMarkOf(decodeSettings(object))
+    if (key === SETTINGS_KEY) {
+      const settings = decodeSettings(object)
+      marks[RULES_MARK] = rulesMarkOf(settings)
+      marks[LIFECYCLE_MARK] = settings.lifecycle && '1'
+    }
     // Only in an encrypted bucket do the counters link to a stored file.
     if (key === USAGE_KEY && object !== undefined && !isInlined(object.cid)) marks[COUNTED_MARK] = '1'
   }

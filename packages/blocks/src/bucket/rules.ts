@@ -4,6 +4,7 @@
  */
 import { CairnError } from '@cairn/core'
 import { HIDDEN } from './keys.ts'
+import { LIFECYCLE_KEY } from './lifecycle.ts'
 import { EMPTY_FILE, encodeFacts, NULL_VERSION, type ObjectFacts, type Retention } from './object.ts'
 import { checkLockEnabled, checkNewRetention, defaultRetention } from './object-lock.ts'
 import { type Condition, failedCondition, type MadeChange } from './preconditions.ts'
@@ -180,9 +181,16 @@ function writeInternal({ entries, settings, counters }: Bucket, { key, object, b
 
 /** Puts or deletes the current object. @param current known if the change has conditions */
 async function writeLatest(bucket: Bucket, change: RequestedChange, current: ObjectVersion | undefined) {
-  const { entries, settings, nowMs } = bucket
+  const { entries, settings } = bucket
   const { key, bytes } = change
-  const object = change.object && newObject(settings, change.object, change)
+  // A slow clock must not make a new version look old enough to expire.
+  const floorMs = (settings.lifecycle && (await entries.get(LIFECYCLE_KEY))?.modifiedMs) ?? 0
+  const nowMs = Math.max(floorMs, bucket.nowMs)
+  const stamped = change.object && {
+    ...change.object,
+    modifiedMs: Math.max(floorMs, change.object.modifiedMs)
+  }
+  const object = stamped && newObject(settings, stamped, change)
   if (settings.versioning === undefined) {
     if (current !== undefined) checkDestroyable(current, change)
     return entries.write({ key, object, ...(bytes === undefined ? {} : { bytes }) })
@@ -239,7 +247,7 @@ function checkSize(object: ObjectFacts): void {
 
 /** True if the request adds no content, so that a full cluster accepts it. */
 export function isRemoval(requested: readonly RequestedChange[]): boolean {
-  return requested.every(({ object }) => object === undefined)
+  return requested.every(({ key, object }) => object === undefined || key === LIFECYCLE_KEY)
 }
 
 /** True if the request can fail with PRECONDITION_FAILED. */

@@ -62,6 +62,8 @@ export interface LifecycleRule {
   readonly id: string
   readonly enabled: boolean
   readonly prefix?: string
+  /** The prefix was given outside a Filter, as in S3's older XML, and is returned that way. */
+  readonly hasLegacyPrefix?: boolean
   readonly tags?: Readonly<Record<string, string>>
   /** Exclusive bounds, bytes. */
   readonly largerThan?: number

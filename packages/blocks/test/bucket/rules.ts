@@ -342,7 +342,10 @@ rules('a quota admits exactly what fits, within one commit too, and never refuse
   ]
   const [yes, no] = ['plain', 'QUOTA_EXCEEDED']
   assert.equal((await commit(callers)).kinds, [yes, no, yes, yes, yes, no, yes])
-  assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).marks, { 'bucket.rules': 'quota' })
+  assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).marks, {
+    'bucket.rules': 'quota',
+    'bucket.lifecycle': undefined
+  })
   assert.equal((await commit([put('a', 5), put('a', 6), [{ key: 'b' }]])).kinds, [yes, no, yes])
   assert.is(await one(configure({})), yes)
 })

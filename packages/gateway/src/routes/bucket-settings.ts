@@ -42,7 +42,24 @@ const FIELDS = {
     blockPublicPolicy: z.boolean(),
     restrictPublicBuckets: z.boolean()
   }),
-  tags
+  tags,
+  lifecycle: z.array(
+    z.strictObject({
+      id: z.string(),
+      enabled: z.boolean(),
+      prefix: z.string().exactOptional(),
+      hasLegacyPrefix: z.boolean().exactOptional(),
+      tags: tags.exactOptional(),
+      largerThan: count,
+      smallerThan: count,
+      expireDays: positive,
+      expireAtMs: count,
+      expireDeleteMarkers: z.boolean().exactOptional(),
+      noncurrentDays: positive,
+      noncurrentKept: positive,
+      abortUploadDays: positive
+    })
+  )
 }
 
 type Removable<Shape> = {

@@ -3,15 +3,16 @@
  * them. An upload is an empty object with the final object's metadata, and each part is an object.
  */
 import { randomBytes } from 'node:crypto'
-import { PARTS_PREFIX } from '@cairn/blocks'
+import { abortDaysOf, type BucketSettings, PARTS_PREFIX } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Buckets, Change, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
 
 /** Interval at which each node sweeps for abandoned uploads, ms. */
 export const SWEEP_MS = 3_600_000
-/** An unfinished upload is aborted after this many sweeps: seven days, as AWS recommends. */
-export const SWEEPS_MAX = (7 * 24 * 3_600_000) / SWEEP_MS
+const SWEEPS_PER_DAY = (24 * 3_600_000) / SWEEP_MS
+/** Without a lifecycle rule, an upload is aborted after this many sweeps: seven days, as AWS recommends. */
+export const SWEEPS_MAX = 7 * SWEEPS_PER_DAY
 /**
  * `\0upload\0KEY\0ID`, so that uploads are listed by key, and `\0part\0ID\0NUMBER`, so that parts are in
  * order.
@@ -29,6 +30,12 @@ export interface Upload {
   begunMs: number
   /** The stored object that represents the upload. */
   entry: StoredObject
+}
+
+/** The sweeps after which an unfinished upload of the key is aborted. */
+export function sweepsMaxOf({ lifecycle = [] }: BucketSettings, key: string): number {
+  const days = abortDaysOf(lifecycle, key)
+  return days === undefined ? SWEEPS_MAX : days * SWEEPS_PER_DAY
 }
 
 /** An id begins with the start time, which listings show. */
@@ -143,12 +150,14 @@ async function lookAt(
 ): Promise<number> {
   const left = await idsOfParts(buckets, bucket) // first, because a part is created after its upload
   let ended = 0
+  let settings: BucketSettings | undefined
   for await (const { key, id, entry } of uploadsOf(buckets, bucket)) {
+    settings ??= await (await buckets.snapshot(bucket)).settings()
     left.delete(id)
     const { key: at, ...object } = entry
     const [md5 = '', looks = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
-    if (isSame && Number(looks) + 1 >= SWEEPS_MAX) {
+    if (isSame && Number(looks) + 1 >= sweepsMaxOf(settings, key)) {
       await endUpload(buckets, bucket, { key, id })
       ended++
       continue

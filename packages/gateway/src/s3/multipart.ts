@@ -23,6 +23,7 @@ import {
 } from './checksums.ts'
 import { failedCondition } from './conditions.ts'
 import { S3Error } from './errors.ts'
+import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders } from './metadata.ts'
 import {
   createUploadId,
@@ -31,7 +32,7 @@ import {
   partKey,
   partsOf,
   SWEEP_MS,
-  SWEEPS_MAX,
+  sweepsMaxOf,
   type UploadedPart,
   uploadKey
 } from './multipart-state.ts'
@@ -47,6 +48,7 @@ import {
   sendXml,
   withStoredFile
 } from './request.ts'
+import { settingsOf } from './shared-snapshot.ts'
 import { newVersionId, reportNewVersion, setVersionHeader } from './versions.ts'
 import { childText, element, readXml, type XmlElement } from './xml.ts'
 
@@ -66,12 +68,13 @@ export async function createMultipartUpload(asked: S3Request): Promise<void> {
   const sums = asks === undefined ? {} : sumsAsked(asks, headerOf(asked, TYPE))
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
+  const sweepsMax = sweepsMaxOf(await settingsOf(asked), key)
   await withStoredFile(s3, s3.files.put(nothing(), { signal }), async (file) => {
     const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sums } }, nowMs)
     await s3.buckets.change(bucket, [{ key: uploadKey(key, id), object }])
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
-  res.setHeader('x-amz-abort-date', new Date(nowMs + SWEEPS_MAX * SWEEP_MS).toUTCString())
+  res.setHeader('x-amz-abort-date', new Date(nowMs + sweepsMax * SWEEP_MS).toUTCString())
   sendXml(asked, 'InitiateMultipartUploadResult', [
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
@@ -168,6 +171,7 @@ interface NamedPart {
 
 export async function completeMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, res, signed } = asked
+  const reportExpiration = await expirationReporter(asked)
   const named = readParts(readXml(await readWhole(openBody(req, res, signed, { ofParts: true }))))
   const etag = etagOf(named)
   const done = await findUpload(s3.buckets, bucket, uploadOf(asked))
@@ -181,6 +185,7 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
       setVersionHeader(asked, object.version?.id)
       return object
     })
+  reportExpiration(done)
   const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
     element(checksumElement(name), value)
   )

@@ -12,6 +12,7 @@ import { type Body, openBody, openChecksums } from './body.ts'
 import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
+import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
 import { lockHeaders, lockOf } from './object-lock.ts'
 import { isReplaced, taggingOf } from './object-tags.ts'
@@ -36,9 +37,6 @@ import {
 } from './versions.ts'
 import { element } from './xml.ts'
 
-/** Above this body size, bytes, the bucket's existence is checked before the body is read. A guess. */
-const LOOK_FIRST_BYTES = 1024 * 1024
-
 export async function putObject(asked: S3Request): Promise<void> {
   await storeObject(asked, openBody(asked.req, asked.res, asked.signed))
   sendEmpty(asked, 200)
@@ -46,10 +44,10 @@ export async function putObject(asked: S3Request): Promise<void> {
 
 /** Stores the body under the request's key, and sets the response headers. POST forms use it too. */
 export async function storeObject(asked: S3Request, body: Body): Promise<void> {
-  const { s3, req, res } = asked
+  const { s3, res } = asked
   const facts = await attributesOf(asked)
-  const isWaiting = req.headers.expect !== undefined && asked.isKnownToExist !== true
-  if ((body.length ?? Infinity) > LOOK_FIRST_BYTES || isWaiting) await asked.snapshot()
+  // This also refuses a missing bucket before the body is read.
+  const reportExpiration = asked.isKnownToExist ? undefined : await expirationReporter(asked)
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(
       file,
@@ -57,6 +55,7 @@ export async function storeObject(asked: S3Request, body: Body): Promise<void> {
       s3.now()
     )
     await commitObject(asked, { object, ...inlinePayloadOf(file) })
+    reportExpiration?.(object)
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
@@ -115,6 +114,7 @@ const OVERRIDES = [
 export async function getObject(asked: S3Request): Promise<void> {
   const { s3, req, res } = asked
   const object = await requestedObject(asked)
+  if (queryOf(asked, 'versionId') === undefined) (await expirationReporter(asked))(object)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
@@ -202,6 +202,7 @@ export async function copyObject(asked: S3Request): Promise<void> {
   const own = replace ? metadataOf(req.headers) : { ...given({ type }), headers, metadata }
   const requested = headerOf(asked, 'x-amz-checksum-algorithm')
   const algorithm = requested === undefined ? undefined : parseAlgorithm(requested)
+  const reportExpiration = await expirationReporter(asked)
   await sendSlowXml(asked, 'CopyObjectResult', async () => {
     const checksums = await checksumOfCopy(asked, source.object, algorithm)
     const isStale = (name: string): boolean =>
@@ -216,6 +217,7 @@ export async function copyObject(asked: S3Request): Promise<void> {
     await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
       const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
       await commitObject(asked, { object })
+      reportExpiration(object)
     })
     return [
       element('ETag', `"${etag}"`),

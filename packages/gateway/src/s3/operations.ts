@@ -90,7 +90,6 @@ const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner
 const FIXED_SETTINGS = {
   GetBucketAccelerateConfiguration: 'accelerate',
   GetBucketEncryption: 'encryption',
-  GetBucketLifecycleConfiguration: 'lifecycle',
   GetBucketLogging: 'logging',
   GetBucketNotificationConfiguration: 'notification',
   GetBucketOwnershipControls: 'ownershipControls',

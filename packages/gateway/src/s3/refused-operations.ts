@@ -19,13 +19,6 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: 'Delete old objects with a scheduled job.',
-    routes: {
-      DeleteBucketLifecycle: 'DELETE /bucket?lifecycle',
-      PutBucketLifecycleConfiguration: 'PUT /bucket?lifecycle'
-    }
-  },
-  {
     alternative: 'Use tags or x-amz-meta-* metadata.',
     routes: {
       DeleteObjectAnnotation: 'DELETE /bucket/key?annotation',

@@ -28,6 +28,7 @@ const COMMON_HEADERS = [
   'security-token',
   'te',
   'trailer',
+  'transition-default-minimum-object-size',
   'user-agent'
 ]
 /** Clients repeat one operation's headers on others, so a header of any operation is accepted. */

@@ -3,6 +3,7 @@ import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
 import { openBody, readWhole } from './body.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
+import { readLifecycle, writeLifecycle } from './lifecycle-rules.ts'
 import { isPublicBucket } from './public-access.ts'
 import { type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
@@ -115,6 +116,15 @@ export const SETTING_OPERATIONS: readonly Row[] = [
       const flags = BLOCK_FIELDS.map((field) => element(BLOCK_ELEMENTS[field], block[field]))
       sendXml(request, 'PublicAccessBlockConfiguration', flags)
     }
+  }),
+  ...operationsOf({
+    field: 'lifecycle',
+    subresource: 'lifecycle',
+    names: { ...namesOf('BucketLifecycleConfiguration'), delete: 'DeleteBucketLifecycle' },
+    absent: 'NoSuchLifecycleConfiguration',
+    putStatus: 200,
+    parse: (body) => readLifecycle(readXml(body)),
+    send: (request, rules) => sendXml(request, 'LifecycleConfiguration', writeLifecycle(rules))
   }),
   ...operationsOf({
     field: 'tags',

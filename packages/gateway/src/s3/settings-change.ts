@@ -7,6 +7,7 @@ import { escapeBucketName } from './address.ts'
 import { checkProtection } from './bucket-protection.ts'
 import { checkCors } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
+import { checkLifecycle } from './lifecycle-rules.ts'
 import { checkResources, parsePolicy } from './policy.ts'
 import { BUCKET_TAGS_MAX, checkTags } from './tags.ts'
 
@@ -19,8 +20,9 @@ export async function changeSettings(
   bucket: string,
   change: SettingsChange
 ): Promise<BucketSettings> {
-  const { acl, cors, policy, tags } = change
+  const { acl, cors, lifecycle, policy, tags } = change
   if (cors) checkCors(cors)
+  if (lifecycle) checkLifecycle(lifecycle)
   if (tags) checkTags(Object.entries(tags), BUCKET_TAGS_MAX)
   const statements = typeof policy === 'string' ? parsePolicy(policy) : []
   checkResources(statements, escapeBucketName(bucket))

@@ -12,7 +12,6 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   notification: { root: 'NotificationConfiguration', contents: [] },
   accelerate: { root: 'AccelerateConfiguration', contents: [] },
   requestPayment: { root: 'RequestPaymentConfiguration', contents: [element('Payer', 'BucketOwner')] },
-  lifecycle: { code: 'NoSuchLifecycleConfiguration' },
   website: { code: 'NoSuchWebsiteConfiguration' },
   encryption: { code: 'ServerSideEncryptionConfigurationNotFoundError' },
   replication: { code: 'ReplicationConfigurationNotFoundError' },

@@ -86,6 +86,7 @@ export interface Buckets {
   /**
    * Whether the bucket exists and is plain as far as this node knows. It asks no other node, so the answer
    * may be outdated. Always false in a public network, where a wrong guess would show bytes to a stranger.
+   * Also false for a bucket with lifecycle rules, which a write must read to announce its expiry.
    */
   isKnownPlain?(name: string): Promise<boolean>
   /** @throws NOT_FOUND, NOT_EMPTY */

@@ -10,6 +10,7 @@ import {
   EMPTY_FILE,
   emptyBucket,
   emptySealedBucket,
+  LIFECYCLE_MARK,
   NO_USAGE,
   openRequest,
   SETTINGS_KEY,
@@ -26,6 +27,7 @@ import { createBucketRefs } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
 import { mayWriteDeltas, startFolds } from './folds.ts'
+import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
 import { updateSettings } from './settings.ts'
@@ -63,7 +65,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const folding = createFlattener(shell, contents, votes)
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
-  const write = withAgreedTime(committer.change, createPeerClocks(shell))
+  const clocks = createPeerClocks(shell)
+  const write = withAgreedTime(committer.change, clocks)
   // In a network without a shared key, no other node can write this node's buckets.
   const allObeyRules = () => !claimer.shared || allNodesSupport(shell.core, 'bucket-rules')
   const prepareRules = async (name: string): Promise<void> => {
@@ -89,7 +92,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     async isKnownPlain(typed) {
       try {
         const ref = claimer.shared ? votes.local(toRefName(typed)) : undefined
-        return ref !== undefined && (await contents.secretOf(ref)) === undefined
+        if (ref === undefined || LIFECYCLE_MARK in ref.metadata) return false
+        return (await contents.secretOf(ref)) === undefined
       } catch (error) {
         if (CairnError.is(error)) return false // the quorum read that follows reports it
         throw error
@@ -152,6 +156,18 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
   const counter = createUsageCounter(buckets)
+  const lifecycle: LifecycleDeps = {
+    buckets,
+    names: async () =>
+      (await refs.list(claimer.id)).flatMap(
+        (ref) => (LIFECYCLE_MARK in ref.metadata && bucketOf(ref)?.name) || []
+      ),
+    agreedTime: clocks.agreedTime,
+    hasTrustedPeers: () => claimer.shared && clocks.hasPeers(),
+    usable: () => shell.usable(),
+    log: (level, text) => shell.log(level, text)
+  }
+  startLifecycleSweeps(lifecycle, (work) => shell.during(work))
   return buckets
 }
 

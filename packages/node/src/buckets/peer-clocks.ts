@@ -26,6 +26,8 @@ const READING_MS = 10_000
 export interface PeerClocks {
   /** @throws CairnError CLOCK_UNCONFIRMED */
   agreedTime(): Promise<AgreedTime>
+  /** If not, the agreed time is this node's own. */
+  hasPeers(): boolean
 }
 
 /** @param wallMs this node's clock */
@@ -61,6 +63,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
     )
   }
   return {
+    hasPeers: () => peers().length > 0,
     async agreedTime() {
       if (reading === undefined || performance.now() >= reading.untilMs)
         reading = { offsets: readClocks(), untilMs: performance.now() + READING_MS }

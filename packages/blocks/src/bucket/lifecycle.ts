@@ -1,0 +1,146 @@
+/**
+ * Lifecycle decisions: when a version expires, and the time at which a sweep judges. Every delete that they
+ * ask for is conditional on the version that was judged.
+ */
+import type { AgreedTime } from '@cairn/core'
+import { HIDDEN } from './keys.ts'
+import type { StoredObject } from './object.ts'
+import type { LifecycleRule } from './settings.ts'
+import { fingerprintOf, type ObjectVersion } from './versions.ts'
+
+/** The entry of the last sweep. Its time is the bucket's own clock, which one wrong node cannot move. */
+export const LIFECYCLE_KEY = `${HIDDEN}lifecycle`
+/** Metadata key of the ref of a bucket with rules. Other buckets are passed over without being read. */
+export const LIFECYCLE_MARK = 'bucket.lifecycle'
+/** Interval at which each node looks for buckets to sweep, ms. */
+export const LIFECYCLE_SWEEP_MS = 3_600_000
+/** A sweep this soon after the last one is left to the node that made that one, ms. */
+const APART_MS = 0.9 * LIFECYCLE_SWEEP_MS
+/** How far a sweep follows a clock that no other node confirms, ms. Downtime is caught up at this pace. */
+const UNCONFIRMED_STEP_MS = 4 * LIFECYCLE_SWEEP_MS
+const DAY_MS = 86_400_000
+
+type Judged = Pick<StoredObject, 'key' | 'size' | 'tags' | 'modifiedMs' | 'deleteMarker'>
+
+export interface Expiry {
+  readonly atMs: number
+  readonly ruleId: string
+}
+
+/** A conditional delete, as the commit rules take it. */
+export interface ExpiryChange {
+  readonly key: string
+  readonly versionId?: string
+  readonly ifUnchanged: string
+  readonly ifSole?: boolean
+}
+
+function selects(rule: LifecycleRule, object: Judged): boolean {
+  const { enabled, prefix = '', tags = {}, largerThan, smallerThan } = rule
+  const hasSizeFilter = largerThan !== undefined || smallerThan !== undefined
+  return (
+    enabled &&
+    object.key.startsWith(prefix) &&
+    !(object.deleteMarker && hasSizeFilter) &&
+    object.size > (largerThan ?? -1) &&
+    object.size < (smallerThan ?? Number.POSITIVE_INFINITY) &&
+    Object.entries(tags).every(([name, value]) => object.tags?.[name] === value)
+  )
+}
+
+/** As in S3, an age is rounded up to the next midnight, UTC. */
+const daysAfter = (timeMs: number, days: number): number => (Math.ceil(timeMs / DAY_MS) + days) * DAY_MS
+
+/** The earliest expiry of a current object. Undefined if no rule expires it. */
+export function expiryOf(rules: readonly LifecycleRule[], object: Judged): Expiry | undefined {
+  let first: Expiry | undefined
+  for (const rule of rules) {
+    const atMs =
+      rule.expireDays === undefined ? rule.expireAtMs : daysAfter(object.modifiedMs, rule.expireDays)
+    if (atMs === undefined || !selects(rule, object)) continue
+    if (first === undefined || atMs < first.atMs) first = { atMs, ruleId: rule.id }
+  }
+  return first
+}
+
+/** The days after which an unfinished upload of the key is aborted. Undefined if no rule covers it. */
+export function abortDaysOf(rules: readonly LifecycleRule[], key: string): number | undefined {
+  const days = rules.flatMap(({ enabled, prefix = '', abortUploadDays }) =>
+    enabled && key.startsWith(prefix) ? (abortUploadDays ?? []) : []
+  )
+  return days.length === 0 ? undefined : Math.min(...days)
+}
+
+/** A version's place in the history of its key. */
+export interface VersionPlace {
+  /** When the next version was put. Undefined for the latest one. */
+  readonly replacedMs: number | undefined
+  /** Noncurrent versions that are newer. Delete markers do not count, so they never displace content. */
+  readonly newer: number
+  readonly hasOlder: boolean
+}
+
+/** The delete that the rules ask for at this time, if any. */
+export function expiryChange(
+  rules: readonly LifecycleRule[],
+  version: ObjectVersion,
+  { replacedMs, newer, hasOlder }: VersionPlace,
+  nowMs: number
+): ExpiryChange | undefined {
+  const { key, versionId, modifiedMs } = version
+  const some = (isDue: (rule: LifecycleRule) => boolean) =>
+    rules.some((rule) => selects(rule, version) && isDue(rule))
+  if (replacedMs !== undefined) {
+    const isDue = ({ noncurrentDays: days, noncurrentKept: kept }: LifecycleRule) =>
+      (days ?? kept) !== undefined &&
+      newer >= (kept ?? 0) &&
+      daysAfter(Math.max(replacedMs, modifiedMs), days ?? 0) <= nowMs
+    return some(isDue) ? { key, versionId, ifUnchanged: fingerprintOf(version) } : undefined
+  }
+  const hasExpired = (expiryOf(rules, version)?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs
+  if (!version.deleteMarker) return hasExpired ? { key, ifUnchanged: fingerprintOf(version) } : undefined
+  if (hasOlder || !(hasExpired || some((rule) => rule.expireDeleteMarkers === true))) return undefined
+  return { key, versionId, ifUnchanged: fingerprintOf(version), ifSole: true }
+}
+
+/** The longest prefix of all keys that can expire. Undefined if none can. */
+export function expiringPrefix(rules: readonly LifecycleRule[]): string | undefined {
+  const deletes = (rule: LifecycleRule): boolean =>
+    rule.expireDeleteMarkers === true ||
+    (rule.expireDays ?? rule.expireAtMs ?? rule.noncurrentDays ?? rule.noncurrentKept) !== undefined
+  const prefixes = rules.filter((rule) => rule.enabled && deletes(rule)).map(({ prefix = '' }) => prefix)
+  if (prefixes.length === 0) return undefined
+  let common = ''
+  for (const char of prefixes[0] as string) {
+    if (!prefixes.every((prefix) => prefix.startsWith(common + char))) break
+    common += char
+  }
+  return common
+}
+
+export interface SweepTimes {
+  /** The bucket's new clock. New objects are never older, whatever the clock of their node says. */
+  readonly clockMs: number
+  /** The time at which versions are judged. It lags by one sweep, as the times of such objects may. */
+  readonly judgeMs: number
+}
+
+/**
+ * Undefined if the last sweep is too recent.
+ * @param stored the times of the lifecycle entry and of the settings
+ * @param isConfirmed whether the time comes from more than one trusted node
+ */
+export function nextSweep(
+  stored: { clockMs: number | undefined; settingsMs: number },
+  time: AgreedTime,
+  isConfirmed: boolean
+): SweepTimes | undefined {
+  // The clock starts when the rules are set, also after a long time without rules.
+  const setMs = Math.min(stored.settingsMs, time.earliestMs)
+  const lastMs = stored.clockMs !== undefined && stored.clockMs > setMs - DAY_MS ? stored.clockMs : setMs
+  const stepMs = isConfirmed ? Number.POSITIVE_INFINITY : UNCONFIRMED_STEP_MS
+  const agreedMs = Math.min(Math.max(lastMs, time.earliestMs), time.latestMs)
+  const clockMs = Math.min(Math.max(lastMs - stepMs, agreedMs), lastMs + stepMs)
+  if (Math.abs(clockMs - lastMs) < APART_MS) return undefined
+  return { clockMs, judgeMs: Math.min(lastMs, time.earliestMs) }
+}

@@ -1,0 +1,150 @@
+/**
+ * Lifecycle sweep. Every node that can open a bucket may sweep it; the one whose conditional write advances
+ * the bucket's lifecycle entry does. Deletes take the commit path, so a changed or locked version is spared.
+ */
+import {
+  type ExpiryChange,
+  expiringPrefix,
+  expiryChange,
+  LIFECYCLE_KEY,
+  LIFECYCLE_SWEEP_MS,
+  listVersions,
+  nextSweep,
+  type ObjectVersion,
+  SETTINGS_KEY,
+  type StoredObject
+} from '@cairn/blocks'
+import { type AgreedTime, CairnError, given } from '@cairn/core'
+import type { Buckets, OpenBucket } from '../api/buckets.ts'
+import { asCairnError } from '../base/errors.ts'
+import { hasStopped } from './flatten.ts'
+
+/** Deletes in flight. They share commits. */
+const DELETES_MAX = 200
+/** Versions that are judged on one snapshot, and so by rules that may have changed since. */
+const VERSIONS_PER_SNAPSHOT = 1_000
+/** Time that one sweep spends on a bucket, ms. The next one continues where it stopped. */
+const BUCKET_MS_MAX = LIFECYCLE_SWEEP_MS / 6
+
+export interface LifecycleDeps {
+  readonly buckets: Pick<Buckets, 'snapshot' | 'change'>
+  /** The buckets that have rules, as far as this node knows. */
+  names(): Promise<string[]>
+  /** @throws CairnError CLOCK_UNCONFIRMED */
+  agreedTime(): Promise<AgreedTime>
+  /** False for the only node of a network, and among strangers. */
+  hasTrustedPeers(): boolean
+  /** @throws once the node is stopping */
+  usable(): void
+  log(level: 'info' | 'warn', text: string): void
+}
+
+/** Sweeps at intervals until the node stops. @param during tracks work for shutdown */
+export function startLifecycleSweeps(
+  deps: LifecycleDeps,
+  during: (work: Promise<void>) => Promise<void>
+): void {
+  const sweep = async (): Promise<void> => {
+    try {
+      await during(sweepBuckets(deps))
+    } catch (error) {
+      if (hasStopped(deps)) return
+      deps.log('warn', `cannot apply lifecycle rules: ${asCairnError(error).message}`)
+    }
+    if (!hasStopped(deps)) timer.refresh()
+  }
+  const timer = setTimeout(sweep, LIFECYCLE_SWEEP_MS).unref()
+}
+
+/** Sweeps all buckets that are due. A bucket that fails waits for the next sweep. */
+export async function sweepBuckets(deps: LifecycleDeps, bucketMsMax = BUCKET_MS_MAX): Promise<void> {
+  for (const name of await deps.names()) {
+    deps.usable()
+    try {
+      const deleted = await sweepBucket(deps, name, performance.now() + bucketMsMax)
+      if (deleted > 0) deps.log('info', `lifecycle rules expired ${deleted} objects or versions in ${name}`)
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      deps.usable()
+      // The bucket is gone, is another node's to decrypt, or is being swept by another node.
+      if (['NOT_FOUND', 'WRONG_SECRET', 'PRECONDITION_FAILED'].includes(error.code)) continue
+      deps.log('warn', `cannot apply the lifecycle rules of ${name}: ${error.message}`)
+    }
+  }
+}
+
+async function sweepBucket(deps: LifecycleDeps, name: string, untilMs: number): Promise<number> {
+  const { buckets } = deps
+  const snapshot = await buckets.snapshot(name)
+  const [settings, last] = [await snapshot.get(SETTINGS_KEY), await snapshot.get(LIFECYCLE_KEY)]
+  const { lifecycle = [] } = await snapshot.settings()
+  if (settings === undefined || expiringPrefix(lifecycle) === undefined) return 0
+  const stored = { clockMs: last?.modifiedMs, settingsMs: settings.modifiedMs }
+  const times = nextSweep(stored, await deps.agreedTime(), deps.hasTrustedPeers())
+  if (times === undefined) return 0
+  const record = async (before: Pick<StoredObject, 'etag'> | undefined, after: string | undefined) => {
+    const etag = times.clockMs.toString(16).padStart(32, '0')
+    // The settings entry has the empty file, encrypted if the bucket is.
+    const object = { cid: settings.cid, size: 0, etag, modifiedMs: times.clockMs, metadata: given({ after }) }
+    const condition = before === undefined ? { ifNoneMatch: '*' } : { ifMatch: before.etag }
+    await buckets.change(name, [{ key: LIFECYCLE_KEY, object, ...condition }])
+    return object
+  }
+  const start = last?.metadata?.after
+  const claim = await record(last, start)
+  let [after, deleted] = [start, 0]
+  do {
+    deps.usable()
+    const step = expiredAfter(await buckets.snapshot(name), after, times.judgeMs)
+    let next = await step.next()
+    for (; next.done !== true; next = await step.next()) deleted += await deleteAll(deps, name, next.value)
+    after = next.value
+  } while (after !== undefined && performance.now() < untilMs)
+  if (after !== start) await record(claim, after)
+  return deleted
+}
+
+/** Yields batches of deletes for some whole keys. Returns the last of them, or undefined at the end. */
+async function* expiredAfter(
+  snapshot: OpenBucket,
+  after: string | undefined,
+  nowMs: number
+): AsyncGenerator<readonly ExpiryChange[], string | undefined> {
+  const { lifecycle: rules = [] } = await snapshot.settings()
+  const prefix = expiringPrefix(rules)
+  if (prefix === undefined) return undefined
+  const versions = listVersions(snapshot, {
+    prefix,
+    ...(after === undefined ? {} : { after: { key: after } })
+  })
+  const read = async () => (await versions.next()).value as ObjectVersion | undefined
+  const batch: ExpiryChange[] = []
+  let place: { replacedMs: number | undefined; newer: number } = { replacedMs: undefined, newer: 0 }
+  for (let version = await read(), judged = 1; version !== undefined; judged++) {
+    const next = await read()
+    const hasOlder = next?.key === version.key
+    const change = expiryChange(rules, version, { ...place, hasOlder }, nowMs)
+    if (change !== undefined) batch.push(change)
+    const isEnd = next === undefined || (!hasOlder && judged >= VERSIONS_PER_SNAPSHOT)
+    if (isEnd || batch.length >= DELETES_MAX) yield batch.splice(0)
+    if (isEnd) return next && version.key
+    const newer = place.newer + Number(!version.isLatest && !version.deleteMarker)
+    place = hasOlder ? { replacedMs: version.modifiedMs, newer } : { replacedMs: undefined, newer: 0 }
+    version = next
+  }
+  return undefined
+}
+
+/** Returns how many were applied. */
+async function deleteAll(
+  deps: LifecycleDeps,
+  name: string,
+  changes: readonly ExpiryChange[]
+): Promise<number> {
+  deps.usable()
+  const outcomes = await Promise.allSettled(changes.map((change) => deps.buckets.change(name, [change])))
+  const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []))
+  for (const error of errors)
+    if (!CairnError.is(error, 'PRECONDITION_FAILED') && !CairnError.is(error, 'OBJECT_LOCKED')) throw error
+  return changes.length - errors.length
+}
