@@ -15,7 +15,7 @@ import { storeObject } from './objects.ts'
 import { type Form, withForm } from './post-form.ts'
 import { checkPostPolicy, type PostPolicy, parsePostPolicy } from './post-policy.ts'
 import { type S3Request, sendEmpty } from './request.ts'
-import { noteRequest } from './request-records.ts'
+import { noteRequest, noteRequest } from './request-records.ts'
 import { noSignedChunks } from './signature-v2.ts'
 import {
   type Access,
@@ -45,13 +45,14 @@ export async function postObject(received: S3Request): Promise<void> {
   const { s3, bucket, req, res } = received
   await withForm(req.headers['content-type'] ?? '', receive(req, res), async (form) => {
     const key = keyOf(form)
-    const access = await authenticateForm(form.fields, s3.keys)
+    const { access, accessKeyId } = await authenticateForm(form.fields, s3.keys)
+    noteRequest(res, { key, accessKeyId })
     const policy = parsePostPolicy(required(form.fields, 'policy'))
     const fields = new Map([...form.fields, ['key', key], ['bucket', escapeBucketName(bucket)]])
     checkPostPolicy(policy, fields, s3.now())
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
-    const signed = { access, payload: UNSIGNED, chain: { next: noSignedChunks } }
+    const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
     const credential = fields.get('awsaccesskeyid') ?? fields.get('x-amz-credential')
     noteRequest(res, { key, accessKeyId: credential?.split('/')[0] })
     const request = await admit({ ...received, key, signed })
@@ -76,26 +77,26 @@ function keyOf({ fields, filename }: Form): string {
 }
 
 /** Verifies the policy's signature, of Version 4 or 2. */
-async function authenticateForm(fields: Fields, keys: Keys): Promise<Access> {
+async function authenticateForm(fields: Fields, keys: Keys) {
   const policy = fields.get('policy')
   if (policy === undefined)
     throw new S3Error('AccessDenied', 'The form has no policy, and uploads need one that a key has signed.')
-  const verified = (access: Access, expected: string, given: string): Access => {
-    if (constantTimeEqual(expected, given)) return access
+  const verify = async (accessKeyId: string, signature: string, sign: (access: Access) => string) => {
+    const access = await accessOf(keys, accessKeyId)
+    if (constantTimeEqual(sign(access), signature)) return { access, accessKeyId }
     throw new S3Error('SignatureDoesNotMatch', "The signature does not match the form's policy.")
   }
-  if (fields.has('awsaccesskeyid')) {
-    const signature = required(fields, 'signature')
-    const access = await accessOf(keys, required(fields, 'awsaccesskeyid'))
-    return verified(access, createHmac('sha1', access.secret).update(policy).digest('base64'), signature)
-  }
+  if (fields.has('awsaccesskeyid'))
+    return await verify(required(fields, 'awsaccesskeyid'), required(fields, 'signature'), ({ secret }) =>
+      createHmac('sha1', secret).update(policy).digest('base64')
+    )
   if (required(fields, 'x-amz-algorithm') !== 'AWS4-HMAC-SHA256')
     throw new S3Error('InvalidArgument', 'x-amz-algorithm must be AWS4-HMAC-SHA256.')
   const signature = required(fields, 'x-amz-signature')
   const { accessKeyId, scope } = credentialOf(required(fields, 'x-amz-credential'), 'InvalidArgument')
-  const access = await accessOf(keys, accessKeyId)
-  const expected = createHmac('sha256', signingKey(access, scope)).update(policy).digest('hex')
-  return verified(access, expected, signature)
+  return await verify(accessKeyId, signature, (access) =>
+    createHmac('sha256', signingKey(access, scope)).update(policy).digest('hex')
+  )
 }
 
 /** The headers of the equivalent PutObject. @throws S3Error NotImplemented */

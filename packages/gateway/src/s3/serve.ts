@@ -25,6 +25,7 @@ import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
 import { admitOptimistically } from './small-put.ts'
 import { withStaleReads } from './stale-reads.ts'
+import { refuseSts } from './sts.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
@@ -162,6 +163,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const { buckets, snapshot } = shareSnapshot(s3.buckets, address.bucket, !isWrite(method))
   const unsigned = { ...address, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
+  if (method === 'POST' && address.bucket === '') return refuseSts(res)
   await setCorsHeaders(unsigned)
   const signed = await authenticate(request, s3.keys, s3.now())
   noteRequest(res, { accessKeyId: signed.accessKeyId })

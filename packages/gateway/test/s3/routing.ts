@@ -81,6 +81,20 @@ test('CreateBucket with tags or another ownership is refused and creates nothing
     assert.equal(await buckets.list(), [])
   }))
 
+test(
+  'the refusals of STS, encryption headers and grants name an alternative',
+  withBucket(async ({ serving }) => {
+    const sts = await fetch(serving.url, { method: 'POST', body: 'Action=GetCallerIdentity' })
+    assert.match(await sts.text(), /^<ErrorResponse><Error>.*cairn s3 keys add/)
+    const refusal = (more: object) =>
+      clientAt('127.0.0.1', serving.url)
+        .putObject({ ...object, Body: '', ...more })
+        .then(String, String)
+    assert.match(await refusal({ ServerSideEncryption: 'AES256' }), 'cairn s3 bucket NAME --encrypt')
+    assert.match(await refusal({ GrantRead: 'id=other' }), 'cairn s3 keys add')
+  })
+)
+
 /** Signs and sends any request. */
 function send(endpoint: string, method: string, url: string, headers = {}): Promise<unknown> {
   const client = clientAt('127.0.0.1', endpoint)
