@@ -15,7 +15,7 @@ import { storeObject } from './objects.ts'
 import { type Form, withForm } from './post-form.ts'
 import { checkPostPolicy, type PostPolicy, parsePostPolicy } from './post-policy.ts'
 import { type S3Request, sendEmpty } from './request.ts'
-import { noteRequest, noteRequest } from './request-records.ts'
+import { noteRequest } from './request-records.ts'
 import { noSignedChunks } from './signature-v2.ts'
 import {
   type Access,
