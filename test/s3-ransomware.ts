@@ -66,15 +66,17 @@ test(
       before: clock.before
     })
     await met([right, wrong])
+    await admin.bucket(Bucket).create()
     const key = await admin.s3Keys.add({ buckets: [Bucket] })
     const [backup, attacker] = [await s3For(right, key), await s3For(wrong, key, AHEAD_HOURS)]
     try {
-      await backup.createBucket({ Bucket, ObjectLockEnabledForBucket: true })
-      const lock = {
-        ObjectLockMode: 'COMPLIANCE',
-        ObjectLockRetainUntilDate: new Date(Date.now() + 86_400_000)
-      } as const
-      for (const [Key, Body] of Object.entries(FILES)) await backup.putObject({ Bucket, Key, Body, ...lock })
+      await backup.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } })
+      const Rule = { DefaultRetention: { Mode: 'COMPLIANCE', Days: 1 } } as const
+      await backup.putObjectLockConfiguration({
+        Bucket,
+        ObjectLockConfiguration: { ObjectLockEnabled: 'Enabled', Rule }
+      })
+      for (const [Key, Body] of Object.entries(FILES)) await backup.putObject({ Bucket, Key, Body })
       const second = (): string => new Date().toISOString().slice(0, 19).replaceAll(':', '')
       const before = second()
       await eventually('the next second begins', MEET_MS, () => second() > before || undefined)

@@ -108,7 +108,8 @@ lock(
         bytes: 14,
         noncurrentObjects: 0,
         noncurrentBytes: 0,
-        uploadBytes: 0
+        uploadBytes: 0,
+        quota: { objects: 6 }
       })
     }
   })
