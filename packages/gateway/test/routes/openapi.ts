@@ -86,6 +86,8 @@ const SAMPLES: Samples = (told) => ({
     path: { name: 'objects' },
     body: { cors: [{ origins: ['*'], methods: ['GET'] }], policy: null }
   },
+  'bucket-usage': { path: { name: 'objects' } },
+  'change-encrypted-object': { path: { name: 'objects' }, body: { request: 'AAAA' }, status: 400 },
   'bucket-settings': { path: { name: 'objects' } },
   'add-s3-key': { body: { readOnly: true } },
   's3-keys': {},

@@ -83,7 +83,7 @@ const OPENED: Record<Right, string[]> = {
     ...[...ANY, ...SENDS, 'GET /v1/refs/:owner/:name', 'POST /v1/refs/:owner/:name'],
     ...['POST /v1/refs/:owner/:name/draft', 'POST /v1/refs/:owner/:name/propose'],
     ...['PUT /name/:name/*path', 'DELETE /name/:name/*path'],
-    ...['POST /v1/buckets/:name', 'POST /v1/buckets/:name/root']
+    ...['POST /v1/buckets/:name', 'POST /v1/buckets/:name/root', 'POST /v1/buckets/:name/encrypted']
   ],
   'name:photo': [...ANY, ...SENDS]
 }
