@@ -17,7 +17,7 @@ import {
 import type { RefMessage } from './messages.ts'
 import { isListed } from './rules/directory.ts'
 import { chainOf } from './rules/draft.ts'
-import { ENTRY_BYTES_MAX, recordsOf, writeEntry } from './rules/entry.ts'
+import { ENTRY_BYTES_MAX, type RefEntry, recordsOf, writeEntry } from './rules/entry.ts'
 import { withoutVerification } from './rules/inline.ts'
 import { standsAlone } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
@@ -202,7 +202,7 @@ export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] 
   const actions: RefAction[] = []
   let isSettled = busy.size === 0
   for (const [id, { entry }] of table.carried) {
-    const record = entry.best?.record
+    const record = entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
     if (!isDue(refs, holders, record)) {
       refs.renewals.delete(id)
@@ -218,6 +218,16 @@ export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] 
   }
   if (isSettled) refs.settled = versions
   return actions
+}
+
+/** A registered first record must be finished before its voters are gone, or they would block the name. */
+function abandonedCreation(
+  { directory }: Refs,
+  { rivals: [first, second] }: RefEntry
+): RefRecord | undefined {
+  return directory !== undefined && first !== undefined && second === undefined && isListed(first.record)
+    ? first.record
+    : undefined
 }
 
 function isDue({ table, upkeep, roster, directory }: Refs, holders: Holders, record: RefRecord): boolean {

@@ -276,9 +276,14 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, { id, heard
  * these are the voters on its first record.
  */
 export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
-  const known = knownRef(refs.table, id)?.entry.best?.record.electorate
+  const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
+  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.living === true
+  const undecided = rivals
+    .flatMap(({ record }) => record.voters)
+    .find((group) => !hasMajorities([group], isOnline))
+  const known = best?.record.electorate ?? undecided
   const count = (voters: readonly PeerId[]) => {
-    const online = voters.filter((peer) => holders.standing.get(peer)?.living === true).length
+    const online = voters.filter(isOnline).length
     return { online, voters: voters.length, isKnown: known !== undefined }
   }
   const directory = known === undefined ? directoryRecord(refs.table) : undefined

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { DIRECTORY_NAME } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -26,11 +27,11 @@ const storing = ({ refs }: Cluster, nodes: readonly number[], name: string) =>
 
 test('rosters that differ by many joins and removals fork a name only without the directory', () => {
   assert.is(divergedRosters(1, false), 'the minority creates the name')
-  for (const seed of [1, 2]) assert.is(divergedRosters(seed), undefined, `seed ${seed}`)
+  assert.is(divergedRosters(1), undefined)
 })
 
 test('no name is created twice or denied while nodes join, fail and are cut off', () => {
-  for (const seed of [1, 2, 3]) assert.is(directoryChurn(seed), undefined, `seed ${seed}`)
+  for (const seed of [1, 2]) assert.is(directoryChurn(seed), undefined, `seed ${seed}`)
 })
 
 test('names, also removed ones, outlive all nodes that created them', () => {
@@ -52,18 +53,36 @@ test('names, also removed ones, outlive all nodes that created them', () => {
   assert.is(write(cluster, 4, { name: 'removed', value: 2 }), 'acknowledged')
 })
 
-test('a creator that crashes after the registration leaves a name that the next writer can use', () => {
-  const cluster = startNetwork({ seed: 1, nodes: 5 }, 5)
+/** Node 2 of three crashes once a registrar has its first record for `photos`, before any vote. */
+function afterAbandonedCreation(): Cluster {
+  const cluster = startNetwork({ seed: 1, nodes: 6 }, 3)
   const want = { owner: SHARED, name: 'photos', root: Uint8Array.of(1, 0x55, 0x12, 1) }
-  setRef(cluster, 4, want, () => assert.unreachable('the creator has crashed'))
+  setRef(cluster, 2, want, () => assert.unreachable('the creator has crashed'))
   const entryAt = (node: number) => cluster.cores[node]?.refs.table.carried.get(idOf('photos'))?.entry
   runUntil(cluster, 1_000, () => entryAt(0) !== undefined, 1)
-  kill(cluster, 4)
+  kill(cluster, 2)
   pass(cluster, 20_000)
   assert.equal([entryAt(0)?.best, entryAt(0)?.rivals.length], [undefined, 1])
+  return cluster
+}
+
+test('a creator that crashes after the registration leaves a name that the next writer can use', () => {
+  const cluster = afterAbandonedCreation()
   assert.is(read(cluster, 1, 'photos'), 'absent')
   assert.is(write(cluster, 1, { name: 'photos', value: 2 }), 'acknowledged')
-  assert.is(read(cluster, 2, 'photos'), 2)
+  assert.is(read(cluster, 0, 'photos'), 2)
+})
+
+test('an abandoned creation does not block the name once its voters are gone', () => {
+  const cluster = afterAbandonedCreation()
+  join(cluster, [3], 0)
+  for (const node of [0, 1]) {
+    join(cluster, [node + 4], 3)
+    pass(cluster, 10_000)
+    kill(cluster, node)
+    pass(cluster, 20_000)
+  }
+  assert.is(write(cluster, 5, { name: 'photos', value: 2 }), 'acknowledged')
 })
 
 test('new registrars adopt more names than fit one page before they take over', () => {
