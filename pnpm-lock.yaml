@@ -317,6 +317,9 @@ importers:
 
   packages/simulator:
     dependencies:
+      '@cairn/blocks':
+        specifier: workspace:*
+        version: link:../blocks
       '@cairn/core':
         specifier: workspace:*
         version: link:../core

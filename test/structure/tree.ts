@@ -60,7 +60,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   client: ['nodes', 'download', 'encryption', 'names', 'upload'],
   page: ['text', 'state', 'views'],
   cli: ['output', 'session', 'local', 'trees', 'commands'],
-  simulator: ['engine', 'cluster', 'experiments', 'scenario', 'mutants']
+  simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }
 
 const NOT_OURS = new Set(['node_modules', 'dist', '.git', '.cairn'])

@@ -6,6 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { CairnError } from '@cairn/core'
+import { playBuckets } from './buckets/chaos.ts'
 import { PLANNED, quietNetwork, tryAttack } from './experiments/attacks.ts'
 import { MUTANTS } from './mutants/mutants.ts'
 import { draw, testMutants } from './mutants/mutation-testing.ts'
@@ -29,6 +30,7 @@ const HELP = `npm run simulate -- [options]
   --scenario FILE  replay a saved scenario
   --keep FILE      shrink the first failing scenario and save it to FILE
   --teeth          mutation testing: each deliberate bug must be found within --seeds
+  --buckets        check bucket histories for linearizability, in one thread; one seed also prints its log
   --strangers      attack a public network of --nodes (300) for --days (90), with and without each defence
   --ci             run 500 seeds of one hour, the mutation tests and a determinism check
   --threads T      worker threads (default: one per CPU core)
@@ -48,6 +50,7 @@ const OPTIONS = {
   threads: { type: 'string' },
   whole: { type: 'boolean' },
   teeth: { type: 'boolean' },
+  buckets: { type: 'boolean' },
   strangers: { type: 'boolean' },
   ci: { type: 'boolean' },
   json: { type: 'boolean' },
@@ -201,6 +204,26 @@ function playAttacks(values: Values, { first }: Settings): number {
   return missed
 }
 
+/** @returns the number of seeds that violated a guarantee */
+async function playBucketSeeds(values: Values, { first, seeds }: Settings): Promise<number> {
+  const sum = { seeds, broken: 0, operations: 0, unknown: 0 }
+  for (let seed = first; seed < first + seeds; seed++) {
+    const { log, ...outcome } = await playBuckets(seed)
+    const { nodes, kind, broken } = outcome
+    sum.operations += outcome.operations
+    sum.unknown += outcome.unknown
+    if (broken !== undefined) sum.broken++
+    progress(`${seed - first + 1} seeds, ${sum.broken} broken`)
+    if (seeds === 1) process.stderr.write(`${log().join('\n')}\n`)
+    if (!values.json && broken === undefined) continue
+    const replay = `npm run simulate -- --buckets --first-seed ${seed} --seeds 1`
+    print(values, outcome, `seed ${seed}  ${nodes} nodes  ${kind}  BROKEN: ${broken}\n  replay: ${replay}`)
+  }
+  const operations = `${sum.operations} operations, ${sum.unknown} with an unknown outcome`
+  print(values, sum, `${seeds} seeds, ${sum.broken} broken, ${operations}, after ${seconds()} s`)
+  return sum.broken
+}
+
 function sameTwice(values: Values, { first, nodes, minutes, whole }: Settings): number {
   const scenario = drawScenario({ seed: first, nodes, minutes, whole })
   const [one, two] = [play(scenario), play(scenario)]
@@ -242,6 +265,10 @@ async function main(): Promise<void> {
   const settings = settingsOf(values)
   if (values.strangers) {
     process.exitCode = playAttacks(values, settings) > 0 ? 1 : 0
+    return
+  }
+  if (values.buckets) {
+    process.exitCode = (await playBucketSeeds(values, settings)) > 0 ? 1 : 0
     return
   }
   let broken = 0

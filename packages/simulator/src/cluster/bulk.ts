@@ -99,7 +99,8 @@ export function sendBlocks(
   const take = () => {
     const items = keys.map((key) => {
       const claim = record?.claims.get(key)
-      return { key, outcome: keep(cluster, to, key, { bytes, isGood, claims: claim ? [claim] : [], size }) }
+      const sent = { bytes, isGood, claims: claim ? [claim] : [], size, reserve: record?.reserve === true }
+      return { key, outcome: keep(cluster, to, key, sent) }
     })
     synced(cluster, to, () => answer(items))
   }
@@ -114,6 +115,7 @@ interface Sent {
   isGood: boolean
   claims: readonly HeldClaim[]
   size: number
+  reserve?: boolean
 }
 
 /** Writes a block, or only its claims if it is held already. A full node refuses the block. */
@@ -125,7 +127,7 @@ function keep(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOu
   if (core !== undefined && isDeleting(core, key)) return 'failed'
   if (!known && !bytes) return 'absent'
   if (bytes && !isGood) return 'refused'
-  if (!known && !hasRoom(disk)) {
+  if (!known && !hasRoom(disk) && !sent.reserve) {
     feed(cluster, node, { type: 'describe', facts: { full: true } })
     return 'full'
   }

@@ -152,6 +152,9 @@ export interface PutOptions {
   bytes?: boolean
   /** The size of each block, bytes. */
   size?: number
+  graceful?: boolean
+  reserve?: boolean
+  onSettled?: Put['onSettled']
 }
 
 /** The size of a chunk of a large file. */
@@ -162,7 +165,7 @@ export function put(
   cluster: Cluster,
   node: number,
   keys: readonly BlockKey[],
-  { replicas = 3, ack = 'all', bytes = true, size = BLOCK_BYTES }: PutOptions = {}
+  { replicas = 3, ack = 'all', bytes = true, size = BLOCK_BYTES, onSettled, ...purpose }: PutOptions = {}
 ): Put {
   const id = cluster.nextId++
   const claim = {
@@ -175,9 +178,22 @@ export function put(
   const by = { node, life: cluster.nodes[node]?.life ?? 0 }
   const outcome = { signedMs: new Map<string, number>(), settled: undefined, settlements: 0, overs: 0 }
   const signedMs = new Map<string, number>()
-  const record = { by, startedMs: cluster.nowMs, ack, size, ...outcome, claims, bytes, signedMs }
+  const { graceful = false, reserve = false } = purpose
+  const record = {
+    by,
+    startedMs: cluster.nowMs,
+    ack,
+    size,
+    ...outcome,
+    claims,
+    bytes,
+    signedMs,
+    reserve,
+    onSettled
+  }
   cluster.puts.set(id, record)
-  feed(cluster, node, { type: 'put', put: id, ack, entries: keys.map((key) => ({ key, replicas, bytes })) })
+  const entries = keys.map((key) => ({ key, replicas, bytes }))
+  feed(cluster, node, { type: 'put', put: id, ack, entries, graceful, reserve })
   return record
 }
 
@@ -284,6 +300,7 @@ const ACTS: Acts = {
     const done = puts.get(id) as Put
     done.settled = blocks
     done.settlements++
+    done.onSettled?.(blocks)
   },
   'put-over': ({ puts }, _node, { put: id }) => {
     ;(puts.get(id) as Put).overs++

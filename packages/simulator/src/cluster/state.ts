@@ -61,7 +61,10 @@ export interface Put {
   readonly claims: ReadonlyMap<BlockKey, HeldClaim>
   /** When each receipt was signed, by `node key`. */
   readonly signedMs: Map<string, number>
+  /** Full nodes store its blocks in their reserved space. */
+  readonly reserve?: boolean
   settled: SettledBlock[] | undefined
+  readonly onSettled?: ((blocks: readonly SettledBlock[]) => void) | undefined
   /** How often the core reported the result. Must be exactly once. */
   settlements: number
   overs: number

@@ -9,6 +9,7 @@ import { inlineCommits } from '../experiments/inline-commits.ts'
 import { leases } from '../experiments/leases.ts'
 import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
+import { BUCKET_EXPERIMENTS, BUCKET_MUTANTS } from './bucket-mutants.ts'
 
 export interface Mutant {
   name: string
@@ -27,6 +28,7 @@ export interface Mutant {
 
 /** Each runs one seed and returns the violation, if any. */
 export const EXPERIMENTS = {
+  ...BUCKET_EXPERIMENTS,
   slander: byzantineGossip,
   leases,
   swarm: surviveSwarm,
@@ -36,11 +38,12 @@ export const EXPERIMENTS = {
   directoryChurn,
   splitVote,
   twoVotersLost
-} satisfies Record<string, (seed: number) => string | undefined>
+} satisfies Record<string, (seed: number) => string | undefined | Promise<string | undefined>>
 
 const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
+  ...BUCKET_MUTANTS,
   {
     name: 'an inline record is finished without its blocks',
     experiment: 'inlineCommits',
@@ -126,7 +129,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the capacity limit is ignored',
     seed: 2,
     file: SHELL,
-    find: 'if (!known && !hasRoom(disk)) {',
+    find: 'if (!known && !hasRoom(disk) && !sent.reserve) {',
     put: 'if (!known && disk.limit < 0) {'
   },
   {

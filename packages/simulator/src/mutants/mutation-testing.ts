@@ -28,10 +28,10 @@ export async function testMutant(
   const size = { nodes, minutes: mutant.minutes ?? minutes }
   const known = mutant.seed === undefined ? [] : draw(mutant.seed, 1, size)
   const scenarios = inTurn(known, draw(first, seeds, size))
-  await playAll(scenarios, { threads: 1, mutant }, ({ seed, broken }, scenario) => {
+  await playAll(scenarios, { threads: 1, mutant }, async ({ seed, broken }, scenario) => {
     found.seeds++
     if (broken === undefined) return false
-    if (brokenWithout(mutant, scenario) === undefined) Object.assign(found, { seed, broken })
+    if ((await brokenWithout(mutant, scenario)) === undefined) Object.assign(found, { seed, broken })
     else found.unsound.push(seed)
     return found.seed !== undefined
   })
@@ -42,7 +42,7 @@ function* inTurn(...all: Iterable<Scenario>[]): Generator<Scenario> {
   for (const scenarios of all) yield* scenarios
 }
 
-function brokenWithout({ experiment }: Mutant, scenario: Scenario): string | undefined {
+async function brokenWithout({ experiment }: Mutant, scenario: Scenario): Promise<string | undefined> {
   return experiment === undefined ? play(scenario).broken : EXPERIMENTS[experiment](scenario.seed)
 }
 

@@ -47,7 +47,7 @@ export function startWorker(mutant: Mutant | undefined): ScenarioWorker {
 export async function playAll(
   scenarios: Iterator<Scenario>,
   { threads, mutant }: { threads: number; mutant: Mutant | undefined },
-  onOutcome: (outcome: Outcome, scenario: Scenario) => boolean
+  onOutcome: (outcome: Outcome, scenario: Scenario) => boolean | Promise<boolean>
 ): Promise<void> {
   let isOver = false
   const one = async () => {
@@ -56,7 +56,7 @@ export async function playAll(
       for (;;) {
         const next = isOver ? undefined : scenarios.next()
         if (next === undefined || next.done === true) return
-        if (onOutcome(await crew.play(next.value), next.value)) isOver = true
+        if (await onOutcome(await crew.play(next.value), next.value)) isOver = true
       }
     } finally {
       await crew.close()

@@ -11,9 +11,11 @@ if (mutant !== undefined) plant(mutant)
 const { play } = await import('../scenario/play.ts')
 const { EXPERIMENTS } = await import('./mutants.ts')
 const experiment = mutant?.experiment && EXPERIMENTS[mutant.experiment]
-parentPort?.on('message', (scenario: Scenario) => {
+parentPort?.on('message', async (scenario: Scenario) => {
   const { seed } = scenario
-  parentPort?.postMessage(experiment === undefined ? play(scenario) : { seed, broken: experiment(seed) })
+  parentPort?.postMessage(
+    experiment === undefined ? play(scenario) : { seed, broken: await experiment(seed) }
+  )
 })
 
 function plant({ file, find, put, name }: Mutant): void {

@@ -10,6 +10,9 @@ const PLAYED = [
   'a replica is released on N - 1 promises',
   'dead nodes leave the roster',
   'a commit is reported before it is final',
+  'a batch that deduplication has forgotten counts as new',
+  'a full cluster refuses deletes',
+  'a commit waits for every holder that gossip calls alive',
   'a name has only N voters'
 ]
 const SIZE = { first: 1, seeds: 100, nodes: 12, minutes: 3 }

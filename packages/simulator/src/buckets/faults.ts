@@ -1,0 +1,131 @@
+/** Random faults and changes of membership for a bucket simulation. Disks keep what they have synced. */
+import { pick, shuffle, sleep, type Task } from '@cairn/core'
+import { reopenDisk } from '../cluster/cluster.ts'
+import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
+import { later } from '../cluster/state.ts'
+import { bridge, cut, heal, LAN, partition } from '../engine/network.ts'
+import { feed, kill, peerOf, restart, stall } from '../engine/simulation.ts'
+import type { BucketWorld } from './hosts.ts'
+import { boot, REPAIR_DELAY_MS } from './setup.ts'
+import { createProcess } from './world.ts'
+
+/** Mean time between two faults, ms. */
+const FAULT_GAP_MS = 1_200
+/** Time for which a long partition lasts: until each side has declared the other dead and replaced it, ms. */
+const LONG_MS = 3 * REPAIR_DELAY_MS
+const PAUSE_MS_MAX = 8_000
+const LEAVE_LOOK_MS = 250
+
+export interface Faults {
+  readonly world: BucketWorld
+  /** The nodes that have not joined yet. */
+  readonly spares: number[]
+  readonly log: string[]
+}
+
+type Fault = (faults: Faults, node: number, others: readonly number[]) => number | undefined
+
+/** Each has a weight, and may return how long no other fault follows. */
+const FAULTS: Record<string, readonly [weight: number, Fault]> = {
+  crash: [3, ({ world }, node) => void kill(world.cluster, node)],
+  restart: [2, ({ world }, node) => void start(world, node)],
+  'crash of all': [1, ({ world }) => void crashAll(world)],
+  pause: [3, ({ world }, node) => void pause(world, node)],
+  'one-way cut': [3, ({ world }, node, [to = node]) => void cut(world.cluster.network, node, to)],
+  'cut of all inbound links': [1, ({ world }, node, others) => void cutFrom(world, others, node)],
+  partition: [3, ({ world }, node, others) => void split(world, node, others)],
+  'long partition': [2, ({ world }, node, others) => split(world, node, others) ?? LONG_MS],
+  bridge: [1, ({ world }, node, others) => void bridge(world.cluster.network, node, half(others))],
+  heal: [7, ({ world }) => void heal(world.cluster.network)],
+  join: [2, (faults, node) => void join(faults, node)],
+  leave: [2, ({ world }, node) => void leave(world, node)]
+}
+const DRAW = Object.entries(FAULTS).flatMap(([name, [weight]]) => Array<string>(weight).fill(name))
+
+export function* injectFaults(faults: Faults, untilMs: number): Task<void> {
+  const { world, log } = faults
+  const { cluster, random } = world
+  const clock = createProcess(world)
+  while (cluster.nowMs < untilMs) {
+    const [node = 0, ...others] = shuffle(random, [...world.members])
+    const down = others.find((other) => !cluster.nodes[other]?.up)
+    const name = cluster.nodes[node]?.up ? (DRAW[pick(random, DRAW.length)] as string) : 'restart'
+    log.push(`${cluster.nowMs} ms: ${name}, node ${node} (${others})`)
+    const forMs = FAULTS[name]?.[1](faults, node, others)
+    if (down !== undefined && pick(random, 2) === 0) {
+      log.push(`${cluster.nowMs} ms: restart, node ${down}`)
+      start(world, down)
+    }
+    yield* sleep(clock, forMs ?? pick(random, 2 * FAULT_GAP_MS))
+    if (forMs !== undefined) heal(cluster.network)
+  }
+}
+
+/** Ends all faults. A pause ends by itself. */
+export function endFaults(world: BucketWorld): void {
+  const { cluster } = world
+  heal(cluster.network)
+  cluster.network.link = LAN
+  for (const node of world.members) {
+    if (!cluster.nodes[node]?.up || cluster.cores[node]?.placed.state === 'leaving') start(world, node)
+  }
+}
+
+function start({ cluster, members }: BucketWorld, node: number): void {
+  restart(cluster, node)
+  reopenDisk(cluster, node)
+  boot(cluster, node)
+  const addresses = [...members].filter((other) => other !== node).map(peerOf)
+  later(cluster, node, 1, () => feed(cluster, node, { type: 'join', addresses }))
+}
+
+/** The nodes come back in random order, within seconds. */
+function crashAll(world: BucketWorld): void {
+  const { cluster, random } = world
+  const clock = createProcess(world)
+  for (const node of world.members) {
+    if (cluster.nodes[node]?.up) kill(cluster, node)
+    clock.after(pick(random, 2 * FAULT_GAP_MS), () => {
+      if (!cluster.nodes[node]?.up && world.members.has(node)) start(world, node)
+    })
+  }
+}
+
+function pause({ cluster, random }: BucketWorld, node: number): void {
+  if ((cluster.nodes[node]?.heldUntilMs ?? 0) <= cluster.nowMs)
+    stall(cluster, node, 1 + pick(random, PAUSE_MS_MAX))
+}
+
+const half = (nodes: readonly number[]): number[] => nodes.slice(0, nodes.length >> 1)
+
+function split({ cluster, random }: BucketWorld, node: number, others: readonly number[]): undefined {
+  partition(cluster.network, [[node, ...others.slice(0, pick(random, half(others).length + 1))]])
+}
+
+function cutFrom({ cluster }: BucketWorld, others: readonly number[], node: number): void {
+  for (const other of others) cut(cluster.network, other, node)
+}
+
+/** The newcomer takes requests at once, even before it has reached its contact. */
+function join({ world, spares }: Faults, contact: number): void {
+  const node = spares.pop()
+  if (node === undefined) return
+  feed(world.cluster, node, { type: 'join', addresses: [peerOf(contact)] })
+  world.members.add(node)
+}
+
+function leave(world: BucketWorld, node: number): void {
+  const { cluster, members } = world
+  const isPaused = (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
+  const leaving = members.size > 2 && !isPaused ? beginLeaving(cluster, node) : undefined
+  if (leaving === undefined) return
+  const process = createProcess(world, node)
+  const look = (): void => {
+    const state = goOnLeaving(cluster, leaving)
+    if (state === 'waits') process.after(LEAVE_LOOK_MS, look)
+    if (state !== 'gone') return
+    members.delete(node)
+    process.after(LEAVE_LOOK_MS, () => kill(cluster, node))
+  }
+  process.after(LEAVE_LOOK_MS, look)
+}

@@ -1,0 +1,134 @@
+/** Simulated nodes and library clients, each assembled from the shipped commit path as the real ones are. */
+import { REQUEST_TRAITS } from '@cairn/blocks'
+import {
+  type BucketLeader,
+  type BucketRegister,
+  CairnError,
+  type ClientWriter,
+  type Core,
+  commitClientTree,
+  createBatchCommitter,
+  createBucketLeader,
+  createClientWriter,
+  leaderView,
+  NO_VERSION,
+  type Runtime,
+  shuffle,
+  type Task
+} from '@cairn/core'
+import { SHARED } from '../cluster/refs.ts'
+import { nodeOf } from '../engine/simulation.ts'
+import type { BucketKind, Cid, Request, Tree } from './content.ts'
+import { createRegister, type RegisterOptions, type SimulatedRef } from './register.ts'
+import { ANSWER_MS, call, type Endpoint, NO_ANSWER } from './rpc.ts'
+import { compute, createProcess, type World } from './world.ts'
+
+/** A client's timeout per node, ms. Short, so that copies of a commit are often in flight together. */
+const CLIENT_TIMEOUT_MS = 2_000
+/** Nodes that a client tries. */
+const CLIENT_NODES = 3
+
+export interface BucketWorld extends World, RegisterOptions {
+  readonly kind: BucketKind
+  /** The nodes that serve requests: they have joined and not left. */
+  readonly members: Set<number>
+  /** The nodes that lack the key of an encrypted bucket. */
+  readonly keyless: ReadonlySet<number>
+  readonly hosts: Map<number, Host>
+}
+
+/** One run of a node. */
+export interface Host extends Endpoint {
+  readonly ports: { runtime: Runtime; register: BucketRegister<SimulatedRef, Tree> }
+  readonly leader: BucketLeader<Request>
+  /** @throws WRONG_SECRET */
+  requireKey(): void
+}
+
+const NO_KEY = new CairnError('WRONG_SECRET', 'this node has no encryption key')
+
+/** The node's current run, or its last one if it is down. */
+export function hostAt(world: BucketWorld, node: number): Host {
+  const known = world.hosts.get(node)
+  if (known !== undefined && (known.process.isAlive() || !world.cluster.nodes[node]?.up)) return known
+  const host = createHost(world, node)
+  world.hosts.set(node, host)
+  return host
+}
+
+function createHost(world: BucketWorld, node: number): Host {
+  const process = createProcess(world, node)
+  const ports = { runtime: process, traits: REQUEST_TRAITS, register: createRegister(node, process, world) }
+  const requireKey = (): void => {
+    if (world.keyless.has(node)) throw NO_KEY
+  }
+  const ask = <T>(peer: string, serve: (other: Host) => Task<T>): Task<T> => {
+    const other = hostAt(world, nodeOf(peer))
+    return call({ node, process }, other, ANSWER_MS, () => serve(other))
+  }
+  const leader = createBucketLeader<Request>({
+    ...ports,
+    view: leaderView(world.cluster.cores[node] as Core, SHARED),
+    transport: {
+      forward: (peer, message) => ask(peer, (other) => other.leader.serve(message)),
+      ping: (peer) => ask(peer, (other) => compute(other.process, Promise.resolve('reachable' as const)))
+    },
+    committer: createBatchCommitter({
+      ...ports,
+      *prepare({ root }, requests: readonly Request[]) {
+        requireKey()
+        return yield* compute(process, world.content.prepare(root, requests, process.nowMs()))
+      }
+    }),
+    isLocal: (request) => world.kind === 'encrypted' && !REQUEST_TRAITS.isRemoval(request)
+  })
+  return { node, process, ports, leader, requireKey }
+}
+
+/** @param onCreation called when a write is about to create the bucket */
+export function createLibraryClient(
+  world: BucketWorld,
+  name: string,
+  onCreation: () => void
+): ClientWriter<Request, Tree> {
+  const process = createProcess(world)
+  /** Tries other nodes after a retryable error, as the library does. */
+  function* askAny<T>(ask: (host: Host, isRepeated: boolean) => Task<T>): Task<T> {
+    for (const [i, node] of shuffle(world.random, [...world.members])
+      .slice(0, CLIENT_NODES)
+      .entries()) {
+      const host = hostAt(world, node)
+      try {
+        return yield* call({ node: undefined, process }, host, CLIENT_TIMEOUT_MS, () => ask(host, i > 0))
+      } catch (error) {
+        if (!CairnError.is(error) || !error.retryable) throw error
+      }
+    }
+    throw NO_ANSWER
+  }
+  return createClientWriter<SimulatedRef, Request, Tree>(
+    {
+      runtime: process,
+      traits: REQUEST_TRAITS,
+      read: () => askAny(({ ports }) => ports.register.read(name)),
+      prepare: ({ root }, requests) =>
+        compute(process, world.content.prepare(root as Cid, requests, process.nowMs())),
+      install(from, tree) {
+        const id = process.newId()
+        const { epoch, sequence } = from ?? NO_VERSION
+        return askAny((host, resent) =>
+          commitClientTree(host.ports, name, {
+            ...{ id, base: { epoch, sequence }, resent, metadata: {} },
+            freesSpace: from?.root !== undefined && tree.requests.every(REQUEST_TRAITS.isRemoval),
+            isBuiltOn: (ref) => ref?.root === from?.root || from?.root?.equals(ref?.root) === true,
+            update: () => compute(host.process, Promise.resolve(tree))
+          })
+        )
+      }
+    },
+    () => {
+      onCreation()
+      return compute(process, Promise.resolve(world.content.empty))
+    }
+  )
+}

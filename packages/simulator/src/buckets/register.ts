@@ -1,0 +1,134 @@
+/** A bucket's ref on a simulated node: quorum reads, and updates that each bring one block. */
+import {
+  type BucketRegister,
+  blockKey,
+  CairnError,
+  type Core,
+  fromHex,
+  INLINE_MARK,
+  type InlineBlock,
+  mayInline,
+  noQuorum,
+  type RefRecord,
+  type RefResult,
+  refFailure,
+  refId,
+  type SettledBlock,
+  sleep,
+  suspend,
+  type Task,
+  toHex
+} from '@cairn/core'
+import { freshKeys, put } from '../cluster/cluster.ts'
+import { proposeAt, readRefAt, SHARED, setRef } from '../cluster/refs.ts'
+import { hash256 } from '../engine/hash.ts'
+import { feed } from '../engine/simulation.ts'
+import type { Cid, Content, Tree } from './content.ts'
+import type { Process } from './world.ts'
+
+/** As in the node: attempts of a quorum read, and waits for a split vote with the base of their backoff. */
+const LOOKS_MAX = 5
+const SPLITS_MAX = 4
+const SPLIT_MS = 50
+const BLOCK_BYTES = 4_096
+const INLINE_BYTES = new Uint8Array(8)
+
+export function inlineBlockOf({ hash }: RefRecord): InlineBlock {
+  return {
+    key: blockKey(Uint8Array.of(0x12, 32, ...fromHex(hash))),
+    bytes: INLINE_BYTES,
+    proof: INLINE_BYTES
+  }
+}
+
+export interface SimulatedRef {
+  readonly epoch: number
+  readonly sequence: number
+  readonly root: Cid | undefined
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+export interface RegisterOptions {
+  readonly content: Content
+  /**
+   * How an update's block is stored: by an upload before the vote, or with the proposal where the core allows
+   * that. `none` is the cheapest to simulate.
+   */
+  readonly storage: 'none' | 'upload' | 'inline'
+  onProposal(tree: Tree): void
+}
+
+export function createRegister(
+  node: number,
+  process: Process,
+  { content, storage, onProposal }: RegisterOptions
+): BucketRegister<SimulatedRef, Tree> {
+  const { cluster } = process.world
+  const viewOf = ({ epoch, sequence, root, metadata }: RefRecord): SimulatedRef => ({
+    ...{ epoch, sequence, root: root && content.rootOf(root) },
+    metadata: Object.fromEntries(metadata.map(({ key, value }) => [key, value]))
+  })
+  /** The core answers in the middle of a step, and a real node continues only after it. */
+  const ask = <T>(start: (done: (value: T) => void) => void): Task<T> =>
+    suspend((resolve) => start((value) => void process.after(0, () => resolve(value))))
+  const update = (want: Omit<Parameters<typeof setRef>[2], 'owner'>) =>
+    ask<RefResult>((done) => setRef(cluster, node, { ...want, owner: SHARED, settle: true }, done))
+
+  function* readLatest(name: string): Task<RefRecord | undefined | 'no quorum'> {
+    const id = refId({ owner: SHARED, name }, hash256)
+    for (let splits = 0, isDecided = false; ; ) {
+      const [entry, quorum, [one, more]] = yield* ask<Parameters<Parameters<typeof readRefAt>[3]>>((done) =>
+        readRefAt(cluster, node, { id, latest: true }, (...answer) => done(answer))
+      )
+      if (!quorum) return 'no quorum'
+      if (one === undefined || isDecided) return entry.best?.record
+      if (more === undefined) {
+        yield* ask((done) => proposeAt(cluster, node, { record: one, isOwn: false }, done))
+        isDecided = true
+      } else if (splits < SPLITS_MAX)
+        yield* sleep(process, Math.floor(process.random() * SPLIT_MS * 2 ** splits++))
+      else if ((yield* update({ name, root: 'same' })).type === 'acknowledged') isDecided = true
+      else return 'no quorum'
+    }
+  }
+  function* storeBlock(reserve: boolean): Task<void> {
+    const options = { ack: 'quorum', graceful: true, reserve, size: BLOCK_BYTES } as const
+    const [block] = yield* ask<readonly SettledBlock[]>((onSettled) =>
+      put(cluster, node, freshKeys(cluster, 1), { ...options, onSettled })
+    )
+    if (block === undefined || block.receipts.length >= block.needed) return
+    throw new CairnError(block.reason?.includes('full') ? 'FULL' : 'TOO_FEW_REPLICAS', `${block.reason}`)
+  }
+  function canInline(): boolean {
+    if (storage !== 'inline') return false
+    if (mayInline(cluster.cores[node] as Core, [{ bytes: INLINE_BYTES }])) return true
+    feed(cluster, node, { type: 'ref-probe' })
+    return false
+  }
+  return {
+    *read(name) {
+      for (let looks = 0; looks < LOOKS_MAX; looks++) {
+        const record = yield* readLatest(name)
+        if (record !== 'no quorum') return record && viewOf(record)
+      }
+      throw noQuorum(name, 'its latest state is unknown')
+    },
+    *swap(name, { from, to, metadata, reserve }) {
+      const { [INLINE_MARK]: _, ...unmarked } = metadata
+      const isInline = typeof to !== 'string' && from !== undefined && !reserve && canInline()
+      const mark = isInline ? { [INLINE_MARK]: `${from.sequence + 1}` } : {}
+      if (typeof to !== 'string') {
+        if (storage !== 'none' && !isInline) yield* storeBlock(reserve)
+        onProposal(to)
+      }
+      const result = yield* update({
+        name,
+        root: to === 'removed' ? undefined : (to === 'same' ? from : to)?.root?.bytes,
+        ifSequence: from?.sequence ?? 0,
+        metadata: Object.entries({ ...unmarked, ...mark }).map(([key, value]) => ({ key, value }))
+      })
+      if (result.type !== 'acknowledged') throw refFailure(name, result, toHex)
+      return viewOf(result.record)
+    }
+  }
+}

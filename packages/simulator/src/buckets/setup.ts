@@ -1,0 +1,61 @@
+/** Start of a simulated private network that serves buckets. */
+import { type Config, isInline, seeded } from '@cairn/core'
+import { simulateCluster } from '../cluster/cluster.ts'
+import { reconfigure } from '../cluster/refs.ts'
+import type { Cluster } from '../cluster/state.ts'
+import { LAN, type Link } from '../engine/network.ts'
+import { feed, peerOf, runTo } from '../engine/simulation.ts'
+import { type BucketKind, createContent, type Request } from './content.ts'
+import type { BucketWorld } from './hosts.ts'
+import { inlineBlockOf } from './register.ts'
+
+export const REPAIR_DELAY_MS = 3_000
+/** Time for the first nodes to find each other, ms. */
+const SETTLE_MS = 2_000
+
+export interface BucketSetup {
+  readonly seed: number
+  readonly nodes: number
+  /** Nodes that may join later. */
+  readonly spares?: number
+  readonly kind?: BucketKind
+  readonly keyless?: readonly number[]
+  readonly storage?: BucketWorld['storage']
+  readonly link?: Link
+  readonly config?: Partial<Config>
+}
+
+/** The world, and the requests that were part of any proposal. */
+export type BucketRun = BucketWorld & { readonly proposed: ReadonlySet<Request> }
+
+/** The events with which a node starts. */
+export function boot(cluster: Cluster, node: number): void {
+  feed(cluster, node, { type: 'ref-clock', atMs: cluster.nowMs })
+  feed(cluster, node, { type: 'ref-space', hasSpace: true })
+}
+
+export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
+  const { seed, nodes, spares = 0, kind = 'plain', storage = 'none', link = LAN } = setup
+  const config = { repairDelayMs: REPAIR_DELAY_MS, ...setup.config }
+  const cluster = simulateCluster({ seed, nodes: nodes + spares, link: LAN, config, directory: true })
+  cluster.refs.onRef = (node, action) => {
+    if (action.type === 'renew-ref') reconfigure(cluster, node, action)
+  }
+  cluster.refs.onHold = (_node, record, propose, isOwn) =>
+    propose(isOwn && isInline(record) ? [inlineBlockOf(record)] : undefined)
+  for (const node of cluster.nodes.keys()) boot(cluster, node)
+  for (let node = 1; node < nodes; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
+  runTo(cluster, SETTLE_MS)
+  cluster.network.link = link
+  const proposed = new Set<Request>()
+  return {
+    ...{ cluster, random: seeded(seed * 7_919 + 3), computing: [], ids: 0 },
+    ...{ kind, content: await createContent(kind), storage, proposed },
+    members: new Set(Array(nodes).keys()),
+    keyless: new Set(setup.keyless),
+    hosts: new Map(),
+    onProposal({ requests }) {
+      for (const request of requests) proposed.add(request)
+    }
+  }
+}

@@ -1,0 +1,26 @@
+// limit: 120 s
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import * as played from '../../src/buckets/scenarios.ts'
+import { seedsOr } from '../support/seeds.ts'
+
+const scenarios = suite('bucket scenarios')
+
+const SCENARIOS = {
+  'a minority neither denies nor creates a bucket': played.minorityBucket,
+  'a delayed batch is not applied after its session was evicted': played.delayedBatch,
+  'a paused leader does not undo later writes': played.pausedLeader,
+  'a full cluster deletes objects and buckets': played.fullCluster,
+  'a bucket survives the loss of two of five nodes': played.twoNodesLost,
+  'one cut link delays no write by more than five seconds': played.oneCutLink,
+  'a leader without a quorum is overruled': played.leaderWithoutQuorum
+}
+
+for (const [name, scenario] of Object.entries(SCENARIOS)) {
+  scenarios(name, async () => {
+    const [first, last] = seedsOr(2)
+    for (let seed = first; seed <= last; seed++) assert.is(await scenario(seed), undefined, `seed ${seed}`)
+  })
+}
+
+scenarios.run()
