@@ -117,6 +117,7 @@ export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
 export { mayInline } from './refs/inline-support.ts'
+export { readLatestRef } from './refs/latest-read.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
@@ -162,7 +163,6 @@ export {
   UPLOAD_LIVE
 } from './refs/rules/pin-claims.ts'
 export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
-export { mayAnswer, newRefReader, onQuorumRead } from './refs/rules/reader.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
 export {

@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
+import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
 import {
   bestRef,
   CairnError,
@@ -14,11 +15,8 @@ import {
   guardRefUpdate,
   type InlineBlock,
   isInline,
-  mayAnswer,
-  newRefReader,
   newRefWriter,
   noQuorum,
-  onQuorumRead,
   onRefWriter,
   type PeerId,
   quorumCount,
@@ -28,6 +26,7 @@ import {
   type RefResult,
   type RefStep,
   type RefWant,
+  readLatestRef,
   readRef,
   reconfigurationOf,
   refFailure,
@@ -75,11 +74,6 @@ type RefsDeps = Pick<
   | 'log'
 >
 
-/** A reader's attempts to wait for a split vote to be settled, and the base of its backoff, ms. */
-const SPLITS_MAX = 4
-const SPLIT_MS = 50
-/** Quorum reads of one `latest` read. Each but the last met a record that was not final. */
-const READ_ROUNDS_MAX = 16
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
  */
@@ -224,25 +218,31 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
 async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
   const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
   const own = ref.owner === state.shell().id
-  const reader = newRefReader()
-  for (let rounds = 0, splits = 0; rounds < READ_ROUNDS_MAX; rounds++) {
-    const { entry, quorum, begun } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
-    if (latest && !quorum) throw unreadable(state.shell(), ref)
-    const step = latest ? onQuorumRead(reader, entry, begun) : undefined
-    if (step === undefined || step.type === 'answer')
-      return entry.best && viewOf(state.shell(), entry, quorum)
-    if (step.type !== 'split') {
-      const { record } = step
-      const { outcome } = await (step.type === 'finish' && isInline(record)
-        ? claimAndPropose(state, record, undefined)
-        : ask<'ref-updated'>(state, { type: 'ref-propose', record }))
-      if (mayAnswer(reader, entry)) return viewOf(state.shell(), entry, quorum)
-      if (outcome.type === 'too-few' && outcome.silent.length > 0) throw unreadable(state.shell(), ref)
-    } else if (splits < SPLITS_MAX) await delay(Math.random() * SPLIT_MS * 2 ** splits++)
-    else if (ref.owner !== state.shell().claimer.id || (await renewRef(state, ref)).type !== 'acknowledged')
-      break
+  const read = () => ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
+  if (!latest) {
+    const { entry, quorum } = await read()
+    return entry.best && viewOf(state.shell(), entry, quorum)
   }
-  throw split(ref.name)
+  const reading = readLatestRef({
+    runtime: systemRuntime,
+    read: () => promiseTask(read()),
+    *propose(record, why) {
+      const proposing =
+        why === 'finish' && isInline(record)
+          ? claimAndPropose(state, record, undefined)
+          : ask<'ref-updated'>(state, { type: 'ref-propose', record })
+      return (yield* promiseTask(proposing)).outcome
+    },
+    *settle() {
+      if (ref.owner !== state.shell().claimer.id) return false
+      return (yield* promiseTask(renewRef(state, ref))).type === 'acknowledged'
+    },
+    answer: (entry) => entry.best && viewOf(state.shell(), entry, true)
+  })
+  const view = await runTask(reading)
+  if (view === 'no-quorum') throw unreadable(state.shell(), ref)
+  if (view === 'split') throw split(ref.name)
+  return view
 }
 
 interface Change {

@@ -11,10 +11,11 @@ import {
   noQuorum,
   type RefRecord,
   type RefResult,
+  readLatestRef,
+  reconfigurationOf,
   refFailure,
   refId,
   type SettledBlock,
-  sleep,
   suspend,
   type Task,
   toHex
@@ -26,10 +27,8 @@ import { feed } from '../engine/simulation.ts'
 import type { Cid, Content, Tree } from './content.ts'
 import type { Process } from './world.ts'
 
-/** As in the node: attempts of a quorum read, and waits for a split vote with the base of their backoff. */
+/** Attempts of a quorum read, as in the node. */
 const LOOKS_MAX = 5
-const SPLITS_MAX = 4
-const SPLIT_MS = 50
 const BLOCK_BYTES = 4_096
 const INLINE_BYTES = new Uint8Array(8)
 
@@ -74,23 +73,28 @@ export function createRegister(
   const update = (want: Omit<Parameters<typeof setRef>[2], 'owner'>) =>
     ask<RefResult>((done) => setRef(cluster, node, { ...want, owner: SHARED, settle: true }, done))
 
-  function* readLatest(name: string): Task<RefRecord | undefined | 'no quorum'> {
-    const id = refId({ owner: SHARED, name }, hash256)
-    for (let splits = 0, isDecided = false; ; ) {
-      const [entry, quorum, [one, more]] = yield* ask<Parameters<Parameters<typeof readRefAt>[3]>>((done) =>
-        readRefAt(cluster, node, { id, latest: true }, (...answer) => done(answer))
-      )
-      if (!quorum) return 'no quorum'
-      if (one === undefined || isDecided) return entry.best?.record
-      if (more === undefined) {
-        yield* ask((done) => proposeAt(cluster, node, { record: one, isOwn: false }, done))
-        isDecided = true
-      } else if (splits < SPLITS_MAX)
-        yield* sleep(process, Math.floor(process.random() * SPLIT_MS * 2 ** splits++))
-      else if ((yield* update({ name, root: 'same' })).type === 'acknowledged') isDecided = true
-      else return 'no quorum'
-    }
-  }
+  const readLatest = (name: string) =>
+    readLatestRef({
+      runtime: process,
+      read: () =>
+        ask((done) => {
+          const id = refId({ owner: SHARED, name }, hash256)
+          readRefAt(cluster, node, { id, latest: true }, (entry, quorum, begun) =>
+            done({ entry, quorum, begun })
+          )
+        }),
+      propose: (record, why) =>
+        ask((done) =>
+          proposeAt(cluster, node, { record, isOwn: false, isCommitted: why === 'confirm' }, ({ outcome }) =>
+            done(outcome)
+          )
+        ),
+      *settle() {
+        const { refs } = cluster.cores[node] as Core
+        return (yield* update(reconfigurationOf(refs, { owner: SHARED, name }))).type === 'acknowledged'
+      },
+      answer: ({ best }) => best && viewOf(best.record)
+    })
   function* storeBlock(reserve: boolean): Task<void> {
     const options = { ack: 'quorum', graceful: true, reserve, size: BLOCK_BYTES } as const
     const [block] = yield* ask<readonly SettledBlock[]>((onSettled) =>
@@ -108,8 +112,8 @@ export function createRegister(
   return {
     *read(name) {
       for (let looks = 0; looks < LOOKS_MAX; looks++) {
-        const record = yield* readLatest(name)
-        if (record !== 'no quorum') return record && viewOf(record)
+        const ref = yield* readLatest(name)
+        if (typeof ref !== 'string') return ref
       }
       throw noQuorum(name, 'its latest state is unknown')
     },

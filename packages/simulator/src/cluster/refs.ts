@@ -161,13 +161,14 @@ export function reconfigure(cluster: Cluster, node: number, ref: Pick<RefWant, '
 export function proposeAt(
   cluster: Cluster,
   node: number,
-  { record, isOwn }: { record: RefRecord; isOwn: boolean },
+  { record, isOwn, isCommitted = false }: { record: RefRecord; isOwn: boolean; isCommitted?: boolean },
   done: (action: RefAction & { type: 'ref-updated' }) => void
 ): void {
   const propose = (blocks?: InlineBlock[]): void =>
     ask(cluster, node, { type: 'ref-propose', record, ...(blocks && { blocks }) }, done)
   const hold = (): void => cluster.refs.onHold(node, record, propose, isOwn)
-  if (isOwn || !isInline(record)) hold()
+  if (isCommitted) propose()
+  else if (isOwn || !isInline(record)) hold()
   else {
     ask<'ref-updated' | 'ref-unstored'>(cluster, node, { type: 'ref-finish', record }, (answer) =>
       answer.type === 'ref-updated' ? done(answer) : hold()
