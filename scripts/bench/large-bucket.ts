@@ -55,26 +55,26 @@ async function coresInWindow(): Promise<number> {
   return (1_000 * (cpuSeconds() - before)) / WINDOW_MS
 }
 
-/** CPU seconds until the nodes are quiet, beyond what idle nodes use. */
+/** Returns the share of a core that the nodes use once they are quiet. */
 async function untilQuiet(idleCores: number, leastMs: number): Promise<number> {
-  let seconds = 0
-  for (let quiet = 0, waitedMs = 0; quiet < QUIET_WINDOWS || waitedMs < leastMs; waitedMs += WINDOW_MS) {
+  let quiet: number[] = []
+  for (let waitedMs = 0; quiet.length < QUIET_WINDOWS || waitedMs < leastMs; waitedMs += WINDOW_MS) {
     if (waitedMs > QUIET_TIMEOUT_MS) throw new Error('the nodes do not become quiet')
-    const cores = (await coresInWindow()) - idleCores
-    quiet = cores < QUIET_CORES ? quiet + 1 : 0
-    seconds += (cores * WINDOW_MS) / 1_000
+    const cores = await coresInWindow()
+    quiet = cores < idleCores + QUIET_CORES ? [...quiet, cores].slice(-QUIET_WINDOWS) : []
   }
-  return seconds
+  return quiet.reduce((sum, cores) => sum + cores) / quiet.length
 }
 
-/** CPU seconds of folds and garbage collection. `--now` skips the grace period. */
+/** CPU seconds of folds and garbage collection, beyond idling. `--now` skips the grace period. */
 async function cleanUp(idleCores: number): Promise<number> {
-  const seconds = await untilQuiet(idleCores, now ? 0 : GRACE_MS)
-  if (!now) return seconds
   const [startedMs, before] = [performance.now(), cpuSeconds()]
-  for (const name of HOMES) await cli('--home', join(directory, name), 'gc', '--now')
-  const forced = cpuSeconds() - before - (idleCores * (performance.now() - startedMs)) / 1_000
-  return seconds + forced + (await untilQuiet(idleCores, 0))
+  let quietCores = await untilQuiet(idleCores, now ? 0 : GRACE_MS)
+  if (now) {
+    for (const name of HOMES) await cli('--home', join(directory, name), 'gc', '--now')
+    quietCores = await untilQuiet(idleCores, 0)
+  }
+  return cpuSeconds() - before - (Math.min(idleCores, quietCores) * (performance.now() - startedMs)) / 1_000
 }
 
 async function write(endpoint: Endpoint, count: number) {
