@@ -6,10 +6,11 @@
 import { CairnError, concat, createLru } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Block, CODECS, cidOf } from '../dag/cid.ts'
-import { badDag, eachField, Fields, fieldOf, type Link, readVarint, utf8 } from '../dag/dag-pb.ts'
+import { badDag, eachField, Fields, fieldOf, type Link, utf8 } from '../dag/dag-pb.ts'
 import { cidOfLink, encodeBucketPart, readNode } from '../dag/unixfs.ts'
 import { compareKeys } from './keys.ts'
 import type { NodeEntry } from './node.ts'
+import { firstFieldOf } from './scan.ts'
 
 const VERSION = 2
 const KINDS = ['log', 'manifest', 'index', 'leaf'] as const
@@ -48,19 +49,9 @@ export function encodeDelta({ kind, below, entries, folding = 0, cursor = '' }: 
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
 
-/** Whether the block is a delta block of any version. Skips the links without decoding them. */
+/** Whether the block is a delta block of any version. */
 export function isDeltaBlock({ cid, bytes }: Block): boolean {
-  if (cid.code !== CODECS['dag-pb']) return false
-  const at = { offset: 0 }
-  const next = (...expected: number[]) => expected.every((byte) => bytes[at.offset++] === byte)
-  while (bytes[at.offset] === 0x12) {
-    at.offset++
-    const length = readVarint(bytes, at)
-    at.offset += length
-  }
-  // Data, its type Directory, field 15, and in that the version.
-  if (!next(0x0a) || readVarint(bytes, at) === 0 || !next(0x08, 0x01, 0x7a)) return false
-  return readVarint(bytes, at) > 0 && next(FIELDS.version << 3)
+  return cid.code === CODECS['dag-pb'] && firstFieldOf(bytes) === FIELDS.version
 }
 
 const decoded = createLru<Uint8Array, { block: DeltaBlock; length: number }>({

@@ -65,19 +65,23 @@ export function nodeBlock({ level, entries }: TreeNode): Block {
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
 
-/** Cache of decoded nodes by their bytes, for repeated lookups. About 6 MB with typical keys and metadata. */
-const latest = createLru<Uint8Array, TreeNode>({ max: 128 })
+/**
+ * Caches of decoded nodes by their bytes, at about 20 KB each. Inner nodes have their own, which listings and
+ * folds do not flush, and which holds those of a million objects.
+ */
+const leaves = createLru<Uint8Array, TreeNode>({ max: 128 })
+const inner = createLru<Uint8Array, TreeNode>({ max: 768 })
 /** Larger nodes are rare and are not cached. */
 const LATEST_BYTES_MAX = 32 * 1024
 
 /** @throws CairnError BAD_DAG */
 export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
-  const known = latest.get(bytes)
+  const known = inner.get(bytes) ?? leaves.get(bytes)
   if (known !== undefined) return known
   const part = readNode(cid, bytes)
   if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type}, not a bucket node`)
   const node = treeNodeOf(part)
-  if (bytes.length <= LATEST_BYTES_MAX) latest.set(bytes, node)
+  if (bytes.length <= LATEST_BYTES_MAX) (node.level === 0 ? leaves : inner).set(bytes, node)
   return node
 }
 

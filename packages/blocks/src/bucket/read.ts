@@ -22,6 +22,7 @@ import {
 import { decodeFacts, type StoredObject } from './object.ts'
 import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
 import { isBefore, isPast, type Range } from './range.ts'
+import { isLeafWithout } from './scan.ts'
 
 /** Nodes prefetched during a full listing. */
 const READ_AHEAD = 8
@@ -67,7 +68,9 @@ async function getFromTree(
   let place: NodePosition = { cid: root }
   let mayBeBelow = false
   for (;;) {
-    const node = nodeAt(place, place.level === undefined ? bytes : await getBlock(place.cid))
+    const block = place.level === undefined ? bytes : await getBlock(place.cid)
+    if (place.level === 0 && !mayBeBelow && isLeafWithout(block, key, place.from as string)) return undefined
+    const node = nodeAt(place, block)
     if (place.level === undefined) mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]

@@ -5,6 +5,7 @@
 import { concat, toHex } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { ENCRYPTED_FIELD, noKey } from '../bucket/node.ts'
+import { firstFieldOf } from '../bucket/scan.ts'
 import { type Block, CODECS, cidOf, cidOfDigest } from '../dag/cid.ts'
 import { decodeNode, eachField, Fields, type Link } from '../dag/dag-pb.ts'
 import { encodeBucketPart, readNode } from '../dag/unixfs.ts'
@@ -74,17 +75,10 @@ export async function openNode(
   throw noKey()
 }
 
-/** The start of a bucket node's data: the UnixFS type, and the tag of Cairn's extension field. */
-const BUCKET_DATA = [0x08, 0x01, 0x7a]
-
 /** The encrypted text of a bucket's part. Undefined for all other blocks. */
 export function sealedIn(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
   if (cid.code !== CODECS['dag-pb']) return undefined
-  let isBucket = false
-  eachField(bytes, (field, data) => {
-    if (field === 1) isBucket = BUCKET_DATA.every((byte, i) => (data as Uint8Array)[i] === byte)
-  })
-  const node = isBucket ? readNode(cid, bytes) : undefined
+  const node = firstFieldOf(bytes) === ENCRYPTED_FIELD ? readNode(cid, bytes) : undefined
   if (node?.type !== 'bucket') return undefined
   let sealed: Uint8Array | undefined
   eachField(node.about, (field, value) => {
