@@ -5,7 +5,7 @@
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, given } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { Settings } from './settings.ts'
 import { ifThere } from './text-file.ts'
 
@@ -43,7 +43,9 @@ export interface ServingPlan
 
 /** The serving settings among others, with paths resolved against `folder`. */
 export function servingIn(all: ServingSettings, folder: string): ServingSettings {
-  const own: ServingSettings = given(Object.fromEntries(SERVING.map((key) => [key, all[key]])))
+  // An empty value counts as unset, and so does not turn TLS off.
+  const set = SERVING.filter((key) => all[key] !== undefined && all[key] !== '')
+  const own: ServingSettings = Object.fromEntries(set.map((key) => [key, all[key]]))
   for (const key of PATHS) if (own[key]) own[key] = resolve(folder, own[key])
   return own
 }

@@ -7,6 +7,7 @@ import {
   readServing,
   rememberServing,
   type ServingSettings,
+  servingIn,
   servingPlan
 } from '../../src/session/serving.ts'
 import { inTempFolder } from '../support/run.ts'
@@ -29,6 +30,7 @@ test('TLS is decided by the first source that mentions it', () => {
   assert.equal(tlsOf({ s3: true }, FILES, { tls: false }), { certFile: '/a.pem', keyFile: '/a.key' })
   assert.is(tlsOf({ tls: true }, FILES), 'self-signed')
   assert.is(tlsOf({ tls: false }, FILES), undefined)
+  assert.is(tlsOf(servingIn({ tlsCert: '', tlsKey: '' }, '.'), { tls: true }), 'self-signed')
   assert.throws(() => tlsOf({ tlsCert: '/b.pem' }, FILES), /given together/)
 })
 
