@@ -3,6 +3,7 @@
  * loopback by default.
  */
 
+import { recordHistory } from './routes/history.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
@@ -90,13 +91,15 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const nowMs = (): number => performance.now()
   const signIns = createSignIns(nowMs)
   const doors = { signIns, links: createContentLinks(node, { nowMs, epochMs: Date.now }) }
+  let requests = 0
+  const history = recordHistory(node, () => requests)
   const parts: Parts = {
     node,
     guard: createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs),
     bulk: createBulk(node, { patience, onBug }),
     lines: createNdjsonRoutes(node, { onStop, onBug }),
     metrics: createMetrics(node),
-    json: jsonAnswers(node, doors),
+    json: jsonAnswers(node, doors, history),
     links: doors.links,
     patience,
     onBug
@@ -106,6 +109,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     refuse: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
+  server.on('request', () => requests++)
   answerMalformedRequests(server)
   const { url, localUrl, close } = await listen(server, {
     host,
@@ -120,6 +124,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     held: parts.bulk.held,
     async close() {
       parts.metrics.close()
+      history.close()
       await close()
     }
   }

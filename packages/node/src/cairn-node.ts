@@ -1,5 +1,6 @@
 /** The implementation of the public `CairnNode` interface on top of the node's subsystems. */
 
+import { nodeUsages } from './health/node-usage.ts'
 import { keyOf, parseCid, type ScrubStatus } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import {
@@ -85,6 +86,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     home: home.path,
     token: home.token,
     access: home.access,
+    links: home.links,
     addresses: () => transport.addresses(),
     invite() {
       const addresses = knownPeers(shell)
@@ -130,6 +132,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     peers: () => peersOf(shell),
     forget: (gone) => forgetNode(shell, gone),
     stored: () => store.usage(),
+    nodeUsages: () => nodeUsages(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()
       return { diskBytes, capacity, ...shell.lending.told(Date.now()) }

@@ -4,6 +4,7 @@
  * reports through `events`.
  */
 
+import { serveNodeUsage } from './health/node-usage.ts'
 import { randomInt } from 'node:crypto'
 import {
   CairnError,
@@ -220,6 +221,7 @@ async function start(
   })
   answerOutlook(shell)
   serveNameStatus(shell)
+  serveNodeUsage(shell)
   serveForget(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)

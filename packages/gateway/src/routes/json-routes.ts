@@ -2,6 +2,8 @@
  * Implementations of the routes that respond with one JSON value. The guard has already authorized the
  * request.
  */
+import { type History } from './history.ts'
+import { consoleRoutes } from './console.ts'
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
 import type { CairnNode, RefRecordView } from '@cairn/node'
@@ -67,7 +69,7 @@ export interface CredentialIssuers {
   links: ContentLinks
 }
 
-export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssuers): JsonAnswers {
+export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssuers, history: History): JsonAnswers {
   return {
     ...nodeRoutes(node),
     ...dataRoutes(node),
@@ -75,6 +77,7 @@ export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssue
     ...bucketSettingsRoutes(node.buckets),
     ...uploadRoutes(node),
     ...accessRoutes(node),
+    ...consoleRoutes(node, history),
     'add-sign-in': () => ({ path: pathToSignIn(signIns) }),
     'sign-in': async (asked) => {
       signIns.use(check(ACCESS_SCHEMAS.signIn, await asked.json()).code)

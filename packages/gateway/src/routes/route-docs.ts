@@ -1,4 +1,5 @@
 /** Summary, request schema and response schema of each route. A missing route is a compile error. */
+import { MOVE_SCHEMA } from './console.ts'
 import * as z from 'zod'
 import { SCHEMAS } from '../http/schemas.ts'
 import { ACCESS_SCHEMAS } from '../http/schemas-access.ts'
@@ -104,6 +105,25 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     about: 'Replaces the given settings of a bucket, atomically. Null removes one.',
     body: SETTINGS_SCHEMAS.change,
     answer: json({ settings: SETTINGS_SCHEMAS.settings })
+  },
+  buckets: { about: 'Lists the buckets.', answer: json({ buckets: z.array(z.object({ name: text, createdMs: number })) }) },
+  'move-object': {
+    about: 'Gives an object of a plain bucket another key, which must not exist.',
+    body: MOVE_SCHEMA,
+    answer: json({})
+  },
+  links: {
+    about: 'Lists the revocable links that have not expired.',
+    answer: json({ links: z.array(z.object({ id: text, title: text, path: text, createdMs: number, untilMs: number })) })
+  },
+  'remove-link': { about: 'Revokes a link.', answer: json({}) },
+  'node-usage': {
+    about: 'Reports the disk usage of the online nodes.',
+    answer: json({ nodes: z.array(z.object({ id: text, diskBytes: number, capacity: number, full: z.boolean(), readOnly: z.boolean() })) })
+  },
+  history: {
+    about: "Reports this node's disk usage and requests for each minute of the last day.",
+    answer: json({ samples: z.array(z.object({ agoMs: number, diskBytes: number, requests: number })) })
   },
   origins: { about: 'Lists the origins allowed by CORS.', answer: json({ origins: z.array(text) }) },
   'add-origin': {

@@ -23,6 +23,7 @@ const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
 const POLICY =
   "default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'; sandbox"
 const PREFIX = 'v2.'
+const ID_BYTES = 8
 const IV_BYTES = 12
 const TAG_BYTES = 16
 /** CIDv1 in base32, CIDv0, and a block key in hex. */
@@ -40,19 +41,23 @@ export const LINK_QUERY = z.object({
     .min(1)
     .max(LINK_LIFETIME_MS_MAX)
     .optional()
-    .describe('default: one week')
+    .describe('default: one week'),
+  title: z.string().min(1).max(1_024).optional().describe('lists the link under this title, and makes it revocable')
 })
 
 interface Grant {
   cid: string
   path: string[]
   untilMs: number
+  /** Present in a revocable link, which works only while the node lists this id. */
+  id?: string
   /** Version 0.1.0 signed only the root, so its links open nothing but a root that is a single file. */
   isLegacy?: boolean
 }
 
 export interface ContentLinks {
-  add(cid: CID, options?: { path?: string; lifetimeMs?: number }): { path: string; untilMs: number }
+  /** @throws CairnError TOO_LARGE if the node lists too many links */
+  add(cid: CID, options?: { path?: string; lifetimeMs?: number; title?: string }): Promise<{ path: string; untilMs: number }>
   /** @throws CairnError NOT_FOUND */
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
@@ -61,26 +66,26 @@ export function createContentLinks(
   node: CairnNode,
   { nowMs, epochMs }: { nowMs: () => number; epochMs: () => number }
 ): ContentLinks {
-  const inTurn = createAdmission(nowMs)
+  const admit = createAdmission(nowMs)
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
-    add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS } = {}) {
-      const grant = {
-        cid: `${cid}`,
-        path: path === '' ? [] : path.split('/'),
-        untilMs: epochMs() + lifetimeMs
-      }
-      const label = encodeURIComponent(labelOf(grant))
-      return { path: `/v1/content/${encrypt(grant, key)}/${label}`, untilMs: grant.untilMs }
+    async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {
+      const [id, createdMs] = [randomBytes(ID_BYTES).toString('hex'), epochMs()]
+      const untilMs = createdMs + lifetimeMs
+      const grant = { cid: `${cid}`, path: path === '' ? [] : path.split('/'), untilMs, ...(title === undefined ? {} : { id }) }
+      const link = { path: `/v1/content/${encrypt(grant, key)}/${encodeURIComponent(labelOf(grant))}`, untilMs }
+      if (title !== undefined) await node.links.add({ ...link, id, title, createdMs })
+      return link
     },
     async send({ req, res }) {
       const [, token = '', label = '', rest = ''] =
         /^\/v1\/content\/([^/]+)\/([^/?]*)(.*)$/.exec(req.url ?? '') ?? []
       const grant = token.startsWith(PREFIX) ? decrypt(token, key) : legacyGrant(token, label, node.token)
       if (grant === undefined || !(grant.untilMs >= epochMs()) || !isLabel(label, grant)) throw badLink()
+      if (grant.id !== undefined && !node.links.has(grant.id)) throw badLink()
       res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
-      await inTurn(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
+      await admit(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
         const cause = error instanceof HttpError ? error.error : error
         throw grant.path.length > 0 && CairnError.is(cause) ? withoutCids(cause) : cause
       })

@@ -63,6 +63,8 @@ const SAMPLES: Samples = (told) => ({
     path: { name: 'site' },
     body: { key: 'a/b', object: { cid: CID_TEXT, size: 9, etag: '0'.repeat(32) } }
   },
+  'move-object': { path: { name: 'site' }, body: { from: 'a/b', to: 'a/c' } },
+  ...{ buckets: {}, 'node-usage': {}, history: {} },
   'replace-bucket': {
     path: { name: 'site' },
     body: { id: 'AAAAAAAA', before: CID_TEXT, root: CID_TEXT, nodes: ['AAAA'], files: [] },
@@ -102,11 +104,13 @@ const SAMPLES: Samples = (told) => ({
   'forget-peer': { path: { id: 'unknown' }, status: 404 },
   'add-sign-in': {},
   'sign-in': { body: { code: String(told['add-sign-in']?.path).split('=')[1] } },
-  'link-content': { path: { cid: CID_TEXT } },
+  'link-content': { path: { cid: CID_TEXT }, query: { title: 'a.bin' } },
   content: {
     path: { key: String(told['link-content']?.path).split('/')[3] ?? '', path: CID_TEXT },
     query: { filename: 'a.bin' }
   },
+  links: {},
+  'remove-link': { path: { id: String((told.links?.links as Json[] | undefined)?.[0]?.id) } },
   events: { query: { types: 'member,pin' } },
   stop: {},
   leave: { query: { force: '' } }

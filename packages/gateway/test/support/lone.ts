@@ -146,6 +146,8 @@ export function loneNode({
     invite: () => `/ip4/127.0.0.1/tcp/1#${hex(seeded(1), 16)}`,
     announceHttp: () => {},
     lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0 }),
+    links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
+    nodeUsages: async () => [],
     refused: { list: () => [], add: async () => {}, remove: async () => {} },
     outlook: async () => ({ ports: [], told: [], seen: [], isPublic: false }),
     upload,

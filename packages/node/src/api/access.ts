@@ -38,3 +38,23 @@ export interface Access {
     has(origin: string): boolean
   }
 }
+
+export interface SharedLink {
+  id: string
+  /** The name and path, as the user saw them. */
+  title: string
+  /** The link's URL, without the origin. */
+  path: string
+  createdMs: number
+  untilMs: number
+}
+
+export interface SharedLinks {
+  has(id: string): boolean
+  /** The links that have not expired. */
+  list(nowMs: number): SharedLink[]
+  /** Durable when it resolves. @throws TOO_LARGE */
+  add(link: SharedLink): Promise<void>
+  /** Durable when it resolves. @throws NOT_FOUND */
+  remove(id: string): Promise<void>
+}

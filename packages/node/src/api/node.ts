@@ -23,7 +23,7 @@ import type {
 import type { Client } from '@cairn/client'
 import type { CairnError, PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Access } from './access.ts'
+import type { Access, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
 import type { Files } from './files.ts'
 import type { Flow } from './flow.ts'
@@ -146,6 +146,10 @@ export interface GetBlockOptions {
   asItIs?: boolean
 }
 
+export interface NodeUsage extends Pick<Usage, 'diskBytes' | 'capacity' | 'full' | 'readOnly'> {
+  id: PeerId
+}
+
 export interface CairnNode {
   readonly id: PeerId
   readonly name: string
@@ -254,6 +258,10 @@ export interface CairnNode {
   flow(): Flow
   /** Storage usage of this disk. */
   stored(): Usage
+  /** Storage usage of this node and, in a private network, of the other online nodes. */
+  nodeUsages(): Promise<NodeUsage[]>
+  /** The revocable links that were shared from this node. */
+  readonly links: SharedLinks
   /** Egress to other nodes, and its limits. */
   lending(): LendingStatus
   /** The blocklist: blocks that this node serves to no reader. It still replicates them to their holders. */

@@ -4,7 +4,7 @@
  */
 import { CairnError, isLiving, type Member, members, missedMembers, type PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
-import { REQUESTS_MAX } from './name-status.ts'
+import { REQUESTS_MAX } from './ask-nodes.ts'
 
 type ForgetDeps = Pick<
   Shell,

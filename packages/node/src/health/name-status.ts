@@ -3,6 +3,7 @@
  * some refs, so the report is the union of what all online nodes find. In a public network a node reports
  * its own names only, all of which it stores.
  */
+import { askNodes, onlineNodes } from './ask-nodes.ts'
 import {
   COPIES_NAME,
   type Codec,
@@ -12,7 +13,6 @@ import {
   decode,
   encode,
   fromRefName,
-  isLiving,
   isStoredBy,
   KEYS_BUCKET,
   list,
@@ -35,10 +35,6 @@ type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'rpc
 const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
 const PROBLEMS_MAX = 400
-/** Time for a node to answer, ms: as long as the three tries of the block survey together. */
-const TIMEOUT_MS = 3_000
-/** Requests in flight. Each may need a new connection, and the membership table can be huge. */
-export const REQUESTS_MAX = 32
 /** Names in the one-line summary. */
 const SUMMARY_NAMES_MAX = 3
 
@@ -88,23 +84,11 @@ export async function nameProblems(
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
   const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
   const content = encode(request, { without: [...without] })
-  const timeout = Promise.withResolvers<'late'>()
-  const timer = setTimeout(timeout.resolve, TIMEOUT_MS, 'late')
   const ask = async (peer: PeerId): Promise<RefProblem[]> => {
     const answer = await shell.transport.ask(peer, SUBJECT, content)
     return answer === undefined ? [] : decode(response, answer).problems
   }
-  const answers = new Map<PeerId, RefProblem[]>()
-  const waiting = peers.values()
-  const askInTurn = async (): Promise<void> => {
-    for (const peer of waiting) {
-      const answer = await Promise.race([ask(peer).catch(() => 'silent' as const), timeout.promise])
-      if (answer === 'late') return
-      if (answer !== 'silent') answers.set(peer, answer)
-    }
-  }
-  await Promise.all(Array.from({ length: REQUESTS_MAX }, askInTurn))
-  clearTimeout(timer)
+  const answers = await askNodes(peers, ask)
   const found = [...[...answers.values()].flat(), ...localProblems(shell, without)]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
@@ -112,10 +96,6 @@ export async function nameProblems(
     problems: sorted.map(([, one]) => describe(shell, one)),
     silent: peers.filter((peer) => !answers.has(peer))
   }
-}
-
-function onlineNodes({ core }: NameStatusDeps): PeerId[] {
-  return members(core.membership).flatMap(({ id, state }) => (isLiving(state) ? [id] : []))
 }
 
 function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {

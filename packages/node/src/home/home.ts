@@ -3,6 +3,8 @@
  * `store/`. Secrets have mode 0600 in a directory of mode 0700. One process uses it at a time (`lock.ts`). A
  * directory written by a newer version is refused rather than misread.
  */
+import { type SharedLinks } from '../api/access.ts'
+import { createSharedLinks } from './shared-links.ts'
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
@@ -93,6 +95,10 @@ const forgottenFile = z.object({
   members: z.array(z.object({ id: z.string(), incarnation: z.int() }))
 })
 
+const linksFile = z.object({
+  ...version,
+  links: z.array(z.object({ id: z.string(), title: z.string(), path: z.string(), createdMs: z.number(), untilMs: z.number() }))
+})
 const refusedFile = z.object({ ...version, cids: z.array(z.string()) })
 const lentFile = z.object({ ...version, hours: z.record(z.string(), z.number()) })
 
@@ -150,6 +156,7 @@ export interface Home {
   readonly forgotten: Forgotten
   /** Blocks that are served to no reader. */
   readonly refused: Blocklist
+  readonly links: SharedLinks
   /** Bytes sent to other nodes, per hour. */
   readonly lent: LentHours
   saveLent(hours: LentHours): Promise<void>
@@ -203,6 +210,7 @@ export async function openHome(path: string): Promise<Home> {
     const token = await openToken(join(home, 'token'))
     const gone = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
     const refused = (await readRecord(home, 'refused.json', refusedFile))?.cids ?? []
+    const links = (await readRecord(home, 'links.json', linksFile))?.links ?? []
     const lent = (await readRecord(home, 'lent.json', lentFile))?.hours ?? {}
     const allowed = (await readRecord(home, 'access.json', accessFile)) as AccessRecord | undefined
     return {
@@ -215,6 +223,7 @@ export async function openHome(path: string): Promise<Home> {
         writeRecord(home, 'forgotten.json', { members })
       ),
       refused: createBlocklist(refused, (cids) => writeRecord(home, 'refused.json', { cids })),
+      links: createSharedLinks(links, (all) => writeRecord(home, 'links.json', { links: all })),
       lent,
       saveLent: (hours) => writeRecord(home, 'lent.json', { hours }),
       isPrivate,
