@@ -3,7 +3,6 @@
  * loopback by default.
  */
 
-import { recordHistory } from './routes/history.ts'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
@@ -25,6 +24,7 @@ import type { Principal } from './http/token-scopes.ts'
 import { type Bulk, createBulk } from './routes/bulk.ts'
 import { changeNamedFile, putFiles } from './routes/files.ts'
 import { createGuard, type Guard, type GuardedRequest } from './routes/guard.ts'
+import { recordHistory } from './routes/history.ts'
 import { type JsonAnswers, jsonAnswers } from './routes/json-routes.ts'
 import { createMetrics, METRICS_TYPE, type Metrics } from './routes/metrics.ts'
 import { createNdjsonRoutes, type NdjsonRoutes } from './routes/ndjson-routes.ts'

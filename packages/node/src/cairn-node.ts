@@ -1,6 +1,5 @@
 /** The implementation of the public `CairnNode` interface on top of the node's subsystems. */
 
-import { nodeUsages } from './health/node-usage.ts'
 import { keyOf, parseCid, type ScrubStatus } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import {
@@ -31,6 +30,7 @@ import { depart } from './health/decommission.ts'
 import { forgetNode, listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { selectNodes } from './health/node-selectors.ts'
+import { nodeUsages } from './health/node-usage.ts'
 import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'

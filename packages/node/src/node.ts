@@ -4,7 +4,6 @@
  * reports through `events`.
  */
 
-import { serveNodeUsage } from './health/node-usage.ts'
 import { randomInt } from 'node:crypto'
 import {
   CairnError,
@@ -38,6 +37,7 @@ import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
 import { serveForget } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
+import { serveNodeUsage } from './health/node-usage.ts'
 import { answerOutlook } from './health/reachability.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'

@@ -1,10 +1,11 @@
 /** Root view of the web UI: health verdict, files, nodes and activity. */
+import { ADMIN_HASH } from './text/route.ts'
 import { render } from 'preact'
-import { route } from './state/browse.ts'
+import { isAdmin, route } from './state/browse.ts'
 import { open } from './state/session.ts'
-import { connectionError, mayPut, node, signInError } from './state/state.ts'
+import { connectionError, isOwner, mayPut, node, signInError } from './state/state.ts'
 import { clock } from './text/times.ts'
-import { Access } from './views/access.tsx'
+import { Admin } from './views/admin.tsx'
 import { ActivityLog } from './views/activity.tsx'
 import { Browse } from './views/browse.tsx'
 import { Names } from './views/names.tsx'
@@ -23,6 +24,7 @@ function Page() {
           Cairn
         </a>
         <span class="soft">{node.value?.name}</span>
+        {isOwner.value && <a href={isAdmin.value ? '#/' : ADMIN_HASH}>{isAdmin.value ? 'Files' : 'Admin'}</a>}
         <SignIn />
       </header>
       <main>{!isShut ? <Everything /> : mayPut.value ? <AddOnly /> : <Gate />}</main>
@@ -49,8 +51,7 @@ function Everything() {
       <Verdict />
       <div class="columns">
         <div>
-          {at === undefined ? <Names /> : <Browse at={at} />}
-          <Access />
+          {isAdmin.value ? <Admin /> : at === undefined ? <Names /> : <Browse at={at} />}
           <ActivityLog />
         </div>
         <Nodes />

@@ -2,8 +2,7 @@
  * Implementations of the routes that respond with one JSON value. The guard has already authorized the
  * request.
  */
-import { type History } from './history.ts'
-import { consoleRoutes } from './console.ts'
+
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
 import type { CairnNode, RefRecordView } from '@cairn/node'
@@ -46,6 +45,8 @@ import type { Principal } from '../http/token-scopes.ts'
 import { keyRingOf } from '../s3/access-keys.ts'
 import { changeNamed, checkOpen } from '../web/names.ts'
 import { bucketSettingsRoutes } from './bucket-settings.ts'
+import { consoleRoutes } from './console.ts'
+import type { History } from './history.ts'
 import { type ContentLinks, LINK_QUERY } from './signed-links.ts'
 import type { JsonRouteName } from './table.ts'
 
@@ -69,7 +70,11 @@ export interface CredentialIssuers {
   links: ContentLinks
 }
 
-export function jsonAnswers(node: CairnNode, { signIns, links }: CredentialIssuers, history: History): JsonAnswers {
+export function jsonAnswers(
+  node: CairnNode,
+  { signIns, links }: CredentialIssuers,
+  history: History
+): JsonAnswers {
   return {
     ...nodeRoutes(node),
     ...dataRoutes(node),

@@ -1,5 +1,5 @@
 /** Summary, request schema and response schema of each route. A missing route is a compile error. */
-import { MOVE_SCHEMA } from './console.ts'
+
 import * as z from 'zod'
 import { SCHEMAS } from '../http/schemas.ts'
 import { ACCESS_SCHEMAS } from '../http/schemas-access.ts'
@@ -7,6 +7,7 @@ import { OBJECT_SCHEMAS } from '../http/schemas-buckets.ts'
 import { QUERIES } from '../http/schemas-query.ts'
 import { REF_SCHEMAS } from '../http/schemas-refs.ts'
 import { SETTINGS_SCHEMAS } from './bucket-settings.ts'
+import { MOVE_SCHEMA } from './console.ts'
 import * as shapes from './schemas.ts'
 import { LINK_QUERY } from './signed-links.ts'
 import type { Route } from './table.ts'
@@ -106,7 +107,10 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     body: SETTINGS_SCHEMAS.change,
     answer: json({ settings: SETTINGS_SCHEMAS.settings })
   },
-  buckets: { about: 'Lists the buckets.', answer: json({ buckets: z.array(z.object({ name: text, createdMs: number })) }) },
+  buckets: {
+    about: 'Lists the buckets.',
+    answer: json({ buckets: z.array(z.object({ name: text, createdMs: number })) })
+  },
   'move-object': {
     about: 'Gives an object of a plain bucket another key, which must not exist.',
     body: MOVE_SCHEMA,
@@ -114,12 +118,18 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   },
   links: {
     about: 'Lists the revocable links that have not expired.',
-    answer: json({ links: z.array(z.object({ id: text, title: text, path: text, createdMs: number, untilMs: number })) })
+    answer: json({
+      links: z.array(z.object({ id: text, title: text, path: text, createdMs: number, untilMs: number }))
+    })
   },
   'remove-link': { about: 'Revokes a link.', answer: json({}) },
   'node-usage': {
     about: 'Reports the disk usage of the online nodes.',
-    answer: json({ nodes: z.array(z.object({ id: text, diskBytes: number, capacity: number, full: z.boolean(), readOnly: z.boolean() })) })
+    answer: json({
+      nodes: z.array(
+        z.object({ id: text, diskBytes: number, capacity: number, full: z.boolean(), readOnly: z.boolean() })
+      )
+    })
   },
   history: {
     about: "Reports this node's disk usage and requests for each minute of the last day.",

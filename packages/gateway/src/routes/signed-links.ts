@@ -42,7 +42,12 @@ export const LINK_QUERY = z.object({
     .max(LINK_LIFETIME_MS_MAX)
     .optional()
     .describe('default: one week'),
-  title: z.string().min(1).max(1_024).optional().describe('lists the link under this title, and makes it revocable')
+  title: z
+    .string()
+    .min(1)
+    .max(1_024)
+    .optional()
+    .describe('lists the link under this title, and makes it revocable')
 })
 
 interface Grant {
@@ -57,7 +62,10 @@ interface Grant {
 
 export interface ContentLinks {
   /** @throws CairnError TOO_LARGE if the node lists too many links */
-  add(cid: CID, options?: { path?: string; lifetimeMs?: number; title?: string }): Promise<{ path: string; untilMs: number }>
+  add(
+    cid: CID,
+    options?: { path?: string; lifetimeMs?: number; title?: string }
+  ): Promise<{ path: string; untilMs: number }>
   /** @throws CairnError NOT_FOUND */
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
@@ -72,8 +80,16 @@ export function createContentLinks(
     async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {
       const [id, createdMs] = [randomBytes(ID_BYTES).toString('hex'), epochMs()]
       const untilMs = createdMs + lifetimeMs
-      const grant = { cid: `${cid}`, path: path === '' ? [] : path.split('/'), untilMs, ...(title === undefined ? {} : { id }) }
-      const link = { path: `/v1/content/${encrypt(grant, key)}/${encodeURIComponent(labelOf(grant))}`, untilMs }
+      const grant = {
+        cid: `${cid}`,
+        path: path === '' ? [] : path.split('/'),
+        untilMs,
+        ...(title === undefined ? {} : { id })
+      }
+      const link = {
+        path: `/v1/content/${encrypt(grant, key)}/${encodeURIComponent(labelOf(grant))}`,
+        untilMs
+      }
       if (title !== undefined) await node.links.add({ ...link, id, title, createdMs })
       return link
     },

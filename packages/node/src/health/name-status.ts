@@ -3,7 +3,7 @@
  * some refs, so the report is the union of what all online nodes find. In a public network a node reports
  * its own names only, all of which it stores.
  */
-import { askNodes, onlineNodes } from './ask-nodes.ts'
+
 import {
   COPIES_NAME,
   type Codec,
@@ -29,6 +29,7 @@ import {
 } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
+import { askNodes, onlineNodes } from './ask-nodes.ts'
 
 type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'nameOf'>
 

@@ -3,14 +3,13 @@
  * `store/`. Secrets have mode 0600 in a directory of mode 0700. One process uses it at a time (`lock.ts`). A
  * directory written by a newer version is refused rather than misread.
  */
-import { type SharedLinks } from '../api/access.ts'
-import { createSharedLinks } from './shared-links.ts'
+
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
-import type { Access } from '../api/access.ts'
+import type { Access, SharedLinks } from '../api/access.ts'
 import { keepPrivate, makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
 import { type AccessRecord, createAccess } from './access.ts'
 import { type Blocklist, createBlocklist } from './blocklist.ts'
@@ -21,6 +20,7 @@ import { type Identity, openIdentity, readIdentity } from './identity.ts'
 import { lockHolder, storeIn, takeLock } from './lock.ts'
 import { type Network, networkOf } from './network.ts'
 import { nameOf } from './node-names.ts'
+import { createSharedLinks } from './shared-links.ts'
 
 /** Format version of the files in the data directory. */
 const HOME_VERSION = 1
@@ -97,7 +97,15 @@ const forgottenFile = z.object({
 
 const linksFile = z.object({
   ...version,
-  links: z.array(z.object({ id: z.string(), title: z.string(), path: z.string(), createdMs: z.number(), untilMs: z.number() }))
+  links: z.array(
+    z.object({
+      id: z.string(),
+      title: z.string(),
+      path: z.string(),
+      createdMs: z.number(),
+      untilMs: z.number()
+    })
+  )
 })
 const refusedFile = z.object({ ...version, cids: z.array(z.string()) })
 const lentFile = z.object({ ...version, hours: z.record(z.string(), z.number()) })

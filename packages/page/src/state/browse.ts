@@ -1,36 +1,24 @@
 /** Current route, and loading of the folder or file that it names. */
+import { type Entry, type Listing, listFolder, PAGE_ENTRIES } from './listing.ts'
 import { stat } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { printable } from '../text/printable.ts'
-import { hashOf, parseRoute, type Route } from '../text/route.ts'
+import { ADMIN_HASH, hashOf, parseRoute, type Route } from '../text/route.ts'
 import { type Named, names } from './names.ts'
 
 type Cid = Named['root']
 
-export interface Entry {
-  name: string
-  type: 'file' | 'directory' | 'symlink'
-  /** Bytes of a file. Undefined for anything else. */
-  size: number | undefined
-}
-
-export interface Content {
+export interface Content extends Listing {
   root: Cid
+  cid: Cid
   type: Entry['type']
   /** Bytes of a file. Undefined for anything else. */
   size: number | undefined
-  entries: readonly Entry[]
-  /** Whether there are more entries than are shown. */
-  more: boolean
 }
 
+export const isAdmin = signal(location.hash === ADMIN_HASH)
 export const route = signal<Route | undefined>(parseRoute(location.hash))
-
-/** Limit on folder entries shown. An estimate of what is still useful. */
-const ENTRIES_MAX = 2_000
-/** Blocks per request when the types of entries are loaded. */
-const STATS_AT_ONCE = 16
 
 export function go(to: Route | undefined): void {
   location.hash = to === undefined ? '#/' : hashOf(to)
@@ -53,28 +41,9 @@ export async function contentAt(
   const cid = await client.locate(where, { signal })
   const base = await client.locate(`${root}`, { signal })
   const about = await stat(cid, getBlock)
-  const content = { root: base, type: about.type, size: about.size, entries: [], more: false }
+  const content = { root: base, cid, type: about.type, size: about.size, entries: [], more: false }
   if (about.type !== 'directory') return content
-  const entries: Entry[] = []
-  let group: Promise<Entry>[] = []
-  for await (const { name, cid: of, dagSize, type } of client.ls(where, { signal })) {
-    if (entries.length + group.length === ENTRIES_MAX) {
-      return { ...content, entries: sorted([...entries, ...(await Promise.all(group))]), more: true }
-    }
-    const known = type === undefined ? stat(of, getBlock) : Promise.resolve({ type, size: dagSize })
-    group.push(known.then((what) => ({ name, type: what.type, size: what.size })))
-    if (group.length < STATS_AT_ONCE) continue
-    entries.push(...(await Promise.all(group)))
-    group = []
-  }
-  return { ...content, entries: sorted([...entries, ...(await Promise.all(group))]) }
-}
-
-/** Folders first, then in natural order: `2.jpg` before `10.jpg`. */
-function sorted(entries: readonly Entry[]): Entry[] {
-  const order = new Intl.Collator(undefined, { numeric: true })
-  const rank = ({ type }: Entry): number => (type === 'directory' ? 0 : 1)
-  return [...entries].sort((a, b) => rank(a) - rank(b) || order.compare(a.name, b.name))
+  return { ...content, ...(await listFolder(client, cid, { prefix: '', limit: PAGE_ENTRIES, signal })) }
 }
 
 /** The start of a text file, for the preview. */

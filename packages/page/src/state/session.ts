@@ -1,7 +1,7 @@
 /** Sign-in state: the node's token, a restricted token, or none. */
 import { CairnError, createClient } from '@cairn/client'
-import { parseRoute } from '../text/route.ts'
-import { route } from './browse.ts'
+import { ADMIN_HASH, parseRoute } from '../text/route.ts'
+import { isAdmin, route } from './browse.ts'
 import { loadNames } from './names.ts'
 import { follow } from './polling.ts'
 import {
@@ -36,6 +36,7 @@ export function open(): void {
 function onHash(): void {
   const [, code] = CODE.exec(location.hash) ?? []
   if (code === undefined) {
+    isAdmin.value = location.hash === ADMIN_HASH
     route.value = parseRoute(location.hash)
     return
   }

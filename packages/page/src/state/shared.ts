@@ -34,11 +34,11 @@ export async function openLink(address: string): Promise<Opened> {
 }
 
 /** Lists the files below `where`, decrypted with the client's keys. */
-export async function openFiles(client: Client, where: string, title: string): Promise<Opened> {
+export async function openFiles(client: Client, where: string, title: string, { prefix = '', signal }: { prefix?: string; signal?: AbortSignal } = {}): Promise<Opened> {
   const files: SharedFile[] = []
   let isCut = false
-  for await (const entry of client.walk(where)) {
-    if (entry.type !== 'file') continue
+  for await (const entry of client.walk(where, { signal })) {
+    if (entry.type !== 'file' || !entry.path.join('/').startsWith(prefix)) continue
     isCut = files.length === LISTED_MAX
     if (isCut) break
     files.push({ name: entry.path.join('/') || title, size: entry.size, cid: entry.cid })

@@ -1,5 +1,7 @@
 /** Hash routes: `#/name/OWNER/NAME/path` and `#/cid/CID/TITLE/path`. Every segment is percent-encoded. */
 
+export const ADMIN_HASH = '#/admin'
+
 export interface Route {
   at: 'name' | 'cid'
   /** The name's owner, or the CID. */

@@ -1,91 +1,127 @@
-/** Admin panel for the node's owner: creates buckets, and lists, creates and revokes S3 keys and tokens. */
-import type { Client } from '@cairn/client'
+/** Credentials in the admin console: S3 keys, API tokens and shared links. */
+import type { Client, S3Key } from '@cairn/client'
 import { useState } from 'preact/hooks'
-import { loadNames } from '../state/names.ts'
-import { client, isOwner } from '../state/state.ts'
+import { api } from '../state/api.ts'
 import { printable } from '../text/printable.ts'
+import { duration } from '../text/times.ts'
+import { onSubmit, useAction, useLoaded } from './action.tsx'
 import { selectAll } from './links.tsx'
 
 interface Credential {
-  kind: 'S3 key' | 'Token'
-  id: string
+  name: string
   scope: string
+  href?: string
+  revoke(): Promise<unknown>
 }
 
-async function listCredentials(node: Client): Promise<Credential[]> {
-  const all: Credential[] = []
-  for await (const { id, buckets, readOnly, noDelete, prefix } of node.s3Keys.list()) {
-    const rights = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
-    const scope = `${rights} ${buckets?.join(', ') ?? 'all buckets'}${prefix ? `, under ${prefix}` : ''}`
-    all.push({ kind: 'S3 key', id, scope })
-  }
-  for await (const { id, may } of node.tokens.list()) all.push({ kind: 'Token', id, scope: may.join(', ') })
-  return all
+function scopeOf({ buckets, readOnly, noDelete, prefix }: S3Key): string {
+  const rights = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
+  return `${rights} ${buckets?.join(', ') ?? 'all buckets'}${prefix ? `, under ${prefix}` : ''}`
 }
 
-export function Access() {
-  const [credentials, setCredentials] = useState<readonly Credential[]>([])
+async function listCredentials(client: Client): Promise<Credential[]> {
+  const [keys, tokens] = await Promise.all([client.s3Keys.list(), client.tokens.list()])
+  return [
+    ...keys.map((key) => ({ name: `S3 key ${key.id}`, scope: scopeOf(key), revoke: () => client.s3Keys.rm(key.id) })),
+    ...tokens.map(({ id, may }) => ({ name: `Token ${id}`, scope: may.join(', '), revoke: () => client.tokens.rm(id) }))
+  ]
+}
+
+export function Access({ client }: { client: Client }) {
   const [secret, setSecret] = useState('')
-  const [error, setError] = useState('')
-  const { value: node } = client
-  if (node === undefined || !isOwner.value) return null
-  const run = async (work: () => Promise<void>): Promise<void> => {
-    setError('')
-    setSecret('')
-    try {
-      await work()
-      setCredentials(await listCredentials(node))
-    } catch (cause) {
-      setError((cause as Error).message)
-    }
-  }
-  const addBucket = async (): Promise<void> => {
-    const name = prompt('Name of the new bucket')?.trim()
-    if (name === undefined) return
-    if (!(await node.bucket(name).create())) throw new Error(`${name} exists already.`)
-    await loadNames()
-  }
-  const addKey = async (): Promise<void> => {
-    const answer = prompt('Buckets that the key may use, separated by commas. Leave empty for all.')
-    if (answer === null) return
-    const buckets = answer.split(/[\s,]+/).filter((name) => name !== '')
-    const key = await node.s3Keys.add(buckets.length === 0 ? {} : { buckets })
-    setSecret(`AWS_ACCESS_KEY_ID=${key.id}\nAWS_SECRET_ACCESS_KEY=${key.secret}`)
-  }
-  const addToken = async (): Promise<void> => setSecret((await node.tokens.add({ may: ['read'] })).token)
-  const revoke = async ({ kind, id }: Credential): Promise<void> => {
-    if (confirm(`Revoke ${id}? Programs that use it lose access.`))
-      await (kind === 'Token' ? node.tokens : node.s3Keys).rm(id)
-  }
-  const button = (label: string, work: () => Promise<void>, name = label) => (
-    <button type="button" class="quiet small" aria-label={name} onClick={() => run(work)}>
-      {label}
-    </button>
+  const { value = [], failure, reload } = useLoaded(() => listCredentials(client), [client])
+  const { run, status } = useAction(reload)
+  const addKey = onSubmit((field) =>
+    run(async () => {
+      const buckets = field('buckets').split(/[\s,]+/).filter((name) => name !== '')
+      const limit = field('rights') === '' ? {} : { [field('rights')]: true }
+      const key = await client.s3Keys.add({ ...(buckets.length === 0 ? {} : { buckets }), ...limit })
+      setSecret(`AWS_ACCESS_KEY_ID=${key.id}\nAWS_SECRET_ACCESS_KEY=${key.secret}`)
+    })
+  )
+  const addToken = onSubmit((field) =>
+    run(async () => setSecret((await client.tokens.add({ may: field('may').split(' ') })).token))
   )
   return (
-    <details class="panel access" onToggle={({ currentTarget }) => currentTarget.open && run(async () => {})}>
-      <summary>Buckets, S3 keys and tokens</summary>
-      <div class="buttons">
-        {button('New bucket', addBucket)}
-        {button('New S3 key', addKey)}
-        {button('New read-only token', addToken)}
-      </div>
-      {secret !== '' && <textarea readOnly rows={3} aria-label="Secret" value={secret} onFocus={selectAll} />}
-      {error !== '' && (
-        <p class="bad" role="alert">
-          {error}
-        </p>
+    <section class="panel" aria-labelledby="access">
+      <h2 id="access">S3 keys and tokens</h2>
+      {failure}
+      <Credentials all={value} run={run} consequence="Programs that use it lose access." />
+      <form class="fields" onSubmit={addKey}>
+        <label>
+          Buckets of the key
+          <input name="buckets" placeholder="all" />
+        </label>
+        <label>
+          The key may
+          <select name="rights">
+            <option value="">read and write</option>
+            <option value="noDelete">read and add</option>
+            <option value="readOnly">read</option>
+          </select>
+        </label>
+        <button type="submit" class="quiet">New S3 key</button>
+      </form>
+      <form class="fields" onSubmit={addToken}>
+        <label>
+          The token may
+          <select name="may">
+            <option value="read">read</option>
+            <option value="put">upload</option>
+            <option value="read put">read and upload</option>
+          </select>
+        </label>
+        <button type="submit" class="quiet">New token</button>
+      </form>
+      {secret !== '' && (
+        <label>
+          Secret: copy it now
+          <textarea readOnly rows={3} value={secret} onFocus={selectAll} />
+        </label>
       )}
-      <ul class="entries">
-        {credentials.map((one) => (
-          <li key={one.id}>
-            <span>
-              {one.kind} <code>{one.id}</code> <span class="soft">{printable(one.scope)}</span>
-            </span>
-            {button('Revoke', () => revoke(one), `Revoke ${one.id}`)}
-          </li>
-        ))}
-      </ul>
-    </details>
+      {status}
+    </section>
+  )
+}
+
+async function listLinks(): Promise<Credential[]> {
+  type Link = { id: string; title: string; path: string; untilMs: number }
+  return (await api<{ links: Link[] }>('GET', 'links')).links.map(({ id, title, path, untilMs }) => ({
+    name: title,
+    href: path,
+    scope: `expires in ${duration(untilMs - Date.now())}`,
+    revoke: () => api('DELETE', `links/${id}`)
+  }))
+}
+
+export function Links() {
+  const { value, failure, reload } = useLoaded(listLinks, [])
+  const { run, status } = useAction(reload)
+  return (
+    <section class="panel" aria-labelledby="links">
+      <h2 id="links">Links shared from this node</h2>
+      {failure}
+      {value?.length === 0 && <p class="soft">There are none.</p>}
+      <Credentials all={value ?? []} run={run} consequence="The link stops working. Downloaded files stay." />
+      {status}
+    </section>
+  )
+}
+
+function Credentials(props: { all: readonly Credential[]; run(work: () => Promise<unknown>): void; consequence: string }) {
+  const { all, run, consequence } = props
+  return (
+    <ul class="entries">
+      {all.map(({ name, scope, href, revoke }) => (
+        <li key={href ?? name}>
+          <span>
+            {href === undefined ? name : <a href={href}>{printable(name)}</a>} <span class="soft">{printable(scope)}</span>
+          </span>
+          <button type="button" class="quiet small" aria-label={`Revoke ${name}`} onClick={() => confirm(`Revoke ${name}? ${consequence}`) && run(revoke)}>
+            Revoke
+          </button>
+        </li>
+      ))}
+    </ul>
   )
 }

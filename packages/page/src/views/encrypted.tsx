@@ -3,53 +3,63 @@
  * stored, and is dropped on reload or sign-out.
  */
 import { secretOf } from '@cairn/client'
-import { useEffect, useState } from 'preact/hooks'
-import { type Opened, openFiles } from '../state/shared.ts'
+import { useState } from 'preact/hooks'
+import { openFiles } from '../state/shared.ts'
 import { encryptionKey } from '../state/state.ts'
 import { decryptingClient, loadDecryptedNames } from '../state/unlock.ts'
+import { onSubmit, useAction, useLoaded } from './action.tsx'
 import { FileList } from './shared.tsx'
 
 export function Encrypted({ root, title }: { root: string; title: string }) {
-  const [opened, setOpened] = useState<Opened>()
-  const [error, setError] = useState('')
+  const [prefix, setPrefix] = useState('')
   const { value: key } = encryptionKey
-  useEffect(() => {
-    setOpened(undefined)
-    if (key === undefined) return
-    const onError = (cause: Error): void => setError(cause.message)
-    openFiles(decryptingClient(key), root, title).then(setOpened, onError)
-    loadDecryptedNames().catch(onError)
-  }, [key, root, title])
-  const unlock = (event: SubmitEvent): void => {
-    event.preventDefault()
-    setError('')
-    try {
-      encryptionKey.value = secretOf(
-        String(new FormData(event.currentTarget as HTMLFormElement).get('phrase'))
-      )
-    } catch (cause) {
-      setError((cause as Error).message)
-    }
+  const { value: opened, failure } = useLoaded(
+    async (signal) => key && (await openFiles(decryptingClient(key), root, title, { prefix, signal })),
+    [key, root, title, prefix]
+  )
+  if (opened === undefined) {
+    return (
+      <>
+        {failure}
+        <Unlock text="This is encrypted. Enter the recovery phrase to open it in this browser." />
+      </>
+    )
   }
-  if (opened !== undefined) return <FileList opened={opened} />
   return (
-    <form onSubmit={unlock}>
+    <>
+      <input
+        type="search"
+        aria-label="Search by the start of the path"
+        placeholder="Search by the start of the path"
+        onInput={({ currentTarget }) => setPrefix(currentTarget.value)}
+      />
+      <FileList opened={opened} />
+    </>
+  )
+}
+
+export function Unlock({ text }: { text: string }) {
+  const { run, status } = useAction()
+  const unlock = onSubmit((field) =>
+    run(async () => {
+      encryptionKey.value = secretOf(field('phrase'))
+      await loadDecryptedNames()
+    })
+  )
+  return (
+    <form class="fields" onSubmit={unlock}>
       <label>
-        This is encrypted. Enter the recovery phrase to open it in this browser.
+        {text}
         <input name="phrase" type="password" autocomplete="off" required />
       </label>
+      <button type="submit">Unlock</button>
       {!isSecureContext && (
         <p class="warn small">
           The phrase is not sent anywhere, but this page came over plain HTTP. Use it only on a trusted
           network.
         </p>
       )}
-      {error !== '' && (
-        <p class="bad" role="alert">
-          {error}
-        </p>
-      )}
-      <button type="submit">Unlock</button>
+      {status}
     </form>
   )
 }

@@ -2,7 +2,10 @@
 import { sized } from '@cairn/core'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Content, Entry } from '../state/browse.ts'
+import type { Content } from '../state/browse.ts'
+import { type Entry, listFolder, naturalOrder, PAGE_ENTRIES } from '../state/listing.ts'
+import { client } from '../state/state.ts'
+import { useLoaded } from './action.tsx'
 import { mayEdit } from '../state/editing.ts'
 import { linkTo } from '../state/links.ts'
 import { kindOf } from '../text/file-kinds.ts'
@@ -13,12 +16,33 @@ import { FolderActions } from './folder-actions.tsx'
 /** Larger pictures are drawn only when they are opened. */
 const TILE_BYTES_MAX = 12_000_000
 
+const ORDERS: Record<string, (a: Entry, b: Entry) => number> = {
+  name: () => 0,
+  size: (a, b) => (b.size ?? 0) - (a.size ?? 0),
+  date: (a, b) => (b.modifiedMs ?? 0) - (a.modifiedMs ?? 0)
+}
+const folderFirst = (a: Entry, b: Entry): number => Number(b.type === 'directory') - Number(a.type === 'directory')
+
 export function Folder({ at, content }: { at: Route; content: Content }) {
   const [filter, setFilter] = useState('')
-  const [isBySize, setBySize] = useState(false)
+  const [order, setOrder] = useState('name')
+  const [limit, setLimit] = useState(PAGE_ENTRIES)
   const [chosen, setChosen] = useState<readonly string[]>([])
-  const entries = content.entries.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase()))
-  if (isBySize) entries.sort((a, b) => (b.size ?? 0) - (a.size ?? 0))
+  // A folder that fits one page is filtered here, by any part of the name. A larger one is searched by prefix.
+  const prefix = content.more ? filter : ''
+  const { value: listing = content, failure } = useLoaded(
+    async (signal) => {
+      const isFirstPage = prefix === '' && limit === PAGE_ENTRIES
+      if (isFirstPage || client.value === undefined) return content
+      return await listFolder(client.value, content.cid, { prefix, limit, signal })
+    },
+    [content, prefix, limit]
+  )
+  const entries = listing.entries
+    .filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase()))
+    .sort((a, b) => folderFirst(a, b) || ORDERS[order]?.(a, b) || naturalOrder(a.name, b.name))
+  const selected = entries.filter(({ name }) => chosen.includes(name))
+  const searchLabel = content.more ? 'Search by the start of the name' : 'Filter by name'
   const isEditable = mayEdit(at)
   const checkbox = (name: string) =>
     isEditable && (
@@ -37,18 +61,29 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
   const rest = entries.filter((entry) => !isTile(entry))
   return (
     <>
-      {isEditable && <FolderActions at={at} selected={entries.filter(({ name }) => chosen.includes(name))} />}
+      {isEditable && <FolderActions at={at} selected={selected} />}
       <div class="buttons filter">
+        {isEditable && (
+          <input
+            type="checkbox"
+            aria-label="Select all"
+            checked={selected.length > 0 && selected.length === entries.length}
+            onChange={({ currentTarget }) => setChosen(currentTarget.checked ? entries.map(({ name }) => name) : [])}
+          />
+        )}
         <input
           type="search"
-          aria-label="Filter by name"
-          placeholder="Filter by name"
+          aria-label={searchLabel}
+          placeholder={searchLabel}
           onInput={({ currentTarget }) => setFilter(currentTarget.value)}
         />
-        <button type="button" class="quiet" onClick={() => setBySize(!isBySize)}>
-          Sort by {isBySize ? 'name' : 'size'}
-        </button>
+        <select aria-label="Sort" onChange={({ currentTarget }) => setOrder(currentTarget.value)}>
+          {Object.keys(ORDERS).map((by) => (
+            <option key={by} value={by}>By {by}</option>
+          ))}
+        </select>
       </div>
+      {failure}
       {entries.length === 0 && <p class="soft">{filter === '' ? 'This folder is empty.' : 'No match.'}</p>}
       <ul class="entries">
         {rest.map((entry) => (
@@ -69,8 +104,11 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
           </Tile>
         ))}
       </ul>
-      {content.more && (
-        <p class="soft">Only the first {content.entries.length} entries are shown and filtered.</p>
+      {listing.more && (
+        <p class="buttons">
+          <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE_ENTRIES)}>Show more</button>
+          <span class="soft small">Sorting and selection cover the {entries.length} entries shown.</span>
+        </p>
       )}
     </>
   )

@@ -19,7 +19,8 @@ export function CopyLink({ place, folder = false }: { place: Route; folder?: boo
   const copy = async (): Promise<void> => {
     const root = rootAt(place)
     if (root === undefined) return
-    const link = await linkTo(root, place.path, LIFETIMES_MS[lifetime]).catch((error: Error) =>
+    const shared = { title: [place.title, ...place.path].join('/'), lifetimeMs: LIFETIMES_MS[lifetime] }
+    const link = await linkTo(root, place.path, shared).catch((error: Error) =>
       setResult({ text: error.message })
     )
     if (link === undefined) return

@@ -1,4 +1,5 @@
 /** Table of names and pins, with size, replica count and age. */
+import { Unlock } from './encrypted.tsx'
 import { sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
 import { mayPut, status } from '../state/state.ts'
@@ -43,6 +44,9 @@ export function Names() {
               ))}
             </tbody>
           </table>
+        )}
+        {all?.some(({ name, root }) => name === 'Encrypted' && !decryptedNames.value.has(`${root}`)) && (
+          <Unlock text="Enter the recovery phrase to see what is encrypted." />
         )}
         {mayPut.value && <p class="soft small hint">Drop files or folders here to upload them.</p>}
       </DropZone>

@@ -1,8 +1,10 @@
 /** Node list: state, capacity, version, and the impact of losing each node. */
-import type { PeerInfo } from '@cairn/client'
+import { useLoaded } from './action.tsx'
+import { api } from '../state/api.ts'
+import type { NodeInfo, PeerInfo } from '@cairn/client'
 import { sized } from '@cairn/core'
 import { losses } from '../state/loss-impact.ts'
-import { client, isOwner, node, peers, status } from '../state/state.ts'
+import { client, isOwner, peers, status } from '../state/state.ts'
 import { ago } from '../text/times.ts'
 import { Invite } from './invite.tsx'
 
@@ -14,10 +16,16 @@ const STATES: Record<PeerInfo['state'], string> = {
   left: 'has left'
 }
 
+type Usage = Pick<NodeInfo['usage'], 'diskBytes' | 'capacity' | 'readOnly'> & { id: string }
+
+/** Changes with each poll, but only every ten seconds during a repair, which is polled far more often. */
+const usageRound = (): unknown => status.value && Math.floor(performance.now() / 10_000)
+
 export function Nodes() {
   const all = [...peers.value].sort(
     (a, b) => Number(b.self) - Number(a.self) || nameOf(a).localeCompare(nameOf(b))
   )
+  const { value } = useLoaded(() => api<{ nodes: Usage[] }>('GET', 'nodes/usage'), [usageRound()])
   const here = all.filter(({ state }) => state === 'alive').length
   return (
     <section class="panel machines" aria-labelledby="machines">
@@ -29,7 +37,7 @@ export function Nodes() {
       </header>
       <ul>
         {all.map((peer) => (
-          <Machine key={peer.id} peer={peer} />
+          <Machine key={peer.id} peer={peer} usage={value?.nodes.find(({ id }) => id === peer.id)} />
         ))}
       </ul>
       <Invite />
@@ -60,15 +68,15 @@ function Forget({ peer }: { peer: PeerInfo }) {
   )
 }
 
-function Machine({ peer }: { peer: PeerInfo }) {
+function Machine({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) {
   const { state, self, capacity, zone, full, audit } = peer
-  const usage = self ? node.value?.usage : undefined
-  const room =
+  const space =
     usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} used`
   const facts = [
-    room,
+    space,
     ...(zone === undefined ? [] : [zone]),
     ...(full ? ['full'] : []),
+    ...(usage?.readOnly ? ['disk is read-only'] : []),
     ...(peer.version === '' ? [] : [`v${peer.version}`])
   ]
   // The answers hold only while the network is whole.
@@ -80,6 +88,7 @@ function Machine({ peer }: { peer: PeerInfo }) {
       <div>
         <strong>{nameOf(peer)}</strong> <span class="soft">{self ? 'this node' : stateOf(peer)}</span>
         <div class="soft small">{facts.join(' · ')}</div>
+        {usage && <progress aria-label={`Disk of ${nameOf(peer)}`} value={usage.diskBytes} max={usage.capacity} />}
         <Forget peer={peer} />
         {loss !== undefined && <div class={`small ${loss.tone}`}>{loss.text}</div>}
         {audit?.fault !== undefined && (

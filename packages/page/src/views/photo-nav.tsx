@@ -1,9 +1,13 @@
 /** Links to the previous and next image in the same folder. */
 import { useEffect, useState } from 'preact/hooks'
-import { type Content, contentAt } from '../state/browse.ts'
+import type { Content } from '../state/browse.ts'
+import { listFolder, naturalOrder } from '../state/listing.ts'
 import { client } from '../state/state.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { below, hashOf, type Route, titleOf } from '../text/route.ts'
+
+/** Entries of the folder that are searched for images. */
+const ENTRIES_MAX = 2_000
 
 export function PhotoNav({ at, root }: { at: Route; root: Content['root'] }) {
   const folder = { ...at, path: at.path.slice(0, -1) }
@@ -12,9 +16,11 @@ export function PhotoNav({ at, root }: { at: Route; root: Content['root'] }) {
   useEffect(() => {
     if (node === undefined) return
     const gone = new AbortController()
-    contentAt(node, { root, path: folder.path }, gone.signal).then(
+    const { signal } = gone
+    const listing = node.locate([root, ...folder.path].join('/'), { signal }).then((cid) => listFolder(node, cid, { prefix: '', limit: ENTRIES_MAX, signal }))
+    listing.then(
       ({ entries }) =>
-        setPhotos(entries.map(({ name }) => name).filter((name) => kindOf(name) === 'picture')),
+        setPhotos(entries.map(({ name }) => name).filter((name) => kindOf(name) === 'picture').sort(naturalOrder)),
       () => setPhotos([]) // the image is still shown, without navigation
     )
     return () => gone.abort()

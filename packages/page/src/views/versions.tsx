@@ -1,4 +1,7 @@
 /** Retained earlier versions of a name, and the dialog that removes a name or pin. */
+import { useAction } from './action.tsx'
+import { mayEdit } from '../state/editing.ts'
+import { fromRefName, sized } from '@cairn/core'
 import { rootsKept } from '@cairn/client'
 import { useRef, useState } from 'preact/hooks'
 import { loadNames, type Named, names } from '../state/names.ts'
@@ -20,6 +23,7 @@ interface Version {
   title: string
   text: string
   isPinned?: boolean
+  bytes?: number | undefined
 }
 
 /** The versions that its record tells of, and those that puts and backups pinned. */
@@ -34,8 +38,9 @@ function pastOf({ ref, name }: Named): Version[] {
   })
   return [
     ...recorded,
-    ...pins.map(({ root, name: title, putMs = 0 }) => ({
+    ...pins.map(({ root, name: title, putMs = 0, bytes }) => ({
       root,
+      bytes,
       title,
       isPinned: true,
       text: new Date(putMs).toLocaleString('en-GB')
@@ -44,19 +49,36 @@ function pastOf({ ref, name }: Named): Version[] {
 }
 
 export function Versions({ at }: { at: Route }) {
+  const { run, isBusy, status } = useAction(loadNames)
   const named = namedAt(at)
   if (named?.ref === undefined || at.path.length > 0) return null
   const past = pastOf(named)
+  const { name, sequence } = named.ref
+  const restore = ({ root, text }: Version): void => {
+    if (!confirm(`Replace everything in "${named.name}" with this earlier state (${text})? Later changes are undone.`)) return
+    void run(async () => client.value?.refs.set(fromRefName(name), root, { ifSequence: sequence }))
+  }
   return (
     <details class="versions">
       <summary>Earlier versions</summary>
-      <ol>
-        {past.map(({ root, title, text }) => (
-          <li key={title}>
-            <a href={hashOf({ at: 'cid', id: `${root}`, title, path: [] })}>{text}</a>
-          </li>
-        ))}
+      <ol class="entries">
+        {past.map((version) => {
+          const { root, title, text, bytes } = version
+          const isCurrent = root.equals(named.root)
+          return (
+            <li key={title}>
+              <a href={hashOf({ at: 'cid', id: `${root}`, title, path: [] })}>{text}</a>
+              <span class="soft">{isCurrent ? 'current' : bytes !== undefined && sized(bytes)}</span>
+              {mayEdit(at) && named.name !== 'Encrypted' && !isCurrent && (
+                <button type="button" class="quiet small" disabled={isBusy} aria-label={`Restore ${text}`} onClick={() => restore(version)}>
+                  Restore
+                </button>
+              )}
+            </li>
+          )
+        })}
       </ol>
+      {status}
       {past.length === 0 && <p class="soft small">No earlier versions are stored.</p>}
     </details>
   )
