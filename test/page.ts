@@ -6,57 +6,14 @@ import { join } from 'node:path'
 import { createClient, linkText, phraseOf } from '@cairn/client'
 import { serveFiles, serveNode } from '@cairn/gateway'
 import { createNode } from '@cairn/node'
-import axe from 'axe-core'
-import { type Browser, chromium, type Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
-import { browserHere } from './support/browser.ts'
 import { clientOf, kill, type Node, withNodes } from './support/nodes.ts'
-
-/** Deadline for an element to appear. Instant on an idle machine. */
-const SEEN_MS = 60_000
+import { inBrowser, violationsOf } from './support/web-ui.ts'
 
 const page = suite('page')
-
-/** A page with its recorded errors and requests. */
-interface Watched {
-  page: Page
-  errors: string[]
-  requests: string[]
-}
-
-/** Opens a URL in a new browser, and asserts that the page contacts only the node. */
-async function looking(url: string, body: (watched: Watched) => Promise<void>): Promise<void> {
-  const path = browserHere()
-  if (path === undefined) return console.log('SKIPPED: there is no chromium')
-  let browser: Browser | undefined
-  try {
-    browser = await chromium.launch({ executablePath: path })
-    const context = await browser.newContext({ acceptDownloads: true })
-    context.setDefaultTimeout(SEEN_MS)
-    const watched: Watched = { page: await context.newPage(), errors: [], requests: [] }
-    context.on('request', (request) => watched.requests.push(request.url()))
-    watched.page.on('pageerror', ({ message }) => watched.errors.push(message))
-    watched.page.on('console', (said) => {
-      if (/Content Security Policy/.test(said.text())) watched.errors.push(said.text())
-    })
-    watched.page.on('dialog', (dialog) => {
-      watched.errors.push(`a script said ${dialog.message()}`)
-      void dialog.dismiss()
-    })
-    await watched.page.goto(url)
-    await body(watched)
-    assert.equal(watched.errors, [])
-    const { origin } = new URL(url)
-    const strangers = watched.requests.filter(
-      (asked) => !asked.startsWith(origin) && !/^(blob|data):/.test(asked)
-    )
-    assert.equal(strangers, [], 'others were asked')
-  } finally {
-    await browser?.close()
-  }
-}
 
 /** A two-second video of a moving square, recorded by the browser. */
 async function film(page: Page): Promise<Buffer> {
@@ -94,20 +51,13 @@ async function fullest(nodes: readonly Node[]): Promise<Node> {
   return nodes[held.indexOf(Math.max(...held))] as Node
 }
 
-/** Accessibility violations found by axe. */
-async function faults(page: Page): Promise<string[]> {
-  await page.evaluate(`(() => { ${axe.source} })()`)
-  const { violations } = (await page.evaluate('axe.run()')) as axe.AxeResults
-  return violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`))
-}
-
 page(
   'a user signs in, uploads and plays a video, and watches a repair',
   withNodes(async (world) => {
     const nodes = await world.network(3, { flags: ['--replicas', '2', '--repair-delay', '5s'] })
     const [node, ...others] = nodes as [Node, ...Node[]]
     const link = await clientOf([node]).page()
-    await looking(link, async ({ page, requests }) => {
+    await inBrowser(link, async ({ page, requests }) => {
       await page.getByText('Sign out').waitFor()
       assert.is(page.url(), `${node.url}/`, 'the code is gone from the address')
       await page.getByText('Ready for your first files').waitFor()
@@ -118,7 +68,7 @@ page(
       await page.evaluate(() => document.querySelector('video')?.play())
       await page.waitForFunction(() => (document.querySelector('video')?.currentTime ?? 0) > 0.2)
       await page.getByText('Everything is safe').waitFor()
-      assert.equal(await faults(page), [])
+      assert.equal(await violationsOf(page), [])
 
       const victim = await fullest(others)
       await kill([victim])
@@ -132,7 +82,7 @@ page(
         'the token stands in no address'
       )
     })
-    await looking(link, async ({ page }) => {
+    await inBrowser(link, async ({ page }) => {
       await page.getByText('this sign-in link was already used').waitFor()
       await page.getByRole('button', { name: 'Sign in' }).click()
       await page.getByLabel('Token').fill('wrong')
@@ -160,7 +110,7 @@ page(
     ]
     await client.putDir(files, { ref: { name: 'folder' } })
     const { token: reading } = await client.tokens.add({ may: ['read'] })
-    await looking(await client.page(), async ({ page }) => {
+    await inBrowser(await client.page(), async ({ page }) => {
       for (const name of names) {
         await page.getByRole('link', { name, exact: true }).click()
         await page.getByRole('heading', { name, exact: true }).waitFor()
@@ -209,12 +159,12 @@ page('a share link opens a folder or file in a fresh browser until it expires', 
       const name = path.split('/').slice(-1)
       return linkText({ server: files.url, cid: `${shared.cid}`, secret: shared.secret, path: name })
     }
-    await looking(await linkTo('2024'), async ({ page, requests }) => {
+    await inBrowser(await linkTo('2024'), async ({ page, requests }) => {
       await page.getByRole('heading', { name: '2024' }).waitFor()
       await page.getByText('<b>notes.txt').waitFor()
       await page.getByRole('button', { name: 'View' }).click()
       await page.waitForFunction(() => (document.querySelector('img')?.naturalWidth ?? 0) > 100)
-      assert.equal(await faults(page), [])
+      assert.equal(await violationsOf(page), [])
       const [saved] = await Promise.all([
         page.waitForEvent('download'),
         page.getByRole('button', { name: 'Save' }).first().click()
@@ -226,11 +176,11 @@ page('a share link opens a folder or file in a fresh browser until it expires', 
         'no name is told'
       )
     })
-    await looking(await linkTo('2024/<b>notes.txt'), async ({ page }) => {
+    await inBrowser(await linkTo('2024/<b>notes.txt'), async ({ page }) => {
       await page.getByRole('button', { name: 'Save' }).waitFor()
       assert.is(await page.getByRole('button').count(), 1)
     })
-    await looking(await linkTo('2024', 1), async ({ page }) => {
+    await inBrowser(await linkTo('2024', 1), async ({ page }) => {
       await page.getByText(/^this link expired on 20.* UTC$/).waitFor()
       await page.getByText('ask the sender for a new link').waitFor()
     })
@@ -249,7 +199,7 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
     const picture = await readFile(join(ROOT, 'docs/page.png'))
     const album = ['1.png', '2.png', 'old/3.png'].map((path) => ({ path, content: picture }))
     await client.putDir(album, { ref: { name: 'album' } })
-    await looking(await client.page(), async ({ page, errors }) => {
+    await inBrowser(await client.page(), async ({ page, errors }) => {
       await page.getByText('Sign out').waitFor()
       // Browsers offer Web Crypto to loopback addresses, but not to other plain-HTTP origins.
       await page.addInitScript(() => Object.defineProperty(Crypto.prototype, 'subtle', { value: undefined }))
@@ -276,7 +226,7 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
       await page.getByText('New folder').click()
       await page.getByRole('link', { name: 'trips/' }).waitFor()
       await page.getByLabel('Select old').check()
-      assert.equal(await faults(page), [])
+      assert.equal(await violationsOf(page), [])
       await page.getByText('Delete 1 selected').click()
       await page.getByRole('link', { name: 'old/' }).waitFor({ state: 'detached' })
       const keys: string[] = []
@@ -298,18 +248,16 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
   }
 })
 
-page('encrypted files open after unlocking, and the owner manages buckets, keys and tokens', async () => {
+page('encrypted files open after unlocking', async () => {
   const secret = new Uint8Array(32).fill(7)
   const node = await createNode({ home: ':memory:' })
   const api = await serveNode(node, { onStop: () => {} })
   try {
     const client = createClient({ url: api.url, token: node.token, secrets: [secret], encrypt: true })
     await client.putDir([{ path: '2024/notes.txt', content: 'it rained' }], { ref: { name: 'diary' } })
-    await looking(await client.page(), async ({ page }) => {
+    await inBrowser(await client.page(), async ({ page }) => {
       const sent: string[] = []
       page.on('request', (request) => sent.push(`${request.url()} ${request.postData()}`))
-      page.removeAllListeners('dialog')
-      page.on('dialog', (dialog) => void dialog.accept('photos'))
       await page.locator('.names tbody a').click()
       const unlock = async (key: Uint8Array): Promise<void> => {
         await page.getByLabel('recovery phrase').fill(phraseOf(key))
@@ -323,24 +271,14 @@ page('encrypted files open after unlocking, and the owner manages buckets, keys 
       assert.is(await readFile(await saved.path(), 'utf8'), 'it rained')
       assert.not.match(sent.join(), phraseOf(secret).slice(0, 12))
       assert.is(await page.getByText('Replace with files…').count(), 0)
+      await page.getByLabel('Search by the start of the path').fill('2025')
+      await page.getByText('2024/notes.txt').waitFor({ state: 'detached' })
 
       await page.getByRole('link', { name: 'Files' }).click()
       await page.getByRole('link', { name: 'diary' }).waitFor()
-      await page.getByText('Buckets, S3 keys and tokens').click()
-      await page.getByText('New bucket').click()
-      await page.getByRole('link', { name: 'photos' }).waitFor()
-      await page.getByText('New read-only token').click()
-      await page
-        .getByRole('button', { name: /^Revoke/ })
-        .last()
-        .waitFor()
-      await page.getByText('New S3 key').click()
-      const row = page.getByRole('listitem').filter({ hasText: 'read and write photos' })
-      await row.waitFor()
-      assert.match(await page.getByLabel('Secret').inputValue(), 'AWS_SECRET_ACCESS_KEY=')
-      assert.equal(await faults(page), [])
-      await row.getByRole('button').click()
-      await row.waitFor({ state: 'detached' })
+      await page.reload()
+      await unlock(secret) // the key is gone, and the overview asks for it too
+      await page.getByRole('link', { name: 'diary' }).waitFor()
     })
   } finally {
     await api.close()

@@ -1,12 +1,13 @@
 /** Root view of the web UI: health verdict, files, nodes and activity. */
-import { ADMIN_HASH } from './text/route.ts'
+
 import { render } from 'preact'
 import { isAdmin, route } from './state/browse.ts'
 import { open } from './state/session.ts'
 import { connectionError, isOwner, mayPut, node, signInError } from './state/state.ts'
+import { ADMIN_HASH } from './text/route.ts'
 import { clock } from './text/times.ts'
-import { Admin } from './views/admin.tsx'
 import { ActivityLog } from './views/activity.tsx'
+import { Admin } from './views/admin.tsx'
 import { Browse } from './views/browse.tsx'
 import { Names } from './views/names.tsx'
 import { Nodes } from './views/nodes.tsx'

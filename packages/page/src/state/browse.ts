@@ -1,10 +1,11 @@
 /** Current route, and loading of the folder or file that it names. */
-import { type Entry, type Listing, listFolder, PAGE_ENTRIES } from './listing.ts'
+
 import { stat } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { printable } from '../text/printable.ts'
 import { ADMIN_HASH, hashOf, parseRoute, type Route } from '../text/route.ts'
+import { type Entry, type Listing, listFolder, PAGE_ENTRIES } from './listing.ts'
 import { type Named, names } from './names.ts'
 
 type Cid = Named['root']

@@ -85,9 +85,11 @@ export async function moveEntries(
     if ((await bucket.info(path)) !== undefined) throw new Error(`"${path}" exists already.`)
     await forEach(keysOf(at, entry), async (from) => {
       const to = path + from.slice(source.length)
-      await api('POST', `buckets/${encodeURIComponent(at.title)}/move`, { from, to }).catch((cause: Error) => {
-        throw new Error(`"${from}" was not moved to "${to}": ${cause.message}`)
-      })
+      await api('POST', `buckets/${encodeURIComponent(at.title)}/move`, { from, to }).catch(
+        (cause: Error) => {
+          throw new Error(`"${from}" was not moved to "${to}": ${cause.message}`)
+        }
+      )
       onProgress(`Moved ${counted(++done, 'file')}…`)
     })
   }

@@ -45,7 +45,11 @@ export async function listFolder(client: Client, cid: Cid, options: ListOptions)
   const isRoot = folderOf(cid) === undefined && readNode(cid, await getBlock(cid)).type === 'bucket'
   const folder = isRoot ? { bucket: cid, prefix: '' } : folderOf(cid)
   if (folder !== undefined) {
-    const page = await pageOf(folder.bucket, getBlock, { prefix: folder.prefix + prefix, delimiter: '/', limit })
+    const page = await pageOf(folder.bucket, getBlock, {
+      prefix: folder.prefix + prefix,
+      delimiter: '/',
+      limit
+    })
     const entries = page.entries.flatMap((one): Entry[] => {
       const name = ('prefix' in one ? one.prefix.slice(0, -1) : one.key).slice(folder.prefix.length)
       if ('prefix' in one) return [{ name, type: 'directory', size: undefined }]

@@ -34,7 +34,12 @@ export async function openLink(address: string): Promise<Opened> {
 }
 
 /** Lists the files below `where`, decrypted with the client's keys. */
-export async function openFiles(client: Client, where: string, title: string, { prefix = '', signal }: { prefix?: string; signal?: AbortSignal } = {}): Promise<Opened> {
+export async function openFiles(
+  client: Client,
+  where: string,
+  title: string,
+  { prefix = '', signal }: { prefix?: string; signal?: AbortSignal } = {}
+): Promise<Opened> {
   const files: SharedFile[] = []
   let isCut = false
   for await (const entry of client.walk(where, { signal })) {

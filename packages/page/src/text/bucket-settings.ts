@@ -4,11 +4,24 @@ import { counted, sized } from '@cairn/core'
 
 /** The policy that lets anyone read a bucket's objects, but not list them. */
 export function publicReadPolicy(bucket: string): string {
-  const statement = { Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: `arn:aws:s3:::${bucket}/*` }
+  const statement = {
+    Effect: 'Allow',
+    Principal: '*',
+    Action: 's3:GetObject',
+    Resource: `arn:aws:s3:::${bucket}/*`
+  }
   return JSON.stringify({ Version: '2012-10-17', Statement: [statement] })
 }
 
-export function settingsSummary({ quota, policy, acl, versioning, objectLock, cors, lifecycle }: BucketSettings) {
+export function settingsSummary({
+  quota,
+  policy,
+  acl,
+  versioning,
+  objectLock,
+  cors,
+  lifecycle
+}: BucketSettings) {
   return [
     quota?.bytes !== undefined && `quota ${sized(quota.bytes)}`,
     quota?.objects !== undefined && `at most ${counted(quota.objects, 'object')}`,
@@ -21,7 +34,8 @@ export function settingsSummary({ quota, policy, acl, versioning, objectLock, co
 }
 
 export function lifecycleText(rule: LifecycleRule): string {
-  const { prefix, tags, largerThan, smallerThan, expireDays, expireAtMs, noncurrentDays, abortUploadDays } = rule
+  const { prefix, tags, largerThan, smallerThan, expireDays, expireAtMs, noncurrentDays, abortUploadDays } =
+    rule
   const actions = [
     expireDays !== undefined && `objects after ${counted(expireDays, 'day')}`,
     expireAtMs !== undefined && `objects from ${new Date(expireAtMs).toISOString().slice(0, 10)}`,

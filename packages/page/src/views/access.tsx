@@ -22,8 +22,16 @@ function scopeOf({ buckets, readOnly, noDelete, prefix }: S3Key): string {
 async function listCredentials(client: Client): Promise<Credential[]> {
   const [keys, tokens] = await Promise.all([client.s3Keys.list(), client.tokens.list()])
   return [
-    ...keys.map((key) => ({ name: `S3 key ${key.id}`, scope: scopeOf(key), revoke: () => client.s3Keys.rm(key.id) })),
-    ...tokens.map(({ id, may }) => ({ name: `Token ${id}`, scope: may.join(', '), revoke: () => client.tokens.rm(id) }))
+    ...keys.map((key) => ({
+      name: `S3 key ${key.id}`,
+      scope: scopeOf(key),
+      revoke: () => client.s3Keys.rm(key.id)
+    })),
+    ...tokens.map(({ id, may }) => ({
+      name: `Token ${id}`,
+      scope: may.join(', '),
+      revoke: () => client.tokens.rm(id)
+    }))
   ]
 }
 
@@ -33,7 +41,9 @@ export function Access({ client }: { client: Client }) {
   const { run, status } = useAction(reload)
   const addKey = onSubmit((field) =>
     run(async () => {
-      const buckets = field('buckets').split(/[\s,]+/).filter((name) => name !== '')
+      const buckets = field('buckets')
+        .split(/[\s,]+/)
+        .filter((name) => name !== '')
       const limit = field('rights') === '' ? {} : { [field('rights')]: true }
       const key = await client.s3Keys.add({ ...(buckets.length === 0 ? {} : { buckets }), ...limit })
       setSecret(`AWS_ACCESS_KEY_ID=${key.id}\nAWS_SECRET_ACCESS_KEY=${key.secret}`)
@@ -60,7 +70,9 @@ export function Access({ client }: { client: Client }) {
             <option value="readOnly">read</option>
           </select>
         </label>
-        <button type="submit" class="quiet">New S3 key</button>
+        <button type="submit" class="quiet">
+          New S3 key
+        </button>
       </form>
       <form class="fields" onSubmit={addToken}>
         <label>
@@ -71,7 +83,9 @@ export function Access({ client }: { client: Client }) {
             <option value="read put">read and upload</option>
           </select>
         </label>
-        <button type="submit" class="quiet">New token</button>
+        <button type="submit" class="quiet">
+          New token
+        </button>
       </form>
       {secret !== '' && (
         <label>
@@ -108,16 +122,26 @@ export function Links() {
   )
 }
 
-function Credentials(props: { all: readonly Credential[]; run(work: () => Promise<unknown>): void; consequence: string }) {
+function Credentials(props: {
+  all: readonly Credential[]
+  run(work: () => Promise<unknown>): void
+  consequence: string
+}) {
   const { all, run, consequence } = props
   return (
     <ul class="entries">
       {all.map(({ name, scope, href, revoke }) => (
         <li key={href ?? name}>
           <span>
-            {href === undefined ? name : <a href={href}>{printable(name)}</a>} <span class="soft">{printable(scope)}</span>
+            {href === undefined ? name : <a href={href}>{printable(name)}</a>}{' '}
+            <span class="soft">{printable(scope)}</span>
           </span>
-          <button type="button" class="quiet small" aria-label={`Revoke ${name}`} onClick={() => confirm(`Revoke ${name}? ${consequence}`) && run(revoke)}>
+          <button
+            type="button"
+            class="quiet small"
+            aria-label={`Revoke ${name}`}
+            onClick={() => confirm(`Revoke ${name}? ${consequence}`) && run(revoke)}
+          >
             Revoke
           </button>
         </li>

@@ -71,7 +71,9 @@ function Quota({ settings: { quota }, save }: Props) {
         Quota, objects
         <input name="objects" type="number" min={0} defaultValue={quota?.objects} />
       </label>
-      <button type="submit" class="quiet">Set quota</button>
+      <button type="submit" class="quiet">
+        Set quota
+      </button>
     </form>
   )
 }
@@ -91,7 +93,9 @@ function Cors({ settings: { cors = [] }, save }: Props) {
           CORS origin
           <input name="origin" required placeholder="https://example.org" />
         </label>
-        <button type="submit" class="quiet">Allow origin</button>
+        <button type="submit" class="quiet">
+          Allow origin
+        </button>
       </form>
     </>
   )
@@ -101,7 +105,8 @@ function Lifecycle({ settings: { lifecycle = [] }, save }: Props) {
   const submit = onSubmit((field) => {
     const days = { [field('what')]: Number(field('days')) }
     const rule = { id: `console-${Date.now()}`, enabled: true, prefix: field('prefix'), ...days }
-    if (confirm(`${lifecycleText(rule)}? This includes what is stored already.`)) save({ lifecycle: [...lifecycle, rule] })
+    if (confirm(`${lifecycleText(rule)}? This includes what is stored already.`))
+      save({ lifecycle: [...lifecycle, rule] })
   })
   return (
     <>
@@ -126,7 +131,9 @@ function Lifecycle({ settings: { lifecycle = [] }, save }: Props) {
           After days
           <input name="days" type="number" min={1} required />
         </label>
-        <button type="submit" class="quiet">Add lifecycle rule</button>
+        <button type="submit" class="quiet">
+          Add lifecycle rule
+        </button>
       </form>
     </>
   )
@@ -138,7 +145,12 @@ function Rules({ texts, remove }: { texts: readonly string[]; remove(index: numb
       {texts.map((text, index) => (
         <li key={text}>
           <span>{printable(text)}</span>
-          <button type="button" class="quiet small" aria-label={`Remove: ${text}`} onClick={() => confirm(`Remove this rule? ${text}`) && remove(index)}>
+          <button
+            type="button"
+            class="quiet small"
+            aria-label={`Remove: ${text}`}
+            onClick={() => confirm(`Remove this rule? ${text}`) && remove(index)}
+          >
             Remove
           </button>
         </li>

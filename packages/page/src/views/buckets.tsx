@@ -15,15 +15,22 @@ const PAGE_BUCKETS = 50
 
 export function Buckets() {
   const [limit, setLimit] = useState(PAGE_BUCKETS)
-  const { value, failure, reload } = useLoaded(() => api<{ buckets: { name: string }[] }>('GET', 'buckets'), [])
+  const { value, failure, reload } = useLoaded(
+    () => api<{ buckets: { name: string }[] }>('GET', 'buckets'),
+    []
+  )
   const { run, status } = useAction(reload)
   const create = onSubmit((field) =>
     run(async () => {
-      if (!(await client.value?.bucket(field('name')).create())) throw new Error(`${field('name')} exists already.`)
+      if (!(await client.value?.bucket(field('name')).create()))
+        throw new Error(`${field('name')} exists already.`)
       await loadNames()
     })
   )
-  const all = (value?.buckets ?? []).map(({ name }) => name).filter((name) => !name.startsWith('encrypted:')).sort()
+  const all = (value?.buckets ?? [])
+    .map(({ name }) => name)
+    .filter((name) => !name.startsWith('encrypted:'))
+    .sort()
   return (
     <section class="panel" aria-labelledby="buckets">
       <h2 id="buckets">Buckets</h2>
@@ -32,7 +39,9 @@ export function Buckets() {
         <Bucket key={name} name={name} />
       ))}
       {all.length > limit && (
-        <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE_BUCKETS)}>Show more</button>
+        <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE_BUCKETS)}>
+          Show more
+        </button>
       )}
       <form class="fields" onSubmit={create}>
         <label>
@@ -49,7 +58,7 @@ export function Buckets() {
 function Bucket({ name }: { name: string }) {
   const path = `buckets/${encodeURIComponent(toRefName(name))}`
   const loaded = useLoaded(() => api<{ settings: BucketSettings }>('GET', `${path}/settings`), [name])
-  const usage = useLoaded(() => api<{ usage: BucketUsage }>('GET', `${path}/usage`), [name]).value?.usage
+  const { value: usage, failure } = useLoaded(() => api<BucketUsage>('GET', `${path}/usage`), [name])
   const { run, status } = useAction(loaded.reload)
   const settings = loaded.value?.settings
   const save = (change: SettingsChange): void => void run(() => api('POST', `${path}/settings`, change))
@@ -63,7 +72,7 @@ function Bucket({ name }: { name: string }) {
       <summary>
         <strong>{printable(name)}</strong> <span class="soft small">{facts.join(' · ')}</span>
       </summary>
-      {loaded.failure}
+      {loaded.failure || failure}
       {settings && <SettingsEditor bucket={name} settings={settings} save={save} />}
       {status}
     </details>

@@ -3,14 +3,14 @@ import { sized } from '@cairn/core'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { Content } from '../state/browse.ts'
-import { type Entry, listFolder, naturalOrder, PAGE_ENTRIES } from '../state/listing.ts'
-import { client } from '../state/state.ts'
-import { useLoaded } from './action.tsx'
 import { mayEdit } from '../state/editing.ts'
 import { linkTo } from '../state/links.ts'
+import { type Entry, listFolder, naturalOrder, PAGE_ENTRIES } from '../state/listing.ts'
+import { client } from '../state/state.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 import { below, hashOf, type Route, titleOf } from '../text/route.ts'
+import { useLoaded } from './action.tsx'
 import { FolderActions } from './folder-actions.tsx'
 
 /** Larger pictures are drawn only when they are opened. */
@@ -21,14 +21,15 @@ const ORDERS: Record<string, (a: Entry, b: Entry) => number> = {
   size: (a, b) => (b.size ?? 0) - (a.size ?? 0),
   date: (a, b) => (b.modifiedMs ?? 0) - (a.modifiedMs ?? 0)
 }
-const folderFirst = (a: Entry, b: Entry): number => Number(b.type === 'directory') - Number(a.type === 'directory')
+const folderFirst = (a: Entry, b: Entry): number =>
+  Number(b.type === 'directory') - Number(a.type === 'directory')
 
 export function Folder({ at, content }: { at: Route; content: Content }) {
   const [filter, setFilter] = useState('')
   const [order, setOrder] = useState('name')
   const [limit, setLimit] = useState(PAGE_ENTRIES)
   const [chosen, setChosen] = useState<readonly string[]>([])
-  // A folder that fits one page is filtered here, by any part of the name. A larger one is searched by prefix.
+  // One page is filtered here, by any part of the name. A larger folder is searched by prefix.
   const prefix = content.more ? filter : ''
   const { value: listing = content, failure } = useLoaded(
     async (signal) => {
@@ -68,7 +69,9 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
             type="checkbox"
             aria-label="Select all"
             checked={selected.length > 0 && selected.length === entries.length}
-            onChange={({ currentTarget }) => setChosen(currentTarget.checked ? entries.map(({ name }) => name) : [])}
+            onChange={({ currentTarget }) =>
+              setChosen(currentTarget.checked ? entries.map(({ name }) => name) : [])
+            }
           />
         )}
         <input
@@ -79,7 +82,9 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
         />
         <select aria-label="Sort" onChange={({ currentTarget }) => setOrder(currentTarget.value)}>
           {Object.keys(ORDERS).map((by) => (
-            <option key={by} value={by}>By {by}</option>
+            <option key={by} value={by}>
+              By {by}
+            </option>
           ))}
         </select>
       </div>
@@ -106,7 +111,9 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
       </ul>
       {listing.more && (
         <p class="buttons">
-          <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE_ENTRIES)}>Show more</button>
+          <button type="button" class="quiet" onClick={() => setLimit(limit + PAGE_ENTRIES)}>
+            Show more
+          </button>
           <span class="soft small">Sorting and selection cover the {entries.length} entries shown.</span>
         </p>
       )}

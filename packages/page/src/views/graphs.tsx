@@ -24,7 +24,9 @@ export function Graphs() {
       <h2 id="graphs">This node{first && `, last ${duration(first.agoMs)}`}</h2>
       {failure}
       {last && <Graph samples={samples} of="diskBytes" label={`Disk usage: ${sized(last.diskBytes)} now`} />}
-      {last && <Graph samples={samples} of="requests" label={`Busiest minute: ${counted(peak, 'request')}`} />}
+      {last && (
+        <Graph samples={samples} of="requests" label={`Busiest minute: ${counted(peak, 'request')}`} />
+      )}
     </section>
   )
 }

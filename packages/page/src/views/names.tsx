@@ -1,5 +1,5 @@
 /** Table of names and pins, with size, replica count and age. */
-import { Unlock } from './encrypted.tsx'
+
 import { sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
 import { mayPut, status } from '../state/state.ts'
@@ -8,6 +8,7 @@ import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { ago } from '../text/times.ts'
 import { ownFiles } from '../text/versions.ts'
+import { Unlock } from './encrypted.tsx'
 import { AddButtons, DropZone, Puts } from './upload.tsx'
 
 export function Names() {

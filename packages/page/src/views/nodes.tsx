@@ -1,11 +1,12 @@
 /** Node list: state, capacity, version, and the impact of losing each node. */
-import { useLoaded } from './action.tsx'
-import { api } from '../state/api.ts'
+
 import type { NodeInfo, PeerInfo } from '@cairn/client'
 import { sized } from '@cairn/core'
+import { api } from '../state/api.ts'
 import { losses } from '../state/loss-impact.ts'
 import { client, isOwner, peers, status } from '../state/state.ts'
 import { ago } from '../text/times.ts'
+import { useLoaded } from './action.tsx'
 import { Invite } from './invite.tsx'
 
 const STATES: Record<PeerInfo['state'], string> = {
@@ -88,7 +89,9 @@ function Machine({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
       <div>
         <strong>{nameOf(peer)}</strong> <span class="soft">{self ? 'this node' : stateOf(peer)}</span>
         <div class="soft small">{facts.join(' · ')}</div>
-        {usage && <progress aria-label={`Disk of ${nameOf(peer)}`} value={usage.diskBytes} max={usage.capacity} />}
+        {usage && (
+          <progress aria-label={`Disk of ${nameOf(peer)}`} value={usage.diskBytes} max={usage.capacity} />
+        )}
         <Forget peer={peer} />
         {loss !== undefined && <div class={`small ${loss.tone}`}>{loss.text}</div>}
         {audit?.fault !== undefined && (

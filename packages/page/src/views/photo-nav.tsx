@@ -17,10 +17,17 @@ export function PhotoNav({ at, root }: { at: Route; root: Content['root'] }) {
     if (node === undefined) return
     const gone = new AbortController()
     const { signal } = gone
-    const listing = node.locate([root, ...folder.path].join('/'), { signal }).then((cid) => listFolder(node, cid, { prefix: '', limit: ENTRIES_MAX, signal }))
+    const listing = node
+      .locate([root, ...folder.path].join('/'), { signal })
+      .then((cid) => listFolder(node, cid, { prefix: '', limit: ENTRIES_MAX, signal }))
     listing.then(
       ({ entries }) =>
-        setPhotos(entries.map(({ name }) => name).filter((name) => kindOf(name) === 'picture').sort(naturalOrder)),
+        setPhotos(
+          entries
+            .map(({ name }) => name)
+            .filter((name) => kindOf(name) === 'picture')
+            .sort(naturalOrder)
+        ),
       () => setPhotos([]) // the image is still shown, without navigation
     )
     return () => gone.abort()

@@ -1,14 +1,15 @@
 /** Retained earlier versions of a name, and the dialog that removes a name or pin. */
-import { useAction } from './action.tsx'
-import { mayEdit } from '../state/editing.ts'
-import { fromRefName, sized } from '@cairn/core'
+
 import { rootsKept } from '@cairn/client'
+import { fromRefName, sized } from '@cairn/core'
 import { useRef, useState } from 'preact/hooks'
+import { mayEdit } from '../state/editing.ts'
 import { loadNames, type Named, names } from '../state/names.ts'
 import { client, isOwner, rights } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { nameOfPast } from '../text/versions.ts'
+import { useAction } from './action.tsx'
 
 function namedAt({ at, id, title }: Route): Named | undefined {
   return names.value?.find(({ ref, root, name }) => {
@@ -55,7 +56,12 @@ export function Versions({ at }: { at: Route }) {
   const past = pastOf(named)
   const { name, sequence } = named.ref
   const restore = ({ root, text }: Version): void => {
-    if (!confirm(`Replace everything in "${named.name}" with this earlier state (${text})? Later changes are undone.`)) return
+    if (
+      !confirm(
+        `Replace everything in "${named.name}" with this earlier state (${text})? Later changes are undone.`
+      )
+    )
+      return
     void run(async () => client.value?.refs.set(fromRefName(name), root, { ifSequence: sequence }))
   }
   return (
@@ -70,7 +76,13 @@ export function Versions({ at }: { at: Route }) {
               <a href={hashOf({ at: 'cid', id: `${root}`, title, path: [] })}>{text}</a>
               <span class="soft">{isCurrent ? 'current' : bytes !== undefined && sized(bytes)}</span>
               {mayEdit(at) && named.name !== 'Encrypted' && !isCurrent && (
-                <button type="button" class="quiet small" disabled={isBusy} aria-label={`Restore ${text}`} onClick={() => restore(version)}>
+                <button
+                  type="button"
+                  class="quiet small"
+                  disabled={isBusy}
+                  aria-label={`Restore ${text}`}
+                  onClick={() => restore(version)}
+                >
                   Restore
                 </button>
               )}
