@@ -31,6 +31,7 @@ import { createNdjsonRoutes, type NdjsonRoutes } from './routes/ndjson-routes.ts
 import { type ContentLinks, createContentLinks } from './routes/signed-links.ts'
 import { type JsonRoute, matchRoute, type StreamRoute } from './routes/table.ts'
 import { sendPage, wantsPage } from './routes/web-ui.ts'
+import { requestTotalsOf } from './s3/request-records.ts'
 
 /** Timeout of a whole request, ms: 64 MiB at 1 Mbit/s. A stalled body ends much sooner (STALL_MS). */
 const REQUEST_MS = 600_000
@@ -92,7 +93,9 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const signIns = createSignIns(nowMs)
   const doors = { signIns, links: createContentLinks(node, { nowMs, epochMs: Date.now }) }
   let requests = 0
-  const history = recordHistory(node, () => requests)
+  const history = recordHistory(node, () =>
+    requestTotalsOf(node).reduce((sum, s3) => sum + s3.requests, requests)
+  )
   const parts: Parts = {
     node,
     guard: createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs),
