@@ -41,7 +41,8 @@ export async function inBrowser(url: string, body: (watched: Watched) => Promise
     })
     await watched.page.goto(url)
     await body(watched).catch(async (error: Error) => {
-      error.message += `\nThe page showed:\n${await watched.page.innerText('body')}\n${watched.errors.join('\n')}`
+      const shown = await watched.page.locator('body').ariaSnapshot()
+      error.message += ['', 'The page showed:', shown, ...watched.errors].join('\n')
       throw error
     })
     assert.equal(watched.errors, [])
