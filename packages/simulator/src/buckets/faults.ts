@@ -38,7 +38,7 @@ const FAULTS: Record<string, readonly [weight: number, Fault]> = {
   bridge: [1, ({ world }, node, others) => void bridge(world.cluster.network, node, half(others))],
   heal: [7, ({ world }) => void heal(world.cluster.network)],
   join: [2, (faults, node) => void join(faults, node)],
-  leave: [2, ({ world }, node) => void leave(world, node)]
+  leave: [2, (faults, node) => void leave(faults, node)]
 }
 const DRAW = Object.entries(FAULTS).flatMap(([name, [weight]]) => Array<string>(weight).fill(name))
 
@@ -114,7 +114,7 @@ function join({ world, spares }: Faults, contact: number): void {
   world.members.add(node)
 }
 
-function leave(world: BucketWorld, node: number): void {
+function leave({ world, log }: Faults, node: number): void {
   const { cluster, members } = world
   const isPaused = (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
   const leaving = members.size > 2 && !isPaused ? beginLeaving(cluster, node) : undefined
@@ -125,6 +125,7 @@ function leave(world: BucketWorld, node: number): void {
     if (state === 'waits') process.after(LEAVE_LOOK_MS, look)
     if (state !== 'gone') return
     members.delete(node)
+    log.push(`${cluster.nowMs} ms: node ${node} has left`)
     process.after(LEAVE_LOOK_MS, () => kill(cluster, node))
   }
   process.after(LEAVE_LOOK_MS, look)

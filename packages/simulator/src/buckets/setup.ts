@@ -12,6 +12,11 @@ import { inlineBlockOf } from './register.ts'
 export const REPAIR_DELAY_MS = 3_000
 /** Time for the first nodes to find each other, ms. */
 const SETTLE_MS = 2_000
+/** Without blocks, their anti-entropy and collection only cost time. */
+const NO_BLOCKS = {
+  ...{ compareIntervalMs: 20_000, compareChangedMs: 20_000, compareIdleMs: 20_000 },
+  ...{ collectIntervalMs: 20_000, releaseIntervalMs: 20_000 }
+}
 
 export interface BucketSetup {
   readonly seed: number
@@ -36,7 +41,7 @@ export function boot(cluster: Cluster, node: number): void {
 
 export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
   const { seed, nodes, spares = 0, kind = 'plain', storage = 'none', link = LAN } = setup
-  const config = { repairDelayMs: REPAIR_DELAY_MS, ...setup.config }
+  const config = { repairDelayMs: REPAIR_DELAY_MS, ...(storage === 'none' && NO_BLOCKS), ...setup.config }
   const cluster = simulateCluster({ seed, nodes: nodes + spares, link: LAN, config, directory: true })
   cluster.refs.onRef = (node, action) => {
     if (action.type === 'renew-ref') reconfigure(cluster, node, action)
