@@ -9,7 +9,7 @@ import { CairnError } from '@cairn/core'
 import { CHUNK_BYTES, type SmallSource } from '../tree/file.ts'
 import { diskError } from './error.ts'
 
-/** How a file is read. */
+/** Options and callbacks of a file read. */
 export interface Reading {
   /** The path as the filesystem takes it. */
   place: string | Buffer

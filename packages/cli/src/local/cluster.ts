@@ -153,7 +153,7 @@ export function sharedServing(...sources: readonly ServingSettings[]): ServingSe
 
 type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>
 
-/** What the running nodes were started with. */
+/** The start options of the running nodes. */
 async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
   for (const { home } of running) {
     const log = await readFile(logPath(home), 'utf8').catch(() => '')

@@ -255,7 +255,7 @@ function noteFault(
 
 /**
  * Broadcasts a fault. The finder does so, and each member that accepts it does so once more. The accused
- * receives it too, because all must agree on its stand-ins.
+ * receives it too, because all must agree on its fallbacks.
  */
 function broadcastFault(faults: Faults, { holders }: View, accused: PeerId): AuditAction[] {
   const fault = faults.found.get(accused)

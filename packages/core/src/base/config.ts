@@ -9,7 +9,7 @@ export const DATA_DEFAULTS = {
    * node thus delays a put by under a second. Longer than a busy event loop turn with a sync.
    */
   standInLeastMs: 400,
-  /** Silence from a holder after which a stand-in is used in any case. Above a group commit's p99. */
+  /** Silence from a holder after which a fallback is used in any case. Above a group commit's p99. */
   standInAfterMs: 1_500,
   /** Initial backoff before a broken transfer is retried when no other member is left; doubles each time. */
   resendAfterMs: 1_000,

@@ -266,7 +266,7 @@ function computeActing(
   return acting
 }
 
-/** Write targets: live members with free space, the N holders first and then stand-ins. */
+/** Write targets: live members with free space, the N holders first and then fallbacks. */
 export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] {
   const { placement } = holders
   if (placement.size === 0) return []

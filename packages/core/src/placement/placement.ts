@@ -82,7 +82,7 @@ interface Orders {
   readonly pages: (Page | undefined)[]
 }
 
-/** @param depth the cached length of each list, 1 … 255: the replication factor plus stand-ins */
+/** @param depth the cached length of each list, 1 … 255: the replication factor plus fallbacks */
 export function createPlacement({ depth }: { depth: number }): Placement {
   if (!Number.isInteger(depth) || depth < 1 || depth > DEPTH_MAX) {
     throw new RangeError(`depth must be 1 to ${DEPTH_MAX}: ${depth}`)

@@ -72,7 +72,7 @@ interface Put extends Purpose {
 interface Transfer extends Awaited {
   put: number
   keys: Set<BlockKey>
-  /** A stand-in was asked for its remaining blocks. */
+  /** A fallback was asked for its remaining blocks. */
   stoodIn: boolean
 }
 
@@ -199,7 +199,7 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
   return [{ type: 'put-over', put: id, late }]
 }
 
-/** Starts stand-ins for silent members, retries broken transfers and expires puts. */
+/** Starts fallbacks for silent members, retries broken transfers and expires puts. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
   const wasLast = oneIsAwaited(writes)
   const actions = useSubstitutes(writes, holders, wasLast, nowMs)

@@ -78,7 +78,7 @@ writing('a block goes to its N holders at once, and the put settles at N receipt
   assert.is(put.block()?.reason, undefined)
 })
 
-writing('a full, refusing or failing holder gets a stand-in at once', () => {
+writing('a full, refusing or failing holder gets a fallback at once', () => {
   for (const outcome of ['full', 'refused', 'failed'] as const) {
     const put = script()
     put.answer(0, outcome)
@@ -86,7 +86,7 @@ writing('a full, refusing or failing holder gets a stand-in at once', () => {
   }
 })
 
-writing('a silent holder gets one stand-in, and its late receipt still counts', () => {
+writing('a silent holder gets one fallback, and its late receipt still counts', () => {
   const put = script()
   put.answer(0, 'held')
   put.answer(1, 'held')
@@ -96,13 +96,13 @@ writing('a silent holder gets one stand-in, and its late receipt still counts', 
   assert.is(put.sent.length, 4)
   put.answer(2, 'held', CONFIG.standInLeastMs + 2)
   assert.is(put.block()?.receipts.length, 3)
-  assert.is(put.ends.length, 1, 'the transfer to the stand-in is still running')
+  assert.is(put.ends.length, 1, 'the transfer to the fallback is still running')
   put.answer(3, 'held', CONFIG.standInLeastMs + 3)
   assert.is(put.ends.length, 2)
   assert.is(put.writes.transfers.size, 0)
 })
 
-writing('waits longer for a stand-in when no holder replies or all are slow', () => {
+writing('waits longer for a fallback when no holder replies or all are slow', () => {
   const alone = script()
   assert.is(writesDeadline(alone.writes), CONFIG.standInAfterMs)
   const slow = script()
@@ -111,7 +111,7 @@ writing('waits longer for a stand-in when no holder replies or all are slow', ()
   assert.ok(writesDeadline(slow.writes) > 1_000, 'an equally slow third holder is awaited')
 })
 
-writing('the stand-in timeout follows the median response time', () => {
+writing('the fallback timeout follows the median response time', () => {
   const silentAfterMs = (usual: readonly number[]) => {
     const put = script()
     const entries = [{ key: put.key, replicas: 3, bytes: true }]
@@ -183,7 +183,7 @@ writing('a cancelled put ends at once and ignores later events', () => {
   assert.equal(cancelPut(put.writes, 1), [])
 })
 
-writing('a dead member gets a stand-in at once', () => {
+writing('a dead member gets a fallback at once', () => {
   const put = script()
   put.die(Number(put.order[1]?.slice(5)), 10)
   assert.is(put.sent.length, 4)
@@ -315,14 +315,14 @@ writing('an absent block is reported for a claim-only put, and is a failure if b
   claim.answer(1, 'absent')
   assert.is(claim.block()?.absent, true, 'the third holder is not awaited')
   claim.answer(2, 'held')
-  assert.is(claim.sent.length, 3, 'no stand-in is used')
+  assert.is(claim.sent.length, 3, 'no fallback is used')
   assert.is(claim.ends.length, 2)
   const bytes = script()
   bytes.answer(1, 'absent')
   assert.is(bytes.sent.length, 4)
 })
 
-writing('retries a broken transfer with backoff when no stand-in exists', () => {
+writing('retries a broken transfer with backoff when no fallback exists', () => {
   const put = script(3)
   put.answer(0, 'held')
   put.answer(1, 'held')
@@ -363,7 +363,7 @@ writing('duplicate keys are sent once, with the larger N', () => {
 })
 
 /**
- * A counterexample from this test: once one silent member has a stand-in, the other is last and silent too.
+ * A counterexample from this test: once one silent member has a fallback, the other is last and silent too.
  */
 const ONE_IS_LEFT = {
   members: 3,

@@ -43,7 +43,7 @@ function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {
 
 export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookUp): Promise<void> {
   const found = new Map<BlockKey, { claims: string; held: boolean }>()
-  // What is unknown counts as absent. A block that is fetched without need costs one transfer.
+  // An unknown block counts as absent. A block that is fetched without need costs one transfer.
   const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))
   for (const head of heads ?? []) {
     if (head === undefined) continue

@@ -60,7 +60,7 @@ const ABSENT = 'it does not have it'
 
 type Fetch = CoreAction & { type: 'fetch-blocks' }
 
-/** What the functions below share. */
+/** State of the reads and transfers in progress. */
 interface State {
   shell(): ReadsDeps
   /** Readers of blocks that are not on this disk. */

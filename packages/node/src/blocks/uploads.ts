@@ -57,7 +57,7 @@ type UploadsDeps = Pick<
 interface Sent extends Entry, OutEntry {
   /** Absent if the caller knows the block by its key alone. */
   cid?: CID
-  /** How receipts name it, once one has come. */
+  /** Its item in receipts, set when the first one arrives. */
   item?: ReceiptItem
 }
 
@@ -88,7 +88,7 @@ interface Put {
 const LINGERING_BYTES_MAX = 32 * 1024 * 1024
 const UPLOAD_ID = /^[0-9a-f]{32}$/
 
-/** What the functions below share. */
+/** State of the uploads and puts in progress. */
 interface State {
   shell(): UploadsDeps
   journal: ReturnType<typeof openUploadJournal>
@@ -155,7 +155,7 @@ type Options = NonNullable<Parameters<Uploads['put']>[2]>
 interface Asked {
   upload: string
   keys: readonly BlockKey[]
-  /** What the caller knows of each block besides its key. Empty if that is nothing. */
+  /** Optional details of each block, by key. */
   blocks: readonly Pending[]
 }
 

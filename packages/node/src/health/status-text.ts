@@ -121,7 +121,7 @@ export async function unpinnedReason(
 }
 
 /**
- * What would happen if the copies of some members were lost.
+ * The reason line of a simulated loss of nodes.
  * @param told `short`: the number of blocks that would lack copies, by those left
  */
 export function whatIfReason(

@@ -6,7 +6,7 @@ export function nameOfPast(title: string): string | undefined {
   return /^(.+)@(?:\d+|\d{4}-\d\d-\d\dT\d{6})$/s.exec(title)?.[1]
 }
 
-/** What the list shows. */
+/** The rows of the file list. */
 export function ownFiles<T extends { name: string; ref: unknown }>(all: readonly T[]): T[] {
   const living = new Set(all.flatMap(({ name, ref }) => (ref === undefined ? [] : [name])))
   return all.filter(({ name, ref }) =>

@@ -26,7 +26,7 @@ export function SignIn() {
   )
 }
 
-/** Shown in place of the page where the node tells nothing without a token. */
+/** Replaces the UI when the node requires a token for reads. */
 export function Gate() {
   return (
     <section class="panel gate">

@@ -31,9 +31,9 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
     <figure class="viewer">
       {kind === 'picture' && at.path.length > 0 && <PhotoNav at={at} root={content.root} />}
       {url !== undefined && !failed && kind === 'picture' && <img src={url} alt={name} onError={onError} />}
-      {/* biome-ignore lint/a11y/useMediaCaption: it is what somebody kept */}
+      {/* biome-ignore lint/a11y/useMediaCaption: user content has none */}
       {url !== undefined && !failed && kind === 'film' && <video src={url} controls onError={onError} />}
-      {/* biome-ignore lint/a11y/useMediaCaption: it is what somebody kept */}
+      {/* biome-ignore lint/a11y/useMediaCaption: user content has none */}
       {url !== undefined && !failed && kind === 'sound' && <audio src={url} controls onError={onError} />}
       {kind === 'text' && <Text where={where} isWhole={(content.size ?? 0) <= TEXT_BYTES_MAX} />}
       {(failed || kind === 'other') && (
@@ -44,24 +44,24 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
   )
 }
 
-/** What a promise gave, or why it gave nothing: a reason must not look like what is in a file. */
+/** Keeps an error apart from the text, so that it is never shown as file content. */
 function useRead(
   read: (node: Client) => Promise<string>,
   where: string
 ): { text?: string; failure?: string } {
-  const [told, setTold] = useState<{ text?: string; failure?: string }>({})
+  const [result, setResult] = useState<{ text?: string; failure?: string }>({})
   const { value: node } = client
   useEffect(() => {
     if (node === undefined) return
     read(node).then(
-      (text) => setTold({ text }),
-      ({ message }: Error) => setTold({ failure: message })
+      (text) => setResult({ text }),
+      ({ message }: Error) => setResult({ failure: message })
     )
   }, [node, where])
-  return told
+  return result
 }
 
-/** A symlink is kept as it was, and leads nowhere here. */
+/** Shows a symlink's target without following it. */
 function Target({ where }: { where: string }) {
   const { text, failure } = useRead((node) => targetAt(node, where), where)
   return <p class="soft">{failure ?? (text === undefined ? '' : `Symbolic link to ${text}`)}</p>

@@ -134,7 +134,7 @@ function gather(cluster: Cluster): Cluster {
   return cluster
 }
 
-/** Small batches, because a busy member gets a stand-in, which leaves more than N replicas. */
+/** Small batches, because a busy member gets a fallback, which leaves more than N replicas. */
 const BATCH_BLOCKS = 20
 const BATCH_MS = 2_000
 
