@@ -1,0 +1,97 @@
+/**
+ * Exhaustive checks of the Promela models beside this file: the invariants hold, the interesting states are
+ * reached, and planted bugs are found. Needs spin and gcc. `CAIRN_MODELS=all` adds more bugs and larger runs.
+ */
+// limit: 600 s
+// beside others
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+
+const ALL = process.env.CAIRN_MODELS === 'all'
+const MEMORY_MB_MAX = 4_000
+const MISSING = ['spin', 'gcc'].find((program) => spawnSync(program, ['--version']).error !== undefined)
+
+/** Each instance is a model with its defines, and must reach these states. */
+const SMALL: Record<string, string[]> = {
+  ref: ['superseded_commit', 'nested_settlement', 'final_settlement'],
+  'ref NODES=4 CREATED': ['reconfiguration', 'joint_quorum', 'read_finishes', 'superseded_commit'],
+  directory: ['refusal', 'restarted_lookup', 'creation_in_transition', 'found_after_handover'],
+  dedup: ['replay_answered', 'replay_after_eviction', 'restamp']
+}
+const LARGE: Record<string, string[]> = {
+  'ref RECORDS=5 CREATED': ['nested_settlement'],
+  'ref RECORDS=5': ['nested_settlement'],
+  'ref NODES=4': ['reconfiguration', 'joint_quorum', 'nested_settlement'],
+  'dedup REQUESTS=3': ['replay_after_eviction']
+}
+
+/** Each planted bug, with the invariants that it may violate first. */
+const BUGS: Record<string, RegExp> = {
+  'directory FAULT_A': /existence|agreement/,
+  'dedup FAULT_B': /at_most_once|refusal_is_final|honest_reply/,
+  'ref REPORTS_AT_MAJORITY': /durability/
+}
+const MORE_BUGS: Record<string, RegExp> = {
+  'ref FORGETS_VOTE': /agreement|chain/,
+  'ref CONFIRMS_WITHOUT_SYNC': /durability/,
+  'ref SETTLES_UNCONTESTED CREATED': /durability/,
+  'ref HIDES_BASE RECORDS=6 CREATED': /durability/,
+  'ref READS_OLD_CONFIGURATION NODES=4 CREATED': /real_time_order/,
+  'directory KEEPS_OLD_ANSWERS': /existence|agreement/,
+  'directory UNFENCED_ADOPTION': /existence|agreement/,
+  'directory SKIPS_ADOPTION': /existence|agreement/,
+  'dedup FORGETS_REFUSALS': /refusal_is_final|honest_reply/,
+  'dedup RESTAMPS_IN_DOUBT': /at_most_once|refusal_is_final|honest_reply/
+}
+
+/** Generates, compiles and runs the verifier, and returns its output. Optimizing pays only for long runs. */
+function search(instance: string, optimization: '-O0' | '-O2'): string {
+  const [model, ...defines] = instance.split(' ')
+  const cwd = mkdtempSync(join(tmpdir(), 'cairn-model-'))
+  const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd, encoding: 'utf8' })
+  try {
+    run('spin', ...defines.map((name) => `-D${name}`), '-a', join(import.meta.dirname, `${model}.pml`))
+    run(
+      'gcc',
+      optimization,
+      '-w',
+      '-DSAFETY',
+      '-DNOREDUCE',
+      `-DMEMLIM=${MEMORY_MB_MAX}`,
+      '-o',
+      'pan',
+      'pan.c'
+    )
+    // -E: a process may stop anywhere, as a crashed node does.
+    return spawnSync(join(cwd, 'pan'), ['-n', '-E'], { cwd, encoding: 'utf8' }).stdout
+  } finally {
+    rmSync(cwd, { recursive: true })
+  }
+}
+
+const models = suite('models')
+
+for (const [instance, states] of Object.entries({ ...SMALL, ...(ALL ? LARGE : {}) })) {
+  models(`${instance}: the invariants hold in every state`, () => {
+    if (MISSING !== undefined) return console.log(`SKIPPED: ${MISSING} is not installed`)
+    const output = search(instance, instance in LARGE ? '-O2' : '-O0')
+    assert.match(output, 'errors: 0', output)
+    assert.not.match(output, /not completed|depth too small|out of memory|MEMLIM/, output)
+    for (const state of states) assert.match(output, `reached: ${state}`)
+    console.log(`${instance}: ${/(\S+) states, stored/.exec(output)?.[1]} states`)
+  })
+}
+
+for (const [instance, invariants] of Object.entries({ ...BUGS, ...(ALL ? MORE_BUGS : {}) })) {
+  models(`${instance}: the bug is found`, () => {
+    if (MISSING !== undefined) return console.log(`SKIPPED: ${MISSING} is not installed`)
+    const output = search(instance, '-O0')
+    assert.match(/violated: (\w+)/.exec(output)?.[1] ?? 'no violation', invariants, output)
+  })
+}
+
+models.run()
