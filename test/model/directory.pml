@@ -113,5 +113,6 @@ active proctype registrars() {
 #else
   :: d_step { HAS_ADOPTED(1) + HAS_ADOPTED(2) + HAS_ADOPTED(3) >= 2; latest = AFTER }
 #endif
+  :: atomic { latest == AFTER; CHOOSE(n, 1, 2); known[n] = AFTER; n = 0 } /* anti-entropy */
   od
 }
