@@ -34,8 +34,11 @@ export interface CommitPorts<Ref extends BucketRecord, Request, Update> {
 export interface BatchCommitter<Request> {
   /** Linearizable read of the bucket's version. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   version(name: string): Task<RefVersion>
-  /** Returns a reply for each batch. */
-  commit(name: string, batches: readonly WriteBatch<Request>[]): Task<BatchReply[]>
+  /**
+   * Returns a reply for each batch.
+   * @param expectsQuorum if false it reads first, which fails sooner than a vote and leaves nothing in doubt
+   */
+  commit(name: string, batches: readonly WriteBatch<Request>[], expectsQuorum: boolean): Task<BatchReply[]>
 }
 
 /** State of one commit across its attempts. */
@@ -60,9 +63,9 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
   }
   return {
     version: read,
-    *commit(name, batches) {
+    *commit(name, batches, expectsQuorum) {
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
-      const cached = last.get(name)
+      const cached = expectsQuorum ? last.get(name) : undefined
       last.delete(name)
       try {
         const replies = yield* compareAndSwap(runtime, {

@@ -4,6 +4,7 @@
  * ref and from the deduplication table, so any node may commit a batch itself.
  */
 import type { PeerId } from '../base/block.ts'
+import { CairnError } from '../base/errors.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
 import type { Holders } from '../placement/holders.ts'
@@ -73,18 +74,32 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
   let serial = 0
 
   function queueOf(name: string): WriteQueue<Request> {
-    const queue: WriteQueue<Request> =
-      queues.get(name) ??
-      createWriteQueue({
-        traits,
-        submit: (requests) => submit(name, requests),
-        node: {
-          isLeader: () => route(name, [], true) === undefined,
-          commit: (batches) => committer.commit(name, batches),
-          onIdle: () => void (queues.get(name) === queue && queues.delete(name))
-        }
-      })
+    const queue = queues.get(name) ?? openQueue(name)
     queues.set(name, queue)
+    return queue
+  }
+
+  function openQueue(name: string): WriteQueue<Request> {
+    /** Without a quorum, the queued requests share one failure instead of each waiting for its own. */
+    let failure: CairnError | undefined
+    const queue: WriteQueue<Request> = createWriteQueue({
+      traits,
+      *submit(requests) {
+        if (failure !== undefined && !view.hasQuorum(name)) throw failure
+        failure = undefined
+        try {
+          return yield* submit(name, requests)
+        } catch (error) {
+          if (CairnError.is(error, 'TOO_FEW_REPLICAS')) failure = error
+          throw error
+        }
+      },
+      node: {
+        isLeader: () => route(name, [], true) === undefined,
+        commit: (batches) => committer.commit(name, batches, view.hasQuorum(name)),
+        onIdle: () => void (queues.get(name) === queue && queues.delete(name))
+      }
+    })
     return queue
   }
 

@@ -180,3 +180,18 @@ export function minorityBucket(seed: number): Promise<string | undefined> {
     return violationOf(history, world.proposed) ?? (last === '1' ? '' : `the object reads as ${last}`)
   })
 }
+
+/** Two of three nodes are down. Many queued writes must fail within seconds, and never take effect. */
+export function lostQuorum(seed: number): Promise<string | undefined> {
+  return play({ seed, nodes: 3 }, function* ({ world, nodes, write, wait }) {
+    const { cluster, proposed } = world
+    const survivor = nodes[seed % nodes.length] as number
+    yield* write(survivor, { key: 'a', value: '1' })
+    for (const node of nodes) if (node !== survivor) kill(cluster, node)
+    yield* wait(ANSWER_MS)
+    const [sinceMs, before] = [cluster.nowMs, proposed.size]
+    yield* together(Array.from({ length: 200 }, () => write(survivor, { key: 'a', ifMatch: '*' })))
+    if (proposed.size > before) return 'a write was proposed without a quorum'
+    return cluster.nowMs - sinceMs > LOSS_WAIT_MS_MAX ? `the writes failed after ${cluster.nowMs - sinceMs} ms` : ''
+  })
+}

@@ -4,6 +4,7 @@ import {
   delayedBatch,
   fullCluster,
   leaderWithoutQuorum,
+  lostQuorum,
   minorityBucket,
   oneCutLink,
   pausedLeader,
@@ -15,6 +16,7 @@ export const BUCKET_EXPERIMENTS = {
   delayedBatch,
   fullCluster,
   leaderWithoutQuorum,
+  lostQuorum,
   minorityBucket,
   oneCutLink,
   pausedLeader,
@@ -92,5 +94,12 @@ export const BUCKET_MUTANTS = [
     file: 'core/src/buckets/leader.ts',
     find: 'return view.hasQuorum(name)',
     put: 'return false'
+  },
+  {
+    name: 'each queued batch waits for a lost quorum',
+    experiment: 'lostQuorum',
+    file: 'core/src/buckets/leader.ts',
+    find: 'if (failure !== undefined && !view.hasQuorum(name)) throw failure',
+    put: ''
   }
 ] as const

@@ -13,6 +13,7 @@ const SCENARIOS = {
   'a full cluster deletes objects and buckets': played.fullCluster,
   'a bucket survives the loss of two of five nodes': played.twoNodesLost,
   'one cut link delays no write by more than five seconds': played.oneCutLink,
+  'without a quorum, queued writes fail together': played.lostQuorum,
   'a leader without a quorum is overruled': played.leaderWithoutQuorum
 }
 
