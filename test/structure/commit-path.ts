@@ -7,9 +7,11 @@ import { none, textOf } from './tree.ts'
 
 const ADAPTERS = [
   'packages/node/src/buckets/batch.ts',
+  'packages/node/src/buckets/buckets.ts',
   'packages/node/src/buckets/client-commit.ts',
   'packages/node/src/buckets/committer.ts',
   'packages/node/src/buckets/forwarding.ts',
+  'packages/node/src/buckets/settings.ts',
   'packages/client/src/upload/encrypted-bucket.ts'
 ]
 const TIMER_OR_RANDOM = /\b(?:set(?:Timeout|Interval|Immediate)|performance|timeout|\w*[rR]andom\w*)\b/g

@@ -42,7 +42,7 @@ export {
   type RequestedChange,
   type VersionOptions
 } from './bucket/rules.ts'
-export { promiseTask, runTask, systemRuntime } from './bucket/runtime.ts'
+export { promiseTask, retryConflicts, runTask, systemRuntime } from './bucket/runtime.ts'
 export * from './bucket/settings.ts'
 export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'
 export {

@@ -36,7 +36,7 @@ export { type AgreedTime, agreeOnTime } from './buckets/agreed-time.ts'
 export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.ts'
 export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
 export { type CommitPorts, createBatchCommitter } from './buckets/commit.ts'
-export { compareAndSwap } from './buckets/compare-and-swap.ts'
+export { compareAndSwap, isSwapConflict } from './buckets/compare-and-swap.ts'
 export {
   type BatchStamp,
   batchStatus,

@@ -3,19 +3,17 @@
  * bucket gets a tree of its own, so that deleted files free their space. No request waits for it.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import { treeOfBase, withoutBase } from '@cairn/blocks'
-import { CairnError, fromRefName } from '@cairn/core'
+import { retryConflicts, treeOfBase, withoutBase } from '@cairn/blocks'
+import { CairnError, fromRefName, isSwapConflict } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
-import type { BucketTrees } from './trees.ts'
+import type { BucketRef, BucketTrees } from './trees.ts'
 
 type FlattenDeps = Pick<Shell, 'during' | 'usable' | 'log'>
 
 /** Delay after the first write, ms, because writes come in bursts. A guess. */
 const AFTER_MS = 60_000
-/** Conflicts after which flattening is postponed. */
-const TRIES_MAX = 10
 /** Limit on remembered buckets that cannot be flattened. */
 const IMPOSSIBLE_MAX = 1_000
 
@@ -69,21 +67,19 @@ export async function flattenBucket(
 ): Promise<boolean> {
   const found = await contents.open(await votes.latest(name))
   const tree = await treeOfBase(found.root, found.getBlock, pausing(shell))
-  for (let tries = 1; tree !== undefined && tries <= TRIES_MAX; tries++) {
-    const ref = await votes.latest(name)
+  if (tree === undefined) return true
+  const swap = async (ref: BucketRef): Promise<true> => {
     const { root, getBlock } = await contents.open(ref)
     const folded = await withoutBase(root, tree, getBlock)
-    if (folded === undefined) break // something else was put under the name
+    if (folded === undefined) return true // something else was put under the name
     const to = { root: folded.root, before: ref.root, nodes: folded.blocks, reserve: true }
-    try {
-      await votes.point(name, to, { ifSequence: ref.sequence, metadata: ref.metadata })
-      break
-    } catch (error) {
-      if (!CairnError.is(error, 'REF_STALE') && !CairnError.is(error, 'REF_CONFLICT')) throw error
-      if (tries === TRIES_MAX) return false
-    }
+    await votes.point(name, to, { ifSequence: ref.sequence, metadata: ref.metadata })
+    return true
   }
-  return true
+  return await retryConflicts(() => votes.latest(name), swap).catch((error: unknown) => {
+    if (!isSwapConflict(error)) throw error
+    return false
+  })
 }
 
 /** Sleeps as long as it has worked, to use at most half a CPU. @throws once the node has stopped */

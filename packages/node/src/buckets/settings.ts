@@ -1,15 +1,15 @@
 /** Read-modify-write of a bucket's settings, by compare-and-swap on their entry. */
-import { randomInt } from 'node:crypto'
-import { setTimeout as wait } from 'node:timers/promises'
-import { type BucketSettings, decodeSettings, encodeSettings, rulesMarkOf, SETTINGS_KEY } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import {
+  type BucketSettings,
+  decodeSettings,
+  encodeSettings,
+  retryConflicts,
+  rulesMarkOf,
+  SETTINGS_KEY
+} from '@cairn/blocks'
+import { CairnError, given, isSwapConflict } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
-
-/** Conflicts with other updates of the settings after which an update fails. Object writes never conflict. */
-const TRIES_MAX = 20
-/** Upper bound of the random backoff per conflict so far, ms. */
-const BACKOFF_MS = 10
 
 async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
@@ -26,8 +26,8 @@ export async function updateSettings(
   name: string,
   update: (current: BucketSettings) => BucketSettings
 ): Promise<BucketSettings> {
-  for (let tries = 1; tries <= TRIES_MAX; tries++) {
-    const snapshot = await buckets.snapshot(name)
+  const read = () => buckets.snapshot(name)
+  const swap = async (snapshot: Awaited<ReturnType<typeof read>>): Promise<BucketSettings> => {
     const entry = await snapshot.get(SETTINGS_KEY)
     const current = decodeSettings(entry)
     const next = update(current)
@@ -44,12 +44,14 @@ export async function updateSettings(
       return decodeSettings(facts)
     } catch (error) {
       if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
+      throw new CairnError('REF_STALE', error.message, { cause: error })
     } finally {
       await release()
     }
-    await wait(randomInt(BACKOFF_MS * tries))
   }
-  throw new CairnError('BUSY', `the settings of ${name} were not changed: other updates kept intervening`, {
-    hint: 'retry the update'
+  return await retryConflicts(read, swap).catch((cause: unknown) => {
+    if (!isSwapConflict(cause)) throw cause
+    const message = `the settings of ${name} were not changed: other updates kept intervening`
+    throw new CairnError('BUSY', message, { hint: 'retry the update', cause })
   })
 }

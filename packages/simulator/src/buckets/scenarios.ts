@@ -192,6 +192,8 @@ export function lostQuorum(seed: number): Promise<string | undefined> {
     const [sinceMs, before] = [cluster.nowMs, proposed.size]
     yield* together(Array.from({ length: 200 }, () => write(survivor, { key: 'a', ifMatch: '*' })))
     if (proposed.size > before) return 'a write was proposed without a quorum'
-    return cluster.nowMs - sinceMs > LOSS_WAIT_MS_MAX ? `the writes failed after ${cluster.nowMs - sinceMs} ms` : ''
+    return cluster.nowMs - sinceMs > LOSS_WAIT_MS_MAX
+      ? `the writes failed after ${cluster.nowMs - sinceMs} ms`
+      : ''
   })
 }
