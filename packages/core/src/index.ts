@@ -56,14 +56,6 @@ export type {
   RequestTraits,
   Versioning
 } from './buckets/ports.ts'
-export {
-  COUNTED_MARK,
-  guardRefUpdate,
-  isMarked,
-  RULES_MARK,
-  type RulesMark,
-  writtenByNodesOnly
-} from './buckets/ref-guard.ts'
 export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
@@ -122,6 +114,14 @@ export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
+export {
+  COUNTED_MARK,
+  guardRefUpdate,
+  isMarked,
+  RULES_MARK,
+  type RulesMark,
+  writtenByNodesOnly
+} from './refs/rules/bucket-guard.ts'
 export {
   digestRoots,
   type Holding,

@@ -52,6 +52,6 @@ export function withMarks(
   metadata: Readonly<Record<string, string>>,
   marks: Readonly<Record<string, string | undefined>>
 ): Record<string, string> {
-  const entries = Object.entries({ ...metadata, ...marks })
+  const entries = Object.entries({ ...marks, ...metadata, ...marks }) // first, so that they are never cut off
   return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined))
 }

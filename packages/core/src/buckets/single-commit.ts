@@ -5,12 +5,12 @@
  */
 import { CairnError } from '../base/errors.ts'
 import type { Runtime, Task } from '../base/task.ts'
+import { isMarked, writtenByNodesOnly } from '../refs/rules/bucket-guard.ts'
 import { fromRefName } from '../refs/rules/name.ts'
 import { noSuchBucket, outcomeUnknown } from './batch.ts'
 import { compareAndSwap } from './compare-and-swap.ts'
 import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
 import type { BucketMetadata, BucketProposal, BucketRecord, BucketRegister, LiveBucket } from './ports.ts'
-import { isMarked, writtenByNodesOnly } from './ref-guard.ts'
 
 /** Metadata key with the ids of the latest client commits, newest first, as in 0.1.0, and its size limit. */
 const COMMIT_IDS = 'changes'

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CairnError } from '../../src/base/errors.ts'
 import { agreeOnTime } from '../../src/buckets/agreed-time.ts'
-import { guardRefUpdate, RULES_MARK } from '../../src/buckets/ref-guard.ts'
+import { guardRefUpdate, RULES_MARK } from '../../src/refs/rules/bucket-guard.ts'
 
 const lock = suite('object lock in the core')
 
@@ -24,6 +24,8 @@ lock('a single clock counts only in a network of one node', () => {
 
 const bucket = (mark: string) => ({
   name: 'vault',
+  epoch: 0,
+  sequence: 1,
   root: Uint8Array.of(1) as Uint8Array | undefined,
   lifetimeMs: 0,
   metadata: [{ key: RULES_MARK, value: mark }]
@@ -47,8 +49,10 @@ lock('only a commit moves a marked ref, and only a commit removes a locked one',
   }
 })
 
-lock('a removed bucket leaves no mark for the next use of its name', () => {
-  assert.equal(guardRefUpdate(bucket('lock'), { ...bucket('lock'), root: undefined }, true).metadata, [])
+lock('a removed bucket leaves no rules for the next use of its name', () => {
+  assert.equal(guardRefUpdate(bucket('lock'), { ...bucket('lock'), root: undefined }, true).metadata, [
+    { key: 'bucket.checked', value: '0.1' }
+  ])
 })
 
 lock.run()

@@ -6,6 +6,7 @@
 import type { PeerId } from '../../base/block.ts'
 import { type Decoded, hex, list, optional, struct, text, u8, varint } from '../../base/codec.ts'
 import { SHA256_BYTES } from '../../base/crypto.ts'
+import { skipsGuard } from './bucket-guard.ts'
 import { type KnownRef, knownAcknowledged, type RefEntry, recordsOf, refEntryCodec } from './entry.ts'
 import { supersedes } from './finality.ts'
 import { compareRefs, majorityOf, type RefRecord, votersAfter } from './record.ts'
@@ -78,6 +79,7 @@ export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self:
   if (best !== undefined && best.hash !== record.hash && compareRefs(record, best) <= 0)
     return refuse('stale')
   if (!isFounded(ballot, entry, proposal)) return refuse('unfounded')
+  if (skipsGuard(best, record)) return refuse('unfounded')
   if (record.sequence < ballot.floor && !isBacked(entry, record, self)) return refuse('unproven')
   return { type: 'vote' }
 }

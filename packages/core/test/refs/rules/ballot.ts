@@ -2,6 +2,7 @@ import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Ballot, judge, newBallot } from '../../../src/refs/rules/ballot.ts'
+import { guardRefUpdate, RULES_MARK } from '../../../src/refs/rules/bucket-guard.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import { ids, record, voted } from '../../support/refs.ts'
 
@@ -53,6 +54,19 @@ ballots('a record must have the voters that its predecessor named', () => {
   assert.is(judged(elsewhere, []), 'not-asked')
   const packed = record([], { voters: [ids('a')], electorate: ids('a', 'b', 'c') })
   assert.is(judged(packed, []), 'unfounded')
+})
+
+ballots('a node that does not know object lock cannot move a locked bucket', () => {
+  const locked = record([], { metadata: [{ key: RULES_MARK, value: 'lock' }] })
+  const checked = (before: RefRecord, root: Uint8Array) => {
+    const { metadata } = guardRefUpdate(before, record([before], { root, metadata: before.metadata }), true)
+    return record([before], { root, metadata })
+  }
+  const committed = checked(locked, Uint8Array.of(8))
+  const vote = (one: RefRecord) => judged(one, [], {}, [voted(committed, 'b', 'c')])
+  const copied = (root: Uint8Array | undefined) => record([committed], { root, metadata: committed.metadata })
+  assert.equal([copied(Uint8Array.of(9)), copied(undefined)].map(vote), ['unfounded', 'unfounded'])
+  assert.equal([copied(committed.root), checked(committed, Uint8Array.of(9))].map(vote), ['vote', 'vote'])
 })
 
 ballots('a record that ranks below a committed one is refused', () => {

@@ -1,0 +1,82 @@
+/**
+ * Guard on the ref of a bucket with versioning, object lock or a quota. Only a commit that ran the bucket's
+ * rules may move such a ref: any other root would drop its versions, its locks and its counters. The node
+ * that signs a record checks this, and voters refuse a move that was signed without the check.
+ */
+import { equalBytes } from '../../base/bytes.ts'
+import { CairnError } from '../../base/errors.ts'
+import { fromRefName } from './name.ts'
+import { METADATA_MAX, type RefBody } from './record.ts'
+
+/** Metadata key of such a bucket. Its value names the strictest feature in use. */
+export const RULES_MARK = 'bucket.rules'
+export type RulesMark = 'quota' | 'versioning' | 'lock'
+/** Metadata key of an encrypted bucket with usage counters, which a commit built by a client would skip. */
+export const COUNTED_MARK = 'bucket.counted'
+
+/** Metadata key with the epoch and sequence of the last checked record. Older nodes only copy it. */
+const CHECKED_MARK = 'bucket.checked'
+
+const FEATURES: Readonly<Record<string, string>> = { quota: 'a quota', versioning: 'versioning' }
+
+type Terms = Pick<RefBody, 'name' | 'epoch' | 'sequence' | 'root' | 'lifetimeMs' | 'metadata'>
+
+const markOf = ({ metadata }: Terms, mark: string) => metadata.find(({ key }) => key === mark)?.value
+
+const MARKS: readonly string[] = [RULES_MARK, COUNTED_MARK]
+
+/** True if only nodes may build this bucket's tree: they cannot tell whether a client's obeys the rules. */
+export const isMarked = (metadata: Readonly<Record<string, string>>): boolean =>
+  MARKS.some((key) => key in metadata)
+
+export function writtenByNodesOnly(name: string): CairnError {
+  const message = `${fromRefName(name)} has versioning or a quota, so only a node can write to it`
+  return new CairnError('WRONG_VERSION', message, { hint: 'upgrade the library to 0.2.0 or later' })
+}
+
+/**
+ * Returns the record to sign. A removal drops the marks, which the next use of the name would inherit.
+ * @param before the record that the update follows
+ * @param isCommit the update has obeyed the bucket's rules
+ * @throws CairnError OBJECT_LOCKED
+ */
+export function guardRefUpdate<T extends Terms>(before: Terms | undefined, next: T, isCommit: boolean): T {
+  const mark = rulesOf(before)
+  if (!isCommit && !isHarmless(before, next)) throw refusal(next, mark)
+  const kept =
+    next.root === undefined ? next.metadata.filter(({ key }) => !MARKS.includes(key)) : next.metadata
+  if (mark === undefined) return { ...next, metadata: kept }
+  const others = kept.filter(({ key }) => key !== CHECKED_MARK)
+  // The marks come first, so that only the user's metadata can be cut off.
+  const marks = others.filter(({ key }) => MARKS.includes(key))
+  const metadata = [{ key: CHECKED_MARK, value: rankOf(next) }, ...new Set([...marks, ...others])]
+  return { ...next, metadata: metadata.slice(0, METADATA_MAX) }
+}
+
+/** True if a node that does not know the guard has signed a record that the guard would refuse. */
+export function skipsGuard(before: Terms | undefined, next: Terms): boolean {
+  return markOf(next, CHECKED_MARK) !== rankOf(next) && !isHarmless(before, next)
+}
+
+const rankOf = ({ epoch, sequence }: Terms): string => `${epoch}.${sequence}`
+const rulesOf = (record: Terms | undefined) => record?.root && markOf(record, RULES_MARK)
+
+/** An update may change voters, replicas and the user's metadata, and remove a bucket without object lock. */
+function isHarmless(before: Terms | undefined, next: Terms): boolean {
+  const mark = rulesOf(before)
+  if (before?.root === undefined || mark === undefined) return true
+  if (next.root === undefined) return Object.hasOwn(FEATURES, mark)
+  const hasMarks = MARKS.every((key) => markOf(next, key) === markOf(before, key))
+  return hasMarks && next.lifetimeMs === 0 && equalBytes(next.root, before.root)
+}
+
+function refusal({ name, root }: Terms, mark = ''): CairnError {
+  const feature = FEATURES[mark] ?? 'object lock'
+  const message = `${fromRefName(name)} was not changed: it is a bucket with ${feature}`
+  return new CairnError('OBJECT_LOCKED', message, {
+    hint:
+      root === undefined
+        ? 'delete its versions when their locks have ended, and then the bucket, with an S3 client'
+        : 'write and delete its objects by key, or use another name'
+  })
+}
