@@ -140,7 +140,7 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
   if (isGossip(event.message)) return 'nothing'
   const { type } = event.message
   if (core.auditing.faults.cases.length > 0) return 'all' // any message proves that its sender is alive
-  if (type === 'ref-compare') return 'nothing' // read-only: it only replies
+  if (type === 'ref-compare' || type === 'ref-ask') return 'nothing' // read-only: they only reply
   const isView = core.reconciler.viewVersion === core.holders.version
   return isView && (type === 'compare' || type === 'agree') ? 'comparing' : 'all'
 }

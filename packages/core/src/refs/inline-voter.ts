@@ -27,10 +27,16 @@ export function onInline(
     blocks: toLogged(record, blocks, crypto.sha256)
   } as const
   const warning = inline.hasSpace ? [] : [spaceReport(refs, from)]
-  if (!votersOf(record).includes(table.self)) {
-    refs.kept.set(refs.nextToken, { type: 'reply', to: from, message: { type: 'ref-logged', token } })
+  const replyWhenLogged = (message: RefMessage): RefAction[] => {
+    refs.kept.set(refs.nextToken, { type: 'reply', to: from, message })
     return [...warning, { ...logged, token: refs.nextToken++ }]
   }
+  if (!votersOf(record).includes(table.self)) return replyWhenLogged({ type: 'ref-logged', token })
+  // An earlier vote may have been given without the blocks.
+  const entry = table.carried.get(record.id)?.entry
+  const known = entry && recordsOf(entry).find((one) => one.record.hash === record.hash)
+  const receipt = known?.receipts.get(table.self)?.bytes
+  if (receipt !== undefined) return replyWhenLogged({ type: 'ref-vote', token, receipt })
   inline.recent.set(record.hash, blocks)
   const voted = considerProposal(refs, scene, { from, token, records })
   return [...warning, { ...logged, token: undefined }, ...voted]

@@ -42,10 +42,6 @@ function blocksFor({ blocks, placement }: Pick<InlineWrite, 'blocks' | 'placemen
   return blocks.map(({ key, bytes, proof }) => ({ key, bytes, proof, isHolder: own?.has(key) === true }))
 }
 
-function hasLogged(write: InlineWrite, { receipts }: Update, peer: PeerId): boolean {
-  return write.confirmed.has(peer) || receipts.has(peer)
-}
-
 /** Sends the proposal to the other voters and holders that have not answered. */
 export function sendInline(
   refs: Refs,
@@ -59,7 +55,7 @@ export function sendInline(
   /** Nodes that hold every block share one message, which is then encoded once. */
   let whole: RefMessage | undefined
   for (const to of new Set([...voters, ...write.placement.keys()])) {
-    if (to === refs.table.self || hasLogged(write, update, to)) continue
+    if (write.confirmed.has(to)) continue
     const isOnline = holders.standing.get(to)?.living === true
     if (!isUrgent && (!isOnline || nowMs < (lagging.get(to)?.sentMs ?? -Infinity) + RETEST_MS)) continue
     if (lagging.has(to)) lagging.set(to, { token: update.request, sentMs: nowMs })
@@ -73,8 +69,12 @@ export function sendInline(
   return actions
 }
 
-/** Notes an answer to a proposal. A lagging node that passes its test is awaited again. */
+/**
+ * Notes that a node has logged a proposal's blocks. Only its answer to that proposal shows this: it may also
+ * vote without them, once the record is committed. A lagging node that passes its test is awaited again.
+ */
 export function noteInlineAnswer({ inline }: Refs, { nowMs }: RefScene, from: PeerId, token: number): void {
+  inline.writes.get(token)?.confirmed.add(from)
   const test = inline.lagging.get(from)
   if (test?.token === token && nowMs <= test.sentMs + GRACE_MS) inline.lagging.delete(from)
 }
@@ -86,7 +86,7 @@ export function awaitsCopies(
   { update, write }: { update: Update; write: InlineWrite }
 ): boolean {
   const awaited = [...write.sent].filter((peer) => {
-    if (hasLogged(write, update, peer) || update.refusals.has(peer) || lagging.has(peer)) return false
+    if (write.confirmed.has(peer) || update.refusals.has(peer) || lagging.has(peer)) return false
     return holders.standing.get(peer)?.living === true
   })
   write.graceUntilMs ??= nowMs + GRACE_MS
@@ -103,7 +103,7 @@ export function announceInline(
 ): { informed: PeerId[]; actions: RefAction[] } {
   const { id, hash } = update.record
   const holders = [...write.placement.keys()]
-  const isPlaced = holders.length > 0 && holders.every((peer) => hasLogged(write, update, peer))
+  const isPlaced = holders.length > 0 && holders.every((peer) => write.confirmed.has(peer))
   const receipts = [...update.receipts.values()].map(({ bytes }) => bytes)
   const message: RefMessage = { type: 'ref-committed', id, hash, receipts, isPlaced }
   const informed = [...update.receipts.keys()].filter((peer) => peer !== self)

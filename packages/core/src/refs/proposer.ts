@@ -151,7 +151,6 @@ export function onVote(
 /** A holder that does not vote has logged its blocks of an inline record. */
 export function onLogged(refs: Refs, scene: RefStage, from: PeerId, token: number): RefAction[] {
   noteInlineAnswer(refs, scene, from, token)
-  refs.inline.writes.get(token)?.confirmed.add(from)
   const update = refs.updates.get(token)
   return update === undefined ? [] : advance(refs, scene, update)
 }

@@ -173,12 +173,14 @@ function md5Of({ headers }: IncomingMessage): string | undefined {
   throw new S3Error('InvalidDigest', 'Content-MD5 must be 16 bytes in base64.')
 }
 
+/** Shared, because capturing a stack for every request is costly. */
+const STALLED = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
+
 /** Yields the raw body. @throws S3Error RequestTimeout if nothing arrives for STALL_MS */
 export async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
-  const late = new S3Error('RequestTimeout', `No data of the body arrived for ${STALL_MS / 1_000} s.`)
   try {
-    yield* admitted(readBody(req, { copied: true, late }), res)
+    yield* admitted(readBody(req, { copied: true, late: STALLED }), res)
   } finally {
     // Discards the rest of a refused body. Browsers read the error only once they have sent everything.
     req.resume()

@@ -21,7 +21,7 @@ const LOOKS_MAX = 5
  * Minimum interval between quorum reads that several callers share, ms. Each costs this node and a voter a
  * message, and the callers of a commit tend to read at the same moment.
  */
-const LOOK_APART_MS = 5
+const LOOK_APART_MS = 1
 
 export interface NewRoot {
   readonly root: CID

@@ -36,7 +36,7 @@ import {
   toReplace,
   unkeptRefs
 } from '@cairn/core'
-import type { RefAsked, RefOutcome, RefUpdate, RefView } from '../api/refs.ts'
+import type { RefAsked, RefOutcome, RefRecordView, RefUpdate, RefView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
@@ -68,6 +68,7 @@ type RefsDeps = Pick<
   | 'trusted'
   | 'dispatch'
   | 'changed'
+  | 'noteForeground'
   | 'during'
   | 'usable'
   | 'nameOf'
@@ -122,6 +123,8 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     (text) => shell().log('warn', text),
     { nowMs: monotonicMs, nameOf: (peer) => shell().nameOf(peer) }
   )
+  /** Every small write looks at its bucket's record. */
+  const views = new WeakMap<RefRecord, RefRecordView>()
   let timer: NodeJS.Timeout | undefined
   return {
     get: (ref, { latest = false } = {}) => getRef(state, ref, latest),
@@ -135,7 +138,8 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     },
     local(ref) {
       const record = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
-      return record && recordView(shell(), record)
+      if (record !== undefined && !views.has(record)) views.set(record, recordView(shell(), record))
+      return record && views.get(record)
     },
     canInline(blocks) {
       reportSpace(shell(), files)
@@ -192,6 +196,7 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
       else files.note(action.id, action.bytes)
       return
     case 'log-blocks':
+      state.shell().noteForeground()
       background(state, confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
       return
     case 'release-blocks':

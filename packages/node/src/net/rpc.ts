@@ -55,11 +55,15 @@ export function createRpc(options: {
   const unused = new WeakMap<Connection, RpcStream[]>()
   let answering = 0
 
-  const answerOne = async (peer: PeerId, { frames }: RpcStream, message: Uint8Array): Promise<void> => {
+  const answerOne = async (
+    peer: PeerId,
+    { stream, frames }: RpcStream,
+    message: Uint8Array
+  ): Promise<void> => {
     const { subject, content } = decode(question, message)
     // An empty response means that the subject is unsupported.
     const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
-    await frames.write(answer, { signal: AbortSignal.timeout(SEND_MS) })
+    await abortAfter(SEND_MS, stream, frames.write(answer))
   }
   return {
     async ask(peer, subject, content) {
@@ -70,8 +74,8 @@ export function createRpc(options: {
       if (line === undefined) return undefined
       const { stream, frames } = line
       try {
-        await frames.write(encode(question, { subject, content }), { signal: AbortSignal.timeout(SEND_MS) })
-        const answer = (await frames.read({ signal: AbortSignal.timeout(ANSWER_MS) })).subarray()
+        await abortAfter(SEND_MS, stream, frames.write(encode(question, { subject, content })))
+        const answer = (await abortAfter(ANSWER_MS, stream, frames.read())).subarray()
         if (stream.protocol === MANY) keepIdleStream(lines, line)
         else closeRpcStream(line)
         return answer.length === 0 ? undefined : answer
@@ -97,6 +101,18 @@ export function createRpc(options: {
       }
     }
   }
+}
+
+/** Unlike `AbortSignal.timeout`, this leaves no timer behind. Every forwarded write takes three. */
+function abortAfter<T>(ms: number, stream: Stream, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      const late = new CairnError('TIMEOUT', `an RPC stream was silent for ${ms / 1_000} s`)
+      stream.abort(late)
+      reject(late)
+    }, ms).unref()
+    work.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
 }
 
 const lineOn = (stream: Stream): RpcStream => ({

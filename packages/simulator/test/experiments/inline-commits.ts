@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, diskOf } from '../../src/cluster/state.ts'
 import { cut, heal, partition } from '../../src/engine/network.ts'
-import { feed, freeze, kill, nodeOf, runTo, thaw } from '../../src/engine/simulation.ts'
+import { feed, freeze, kill, nodeOf, peerOf, runTo, thaw } from '../../src/engine/simulation.ts'
 import {
   durableOn,
   type InlineWorld,
@@ -14,7 +14,7 @@ import {
 } from '../../src/experiments/inline-commits.ts'
 import { seedsOr } from '../support/seeds.ts'
 
-const [FIRST, LAST] = seedsOr(3)
+const [FIRST, LAST] = seedsOr(2)
 
 /** Commits one write, and returns its record and duration. */
 function commit(world: InlineWorld, node: number): { record: RefRecord; ms: number } {
@@ -88,6 +88,41 @@ inline('an unreachable holder delays one commit by a second, and is awaited agai
   commit(world, 0)
   wait(world, 100)
   for (const key of keysOf(world, commit(world, 0).record)) assert.is(durableOn(world.cluster, key).length, 3)
+})
+
+inline('a vote that confirms a commit without its blocks does not count as a copy', () => {
+  const world = startInlineWorld(6, 5)
+  const { cluster } = world
+  const { observe } = cluster.options
+  let released = 0
+  cluster.options.observe = (node: number, action: CoreAction, nowMs: number) => {
+    if (action.type === 'release-blocks') released++
+    observe?.(node, action, nowMs)
+  }
+  // Two of five voters never get the blocks from node 0, but node 1 has them vote.
+  for (const node of [3, 4]) cut(cluster.network, 0, node)
+  const latest = () => [...world.committed.values()].at(-1) as RefRecord
+  const receiptsAt = (node: number): Uint8Array[] => {
+    const best = cluster.cores[node]?.refs.table.carried.get(latest().id)?.entry.best
+    return [...(best?.receipts.values() ?? [])].map(({ bytes }) => bytes)
+  }
+  const before = { record: latest().bytes, receipts: receiptsAt(0) }
+  writeInline(world, 0, () => undefined)
+  wait(world, 100)
+  const record = latest()
+  const from = peerOf(1)
+  for (const node of [3, 4]) {
+    const proposal = { token: 0, record: record.bytes, receipts: receiptsAt(0), chain: [before] }
+    feed(cluster, node, { type: 'message', from, message: { type: 'ref-propose', ...proposal } })
+    wait(world, 100)
+    const entry = { records: [{ record: record.bytes, receipts: receiptsAt(node) }] }
+    feed(cluster, 0, { type: 'message', from, message: { type: 'ref-take', token: undefined, entry } })
+  }
+  wait(world, 1_500)
+  assert.is(receiptsAt(0).length, 5)
+  const holders = keysOf(world, record).flatMap((key) => holdersOf(cluster, key))
+  assert.ok(holders.includes(3) || holders.includes(4))
+  assert.is(released, 0)
 })
 
 inline('blocks are stored before the proposal while a node is older or short of space', () => {

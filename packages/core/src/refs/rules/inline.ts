@@ -1,7 +1,7 @@
 /**
  * Inline commits: the proposal carries the new root's blocks, so a commit is one round trip and one sync.
- * Invariant: a vote for an inline record implies that its blocks are durable, in that voter's write-ahead log
- * or on a quorum of their holders.
+ * Invariant: until an inline record is committed, a vote for it implies that its blocks are durable, in that
+ * voter's write-ahead log or on a quorum of their holders.
  */
 import type { BlockKey, PeerId } from '../../base/block.ts'
 import type { Crypto } from '../../base/crypto.ts'
@@ -57,7 +57,7 @@ export interface InlineWrite {
   /** The keys that each holder must store. */
   readonly placement: ReadonlyMap<PeerId, ReadonlySet<BlockKey>>
   readonly sent: Set<PeerId>
-  /** Holders without a vote that have logged their blocks. */
+  /** The nodes that have logged the blocks that they were sent. */
   readonly confirmed: Set<PeerId>
   /** End of the wait for further copies. Undefined until the record is committed. */
   graceUntilMs: number | undefined
