@@ -8,6 +8,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import type { S3Key } from '@cairn/client'
+import { CairnError, DIRECTORY_NAME } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkOut } from './support/earlier.ts'
@@ -75,6 +76,14 @@ upgrade(
       })
     }
     await healed(nodes, WAIT_MS)
+    await eventually('the directory of names has adopted all names', WAIT_MS, async () => {
+      const directory = await clientOf(nodes)
+        .refs.get(DIRECTORY_NAME)
+        .catch((error: unknown) => {
+          if (!CairnError.is(error, 'NOT_FOUND')) throw error
+        })
+      return directory?.electorate.length === 3 && directory.metadata.opening === undefined ? true : undefined
+    })
     await Promise.all(
       nodes.map(async (node, i) => {
         const s3 = await s3ClientOf(node, key)
