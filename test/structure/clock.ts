@@ -16,6 +16,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/backup-schedule.ts',
     'client/names/put-metadata.ts',
     'client/upload/bucket.ts',
+    'gateway/routes/console.ts',
     'gateway/routes/files.ts',
     'gateway/routes/json-routes.ts',
     'gateway/s3/access-keys.ts',
@@ -41,6 +42,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'page/state/names.ts',
     'page/state/polling.ts',
     'page/state/uploads.ts',
+    'page/views/access.tsx',
+    'page/views/backups.tsx',
     'page/views/names.tsx'
   ],
   'expiry dates of tokens, links and certificates': [

@@ -104,7 +104,12 @@ function Cors({ settings: { cors = [] }, save }: Props) {
 function Lifecycle({ settings: { lifecycle = [] }, save }: Props) {
   const submit = onSubmit((field) => {
     const days = { [field('what')]: Number(field('days')) }
-    const rule = { id: `console-${Date.now()}`, enabled: true, prefix: field('prefix'), ...days }
+    const rule = {
+      id: `console-${crypto.getRandomValues(new Uint32Array(1))}`,
+      enabled: true,
+      prefix: field('prefix'),
+      ...days
+    }
     if (confirm(`${lifecycleText(rule)}? This includes what is stored already.`))
       save({ lifecycle: [...lifecycle, rule] })
   })
