@@ -46,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
   {
     name: 'an inline record is finished without its blocks',
+    seed: 2,
     experiment: 'inlineCommits',
     file: 'core/src/refs/inline-finish.ts',
     find: 'const wait = {',

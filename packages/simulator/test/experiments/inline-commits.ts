@@ -1,6 +1,7 @@
 import { actingHolders, type CoreAction, isInline, type RefRecord, type RefResult, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { readRefAt } from '../../src/cluster/refs.ts'
 import { type Cluster, diskOf } from '../../src/cluster/state.ts'
 import { cut, heal, partition } from '../../src/engine/network.ts'
 import { feed, freeze, kill, nodeOf, peerOf, runTo, thaw } from '../../src/engine/simulation.ts'
@@ -35,9 +36,19 @@ function holdersOf(cluster: Cluster, key: Parameters<typeof slotOf>[0]): number[
   return actingHolders(holders, slotOf(key), 3).map(nodeOf).sort()
 }
 
-/** Counts all nodes' syncs, uploads and ref messages from now on, apart from anti-entropy. */
+/** Counts all nodes' syncs, uploads, ref messages and signature work from now on, but not anti-entropy. */
 function countActions({ cluster }: InlineWorld): Record<string, number> {
   const counts: Record<string, number> = {}
+  for (const { refs } of cluster.cores) {
+    const { crypto } = refs.table
+    const counted =
+      (name: 'sign' | 'verify') =>
+      (...all: never[]) => {
+        counts[name] = (counts[name] ?? 0) + 1
+        return (crypto[name] as (...all: never[]) => unknown)(...all)
+      }
+    Object.assign(refs.table, { crypto: { ...crypto, sign: counted('sign'), verify: counted('verify') } })
+  }
   const { observe } = cluster.options
   cluster.options.observe = (node: number, action: CoreAction, nowMs: number) => {
     const name = action.type === 'send' ? action.message.type : action.type
@@ -52,13 +63,35 @@ function countActions({ cluster }: InlineWorld): Record<string, number> {
 
 const inline = suite('inline commits')
 
-inline('a commit on three nodes is one round trip, and one sync on each', () => {
-  const world = startInlineWorld(1, 3)
-  const counts = countActions(world)
-  const { record } = commit(world, 0)
-  assert.equal(counts, { 'keep-ref': 3, 'ref-inline': 2, 'ref-vote': 2, 'ref-committed': 2 })
-  for (const key of keysOf(world, record)) assert.equal(durableOn(world.cluster, key), [0, 1, 2])
-})
+inline(
+  'a commit on three nodes is one round trip, one sync and one signed vote on each, and no verification',
+  () => {
+    const world = startInlineWorld(1, 3)
+    const counts = countActions(world)
+    const { record } = commit(world, 0)
+    assert.equal(counts, { sign: 3, 'keep-ref': 3, 'ref-inline': 2, 'ref-vote': 2, 'ref-committed': 2 })
+    for (const key of keysOf(world, record)) assert.equal(durableOn(world.cluster, key), [0, 1, 2])
+  }
+)
+
+inline(
+  'a quorum read on three nodes is one round trip to one node, with no sync and no signature work',
+  () => {
+    for (const node of [0, 1]) {
+      const world = startInlineWorld(1, 3)
+      const { record } = commit(world, 0)
+      wait(world, 100)
+      const counts = countActions(world)
+      const read: unknown[] = []
+      readRefAt(world.cluster, node, { id: record.id, latest: true }, ({ best }, quorum, begun) =>
+        read.push(best?.record.hash, best?.receipts.size, quorum, begun)
+      )
+      wait(world, 100)
+      assert.equal(read, [record.hash, 3, true, []])
+      assert.equal(counts, { 'ref-ask': 1, 'ref-told': 1 })
+    }
+  }
+)
 
 inline('on 5 and 9 nodes all holders have a block when it is acknowledged, and no voter retains it', () => {
   for (const nodes of [5, 9]) {
