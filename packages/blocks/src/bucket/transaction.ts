@@ -12,6 +12,11 @@ export type { BucketSnapshot }
 export interface Transaction {
   /** At most one change per key. */
   readonly changes: readonly MadeChange[]
+  /**
+   * The changes whose files the callers brought. The others only move or amend a file that the bucket retains
+   * already, which must work however large or damaged it is.
+   */
+  readonly added: readonly MadeChange[]
   readonly outcomes: BatchOutcome
   /** Changes to the ref's metadata, for `withMarks`. They must commit together with the entries. */
   readonly marks: Readonly<Record<string, string | undefined>>
@@ -43,5 +48,9 @@ export async function transact(
     for (const change of changes) view.write(change)
   }
   const changes = view.changes()
-  return { changes, outcomes, marks: refMarksOf(changes) }
+  const brought = new Set(
+    callers.flatMap((requested) => requested.flatMap(({ object }) => object?.cid ?? []))
+  )
+  const added = changes.filter(({ object }) => object !== undefined && brought.has(object.cid))
+  return { changes, added, outcomes, marks: refMarksOf(changes) }
 }

@@ -75,15 +75,15 @@ async function openBucket(settings?: BucketSettings) {
   }
   const commit = async (callers: RequestedChange[][], nowMs = 0) => {
     const carried = new Set(callers.flat().flatMap(({ object, bytes }) => (bytes ? [`${object?.cid}`] : [])))
-    const { changes, outcomes, marks } = await transact(snapshot, callers, nowMs)
+    const { changes, added, outcomes, marks } = await transact(snapshot, callers, nowMs)
     await store(changes)
-    for (const { object, bytes } of changes) if (object && bytes) blocks.set(`${object.cid}`, bytes)
+    for (const { object, bytes } of added) if (object && bytes) blocks.set(`${object.cid}`, bytes)
     for (const { key, object } of changes)
       assert.ok(
         !object?.size || !carried.has(`${object.cid}`) || blocks.has(`${object.cid}`),
         `the inlined file of ${key} is lost`
       )
-    return { kinds: outcomes.map(kindOf), marks }
+    return { kinds: outcomes.map(kindOf), marks, added }
   }
   const one = async (change: RequestedChange, nowMs = 0) => (await commit([[change]], nowMs)).kinds[0]
   if (settings !== undefined) await commit([[{ key: USAGE_KEY }], [configure(settings)]])
@@ -230,6 +230,14 @@ rules('a listing crosses pages, and skips large groups', async () => {
   )
   const rest = await all(groupVersions(snapshot, { delimiter: '/', after: { key: 'm/' } }))
   assert.equal(rest, grouped.slice(4))
+})
+
+rules('a commit stores only the files that its callers brought', async () => {
+  const { commit, one } = await openBucket({ versioning: 'enabled' })
+  await one({ key: 'a', object: file(1) })
+  const puts = [2, 3].map((size) => [{ key: 'a', object: file(size) }])
+  const { added } = await commit([[{ key: 'a', amend: { tags: {} } }], ...puts])
+  assert.equal(added.map(({ object }) => object?.size).sort(), [2, 3])
 })
 
 rules('a bucket can be read as it was at a time', async () => {

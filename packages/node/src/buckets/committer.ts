@@ -127,7 +127,7 @@ async function prepare(
   const refused = transaction.outcomes.map((outcome, i) => mismatches[i] ?? outcome)
   const { root, blocks: nodes } = await trees.change(tree, transaction.changes)
   if (root.equals(tree.root)) return { refused, update: undefined }
-  const stored = transaction.changes.flatMap(({ object, bytes }) =>
+  const stored = transaction.added.flatMap(({ object, bytes }) =>
     object ? { cid: keptAs(object.cid), bytes } : []
   )
   const files = await blocksOf(shell, stored)

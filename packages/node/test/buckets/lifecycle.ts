@@ -62,4 +62,32 @@ lifecycle(
   })
 )
 
+lifecycle(
+  'a noncurrent version keeps its blocks until it is deleted',
+  scoped(async (use) => {
+    const node = use(await openNodes(1, { create: { open: false, replicas: 1 } })).at(0)
+    await node.buckets.create('b')
+    await node.buckets.updateSettings('b', () => ({ versioning: 'enabled' }))
+    const content = randomBytes(2 * MIB)
+    const old = await put(node, 'key', content)
+    const idOf = async () => (await node.buckets.get('b', 'key'))?.version?.id as string
+    const oldId = await idOf()
+    const newer = await put(node, 'key', randomBytes(100_000))
+    const newerId = await idOf()
+    await node.buckets.change('b', [{ key: 'key' }])
+    const destroyed = async (versionId: string, cid: typeof old): Promise<void> => {
+      await node.buckets.change('b', [{ key: 'key', versionId }])
+      await eventually(async () => {
+        await node.gc({ now: true })
+        return (await node.sizes([cid]))[0] === undefined
+      }, 'the deleted version is collected')
+    }
+    await destroyed(newerId, newer)
+    const parts: Uint8Array[] = []
+    for await (const part of node.files.get(old)) parts.push(part)
+    assert.ok(sameBytes(Buffer.concat(parts), content))
+    await destroyed(oldId, old)
+  })
+)
+
 lifecycle.run()
