@@ -17,6 +17,7 @@ import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './m
 import { lockHeaders, lockOf } from './object-lock.ts'
 import { isReplaced, taggingOf } from './object-tags.ts'
 import { partChecksumHeaders } from './part-checksums.ts'
+import { checkFitsQuota } from './quota.ts'
 import { parseRange, partOf } from './range.ts'
 import {
   headerOf,
@@ -48,6 +49,7 @@ export async function storeObject(asked: S3Request, body: Body): Promise<void> {
   const facts = await attributesOf(asked)
   // This also refuses a missing bucket before the body is read.
   const reportExpiration = asked.isKnownToExist ? undefined : await expirationReporter(asked)
+  if (!asked.isKnownToExist && body.length !== undefined) await checkFitsQuota(asked, body.length)
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(
       file,

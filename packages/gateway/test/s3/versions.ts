@@ -236,8 +236,12 @@ test(
 
 test(
   'a quota counts the parts of an upload, and completing the upload needs no more room',
-  scenario(async ({ s3, buckets }) => {
+  scenario(async ({ s3, buckets, files }) => {
     await buckets.updateSettings(Bucket, () => ({ quota: { bytes: 4 } }))
+    const { put: store } = files
+    files.put = () => Promise.reject(new Error('a body that cannot fit was read'))
+    assert.is(await codeOf(s3.putObject({ ...a, Body: Buffer.alloc(100_000) })), 'QuotaExceeded')
+    files.put = store
     const upload = { ...a, UploadId: (await s3.createMultipartUpload(a)).UploadId }
     const { ETag } = await s3.uploadPart({ ...upload, PartNumber: 1, Body: 'part' })
     assert.is(await codeOf(s3.putObject({ Bucket, Key: 'b', Body: 'x' })), 'QuotaExceeded')
