@@ -20,6 +20,8 @@ const SUBJECT = 'bucket clock/1'
 const PEERS_MAX = 4
 /** Wait for a peer's answer, ms. */
 const ANSWER_MS = 5_000
+/** Wait for the other peers after the first has answered, ms. A cut link must not stall writes. */
+const GRACE_MS = 200
 /** How long a reading is advanced by the monotonic clock before the peers are asked again, ms. */
 const READING_MS = 10_000
 
@@ -49,9 +51,16 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
   const readClocks = async (): Promise<AgreedTime> => {
     const all = peers()
     const asked = all.filter(({ state }) => isLiving(state)).slice(0, PEERS_MAX)
-    const offsets = (await Promise.all(asked.map(({ id }) => offsetOf(id)))).filter(
-      (one) => one !== undefined
-    )
+    const offsets: number[] = []
+    const first = Promise.withResolvers<void>()
+    const answers = asked.map(async ({ id }) => {
+      const offset = await offsetOf(id)
+      if (offset === undefined) return
+      offsets.push(offset)
+      first.resolve()
+    })
+    const everyone = Promise.all(answers)
+    await Promise.race([everyone, first.promise.then(() => within(GRACE_MS, everyone))])
     const agreed = agreeOnTime([wallMs() - performance.now(), ...offsets], all.length + 1)
     if (agreed !== undefined) return agreed
     throw new CairnError(

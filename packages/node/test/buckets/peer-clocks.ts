@@ -1,0 +1,50 @@
+/** The agreed time, with peers that are wrong, silent or older. */
+import { CairnError, encode, varint } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { within } from '../../src/base/within.ts'
+import { createPeerClocks, type PeerClocksDeps } from '../../src/buckets/peer-clocks.ts'
+import { codeOf } from '../support/peers.ts'
+
+const clocks = suite('peer clocks')
+const HOUR_MS = 3_600_000
+
+/** A peer is its clock in hours, or how it fails. */
+type Peer = number | 'older' | 'unreachable' | Promise<undefined>
+
+function agreedHours(own: number, peers: readonly Peer[]): Promise<number[]> {
+  const known = new Map(peers.map((_, i) => [`${i}`, { member: { id: `${i}`, state: 'alive' } }]))
+  const ask = async (id: string) => {
+    const peer = peers[Number(id)]
+    if (peer === 'unreachable') throw new CairnError('UNREACHABLE', 'cut')
+    return typeof peer === 'number' ? encode(varint, peer * HOUR_MS) : peer === 'older' ? undefined : peer
+  }
+  const shell = {
+    id: 'self',
+    core: { membership: { table: { known } } },
+    transport: { ask },
+    rpcHandlers: new Map()
+  }
+  return createPeerClocks(shell as unknown as PeerClocksDeps, () => own * HOUR_MS)
+    .agreedTime()
+    .then(({ earliestMs, latestMs }) => [earliestMs, latestMs].map((ms) => Math.round(ms / HOUR_MS)))
+}
+
+clocks("this node's wrong clock is outvoted, and alone it proves nothing", async () => {
+  assert.equal(await agreedHours(99, [5, 5]), [5, 5])
+  assert.equal(await agreedHours(99, ['unreachable', 5]), [5, 99])
+  assert.equal(await agreedHours(99, []), [99, 99])
+  assert.is(await codeOf(agreedHours(99, ['unreachable', 'older'])), 'CLOCK_UNCONFIRMED')
+})
+
+clocks('a peer that never answers is not waited for once another has', async () => {
+  const silent = Promise.withResolvers<undefined>()
+  try {
+    const agreed = agreedHours(5, [silent.promise, 5])
+    assert.equal(await within(4_000, agreed), [5, 5])
+  } finally {
+    silent.resolve(undefined)
+  }
+})
+
+clocks.run()
