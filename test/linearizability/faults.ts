@@ -23,7 +23,7 @@ export const NODE_FAULTS = ['pause', 'kill', 'kill-several', 'join', 'leave'] as
 
 export type NetworkFault = (typeof NETWORK_FAULTS)[number]
 export type NodeFault = (typeof NODE_FAULTS)[number]
-export type Round = readonly [NetworkFault, NodeFault]
+export type Round = readonly [NetworkFault | undefined, NodeFault]
 
 const MEMBERS_MIN = 3
 /** Range of a round's duration, from shorter than failure detection to longer. A partition adds to it. */
@@ -48,10 +48,10 @@ export async function runRound(
 ): Promise<void> {
   const order = shuffle(random, members(cluster))
   const sides = split(order, random)
-  const links = linksCutBy(network, sides)
+  const links = network === undefined ? [] : linksCutBy(network, sides)
   const all = order.map((machine) => nodeOn(cluster, machine))
   const logged = all.map(({ said }) => said.length)
-  log(`${network}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}`)
+  log(`${network ?? 'no cut'}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}`)
   cluster.hub.drop(links)
   if (network === 'partition') {
     const minority = sides[0].map((machine) => nodeOn(cluster, machine).name)

@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers'
 import { type Endpoint, sign } from '../../scripts/bench/s3-client.ts'
 import { type Call, nowUs, type Operation } from './history.ts'
 
-/** Longer than a failover, so that most writes have a known outcome. */
-const TIMEOUT_MS = 10_000
+/** Long enough that abandoned requests do not pile up on a slow machine. */
+const TIMEOUT_MS = 30_000
 /** Shorter than the server's idle timeout, so that no request meets a closing connection. */
 const IDLE_MS = 2_000
 /** One value in 16 is padded to this size, at which its bytes do not travel with the commit. */

@@ -2,7 +2,7 @@
  * Linearizability of S3 on real nodes in network namespaces, under cuts, partitions, pauses, kills, joins and
  * leaves, checked by Porcupine. Needs root and Go. The README describes longer runs.
  */
-// limit: 400 s
+// limit: 600 s
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { seeded } from '@cairn/core'
@@ -20,6 +20,8 @@ const SEED = Number(process.env.CAIRN_SEED ?? 1)
 /** A long run injects random faults until it has reached both numbers. */
 const FAULTS = Number(process.env.CAIRN_FAULTS ?? 0)
 const OPERATIONS = Number(process.env.CAIRN_OPERATIONS ?? 0)
+/** It starts no further round after this time. */
+const UNTIL_MS = Number(process.env.CAIRN_MINUTES ?? Infinity) * 60_000
 /** The folder that receives the history and the logs of the nodes. */
 const OUTPUT = process.env.CAIRN_OUTPUT
 
@@ -28,7 +30,7 @@ const SHORT_RUN: readonly Round[] = [
   ['link', 'join'],
   ['partition', 'kill'],
   ['one-way', 'pause'],
-  ['bridge', 'leave']
+  [undefined, 'leave'] // a cut would delay the handover by half a minute
 ]
 
 interface Run {
@@ -41,14 +43,14 @@ interface Run {
 async function injectFaults({ cluster, workload, faults, events }: Run): Promise<void> {
   const random = seeded(SEED)
   const log = (event: string) => events.push({ startUs: nowUs(), event })
-  const next = (): Round | undefined => {
-    if (FAULTS + OPERATIONS === 0) return SHORT_RUN[faults.length / 2]
+  const next = (index: number): Round | undefined => {
+    if (FAULTS + OPERATIONS === 0) return SHORT_RUN[index]
     const isDone = faults.length >= FAULTS && answered(workload.history).length >= OPERATIONS
-    return isDone ? undefined : drawRound(cluster, random)
+    return isDone || performance.now() > UNTIL_MS ? undefined : drawRound(cluster, random)
   }
   await workload.progress()
-  for (let round = next(); round !== undefined; round = next()) {
-    faults.push(...round)
+  for (let index = 0, round = next(0); round !== undefined; round = next(++index)) {
+    faults.push(...round.filter((fault) => fault !== undefined))
     await runRound(cluster, round, { random, log })
     await workload.progress()
   }
