@@ -4,19 +4,13 @@
  * both the check and the wait.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import {
-  CairnError,
-  counted,
-  type Departure,
-  DIRECTORY_NAME,
-  mayLeave,
-  members,
-  type RefProblem
-} from '@cairn/core'
+import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
+import { CairnError, counted, type Departure, handOverVotes, mayLeave, members } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
 import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
-import { localProblems, titleOf } from './name-status.ts'
+import type { RefName } from '../shell/subsystems.ts'
+import { titleOf } from './name-status.ts'
 
 type DecommissionDeps = Pick<
   Shell,
@@ -79,7 +73,7 @@ async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs
       throw await error
     }
     onProgress?.(left)
-    if (verdict === 'go' && (await othersStay(shell))) return await handOverVotes(shell)
+    if (verdict === 'go' && (await othersStay(shell))) return await replaceAsVoter(shell, signal)
     if (left.blocks < least) {
       least = left.blocks
       movedMs = performance.now()
@@ -100,20 +94,20 @@ async function othersStay(shell: DecommissionDeps): Promise<boolean> {
 /**
  * Reconfigures the names that would lose their quorum without this node. A leaving node still votes, but is
  * not chosen as a next voter. If a name cannot be reconfigured, such as one signed with a user's key, the
- * node stays.
+ * node stays, and so rejoins the roster.
  */
-async function handOverVotes(shell: DecommissionDeps): Promise<void> {
-  if (!shell.claimer.shared || dependentNames(shell).length === 0) return
-  // A configuration drops only voters that are off the roster. If this node stays, it rejoins the roster.
-  shell.dispatch({ type: 'ref-forget-nodes', ids: [shell.id] })
-  for (const { owner, name } of dependentNames(shell)) {
-    if (owner !== shell.claimer.id || name === DIRECTORY_NAME) continue
-    await shell.refs.set(name, { root: 'same', settle: true }, shell.claimer).catch((error: Error) => {
-      shell.log('warn', `could not replace the voters of ${titleOf(name)}: ${error.message}`)
-    })
-  }
-  await handOverDirectory(shell)
-  const titles = dependentNames(shell).map(({ name }) => titleOf(name))
+async function replaceAsVoter(shell: DecommissionDeps, signal: AbortSignal | undefined): Promise<void> {
+  if (!shell.claimer.shared) return
+  const handover = handOverVotes(shell.core, {
+    runtime: systemRuntime,
+    *inquire() {
+      signal?.throwIfAborted()
+      return (yield* promiseTask(inquire(shell, []))).silent
+    },
+    resign: () => shell.dispatch({ type: 'ref-forget-nodes', ids: [shell.id] }),
+    reconfigure: (ref) => promiseTask(reconfigure(shell, ref))
+  })
+  const titles = (await runTask(handover)).map(({ name }) => titleOf(name))
   if (titles.length === 0) return
   shell.dispatch({ type: 'stay' })
   const named = titles.slice(0, NAMED_MAX).join(', ')
@@ -123,28 +117,17 @@ async function handOverVotes(shell: DecommissionDeps): Promise<void> {
   })
 }
 
-/** Waits until registrars that do not need this node have adopted all names, or the time is up. */
-async function handOverDirectory(shell: DecommissionDeps): Promise<void> {
-  const isNeeded = () => dependentNames(shell).some(({ name }) => name === DIRECTORY_NAME)
-  const directory = { owner: shell.claimer.id, name: DIRECTORY_NAME }
-  for (const untilMs = performance.now() + STALL_MS; isNeeded() && performance.now() < untilMs; ) {
+async function reconfigure(shell: DecommissionDeps, ref: RefName): Promise<void> {
+  try {
+    await shell.refs.reconfigure(ref)
+    await shell.refs.get(ref, { latest: true })
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
     shell.usable()
-    // Both fail while a change of registrars is under way. The caller reports a directory that is left.
-    await shell.refs.set(DIRECTORY_NAME, { root: 'same', settle: true }, shell.claimer).catch(ifNoQuorum)
-    await wait(LOOK_MS)
-    await shell.refs.get(directory, { latest: true }).catch(ifNoQuorum)
+    // A missing quorum is usual while the voters change. The refusal lists the names that are left.
+    if (error.code === 'TOO_FEW_REPLICAS') return
+    shell.log('warn', `could not replace the voters of ${titleOf(ref.name)}: ${error.message}`)
   }
-}
-
-function ifNoQuorum(error: unknown): void {
-  if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-}
-
-/** Names that have a quorum now, and would have none without this node. */
-function dependentNames(shell: DecommissionDeps): RefProblem[] {
-  return localProblems(shell, [shell.id]).filter(({ problem, voters, offline }) => {
-    return problem === 'no-quorum' && offline.includes(shell.id) && 2 * (voters - offline.length + 1) > voters
-  })
 }
 
 function stalled(blocks: number): CairnError {

@@ -149,6 +149,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       reportSpace(shell(), files)
       return admitInline(files, message)
     },
+    reconfigure: (ref) => renewRef(state, ref),
     perform(action) {
       if (action.type === 'renew-ref') background(state, renew(action))
       else perform(state, action)

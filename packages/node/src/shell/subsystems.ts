@@ -133,6 +133,8 @@ export interface NodeRefs {
   canInline(blocks: readonly Pending[]): boolean
   /** Whether the core may see a peer's inline proposal. */
   admit(message: Message & { type: 'ref-inline' }): boolean
+  /** Writes a record with the same value and the next configuration of voters. */
+  reconfigure(ref: RefName): Promise<unknown>
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
   tidyPast(ref: { owner: PeerId; name: string }): Promise<void>

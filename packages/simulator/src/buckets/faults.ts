@@ -1,11 +1,11 @@
 /** Random faults and changes of membership for a bucket simulation. Disks keep what they have synced. */
-import { pick, shuffle, sleep, type Task } from '@cairn/core'
+import { pick, shuffle, sleep, startTask, type Task } from '@cairn/core'
 import { reopenDisk } from '../cluster/cluster.ts'
-import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
 import { later } from '../cluster/state.ts'
 import { bridge, cut, heal, LAN, partition } from '../engine/network.ts'
 import { feed, kill, peerOf, restart, stall } from '../engine/simulation.ts'
 import type { BucketWorld } from './hosts.ts'
+import { leaveNetwork } from './leave.ts'
 import { boot, REPAIR_DELAY_MS } from './setup.ts'
 import { createProcess } from './world.ts'
 
@@ -14,7 +14,6 @@ const FAULT_GAP_MS = 1_200
 /** Time for which a long partition lasts: until each side has declared the other dead and replaced it, ms. */
 const LONG_MS = 3 * REPAIR_DELAY_MS
 const PAUSE_MS_MAX = 8_000
-const LEAVE_LOOK_MS = 250
 
 export interface Faults {
   readonly world: BucketWorld
@@ -67,7 +66,10 @@ export function endFaults(world: BucketWorld): void {
   heal(cluster.network)
   cluster.network.link = LAN
   for (const node of world.members) {
-    if (!cluster.nodes[node]?.up || cluster.cores[node]?.placed.state === 'leaving') start(world, node)
+    const core = cluster.cores[node]
+    // A newcomer whose contact has left meanwhile needs another.
+    const isAlone = core?.membership.table.known.size === 1
+    if (!cluster.nodes[node]?.up || core?.placed.state === 'leaving' || isAlone) start(world, node)
   }
 }
 
@@ -117,16 +119,10 @@ function join({ world, spares }: Faults, contact: number): void {
 function leave({ world, log }: Faults, node: number): void {
   const { cluster, members } = world
   const isPaused = (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
-  const leaving = members.size > 2 && !isPaused ? beginLeaving(cluster, node) : undefined
-  if (leaving === undefined) return
-  const process = createProcess(world, node)
-  const look = (): void => {
-    const state = goOnLeaving(cluster, leaving)
-    if (state === 'waits') process.after(LEAVE_LOOK_MS, look)
-    if (state !== 'gone') return
-    members.delete(node)
-    log.push(`${cluster.nowMs} ms: node ${node} has left`)
-    process.after(LEAVE_LOOK_MS, () => kill(cluster, node))
-  }
-  process.after(LEAVE_LOOK_MS, look)
+  if (members.size <= 2 || isPaused || cluster.cores[node]?.placed.state === 'leaving') return
+  const note = (hasLeft: boolean) =>
+    log.push(`${cluster.nowMs} ms: node ${node} ${hasLeft ? 'has left' : 'stays'}`)
+  startTask(leaveNetwork(world, node), note, (error) => {
+    throw error
+  })
 }

@@ -1,10 +1,12 @@
 /** Directed bucket scenarios. Each plays one seed, and returns the violated guarantee, if any. */
-import { type Core, leaderView, pick, sleep, type Task } from '@cairn/core'
+import { bestRef, type Core, leaderView, pick, refId, sleep, type Task } from '@cairn/core'
 import { SHARED } from '../cluster/refs.ts'
 import { diskOf } from '../cluster/state.ts'
+import { hash256 } from '../engine/hash.ts'
 import { cut, heal, partition } from '../engine/network.ts'
 import { feed, kill, nodeOf, stall } from '../engine/simulation.ts'
 import { createHistory, type History, violationOf } from './history.ts'
+import { leaveNetwork } from './leave.ts'
 import type { KeyChange } from './model.ts'
 import { ANSWER_MS } from './rpc.ts'
 import { type BucketRun, type BucketSetup, REPAIR_DELAY_MS, startBuckets } from './setup.ts'
@@ -195,5 +197,18 @@ export function lostQuorum(seed: number): Promise<string | undefined> {
     return cluster.nowMs - sinceMs > LOSS_WAIT_MS_MAX
       ? `the writes failed after ${cluster.nowMs - sinceMs} ms`
       : ''
+  })
+}
+
+/** A majority of a bucket's voters leaves at the same moment. The bucket must remain writable. */
+export function votersLeave(seed: number): Promise<string | undefined> {
+  return play({ seed, nodes: 5, config: { replicas: 2 } }, function* (stage) {
+    const { world } = stage
+    const { refs } = world.cluster.cores[stage.nodes[0] as number] as Core
+    const voters = bestRef(refs, refId({ owner: SHARED, name: NAME }, hash256))?.electorate ?? []
+    yield* together(voters.slice(0, 2).map((peer) => leaveNetwork(world, nodeOf(peer))))
+    if (world.members.size !== 3) return `${world.members.size} nodes remain`
+    yield* stage.wait(1_000)
+    return yield* writeThrough(stage, [...world.members], LOSS_WAIT_MS_MAX)
   })
 }

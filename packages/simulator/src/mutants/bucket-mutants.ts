@@ -8,7 +8,8 @@ import {
   minorityBucket,
   oneCutLink,
   pausedLeader,
-  twoNodesLost
+  twoNodesLost,
+  votersLeave
 } from '../buckets/scenarios.ts'
 
 export const BUCKET_EXPERIMENTS = {
@@ -20,7 +21,8 @@ export const BUCKET_EXPERIMENTS = {
   minorityBucket,
   oneCutLink,
   pausedLeader,
-  twoNodesLost
+  twoNodesLost,
+  votersLeave
 }
 
 export const BUCKET_MUTANTS = [
@@ -101,5 +103,12 @@ export const BUCKET_MUTANTS = [
     file: 'core/src/buckets/leader.ts',
     find: 'if (failure !== undefined && !view.hasQuorum(name)) throw failure',
     put: ''
+  },
+  {
+    name: 'a leaving voter counts others that leave too',
+    experiment: 'votersLeave',
+    file: 'core/src/safety/vote-handover.ts',
+    find: 'peer !== self && isOnline(peer) && staying.includes(peer)',
+    put: 'peer !== self'
   }
 ] as const
