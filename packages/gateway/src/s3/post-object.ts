@@ -53,8 +53,6 @@ export async function postObject(received: S3Request): Promise<void> {
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
     const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
-    const credential = fields.get('awsaccesskeyid') ?? fields.get('x-amz-credential')
-    noteRequest(res, { key, accessKeyId: credential?.split('/')[0] })
     const request = await admit({ ...received, key, signed })
     await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
     sendResult(request, fields)
