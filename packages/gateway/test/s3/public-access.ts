@@ -115,6 +115,25 @@ test(
 )
 
 test(
+  'a replaced or deleted version is public only by a policy for versions',
+  withOwner(async (s3) => {
+    const { owner } = s3
+    const object = { Bucket, Key: 'a' }
+    await owner.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } })
+    const { VersionId } = await owner.putObject({ ...object, Body: 'a' })
+    const old = `GET /a?versionId=${VersionId}`
+    await owner.putObjectAcl({ ...object, ACL: 'public-read' })
+    await assertStatuses(s3, { 'GET /a': 200 })
+    await owner.deleteObject(object)
+    await assertStatuses(s3, { 'GET /a': 403, [old]: 403 })
+    await owner.putBucketPolicy({ Bucket, Policy: policyOf(READ_ALL) })
+    await assertStatuses(s3, { 'GET /a': 404, [old]: 403 })
+    await owner.putBucketPolicy({ Bucket, Policy: policyOf({ ...READ_ALL, Action: 's3:GetObjectVersion' }) })
+    await assertStatuses(s3, { 'GET /a': 403, [old]: 200 })
+  })
+)
+
+test(
   'the public access block refuses new grants and disables existing ones',
   withOwner(async (s3) => {
     const { owner } = s3
