@@ -25,6 +25,8 @@ export function parseAddress(url: string): Address | undefined {
   if (first === '' || (space !== 'ipfs' && space !== 'name')) return undefined
   const owner = space === 'name' && isLikePeerId(first) && second !== '' ? first : undefined
   const path = pieces.slice(owner === undefined ? 1 : 2)
+  // Such keys are a bucket's internal entries, among them its settings.
+  if (path[0]?.startsWith('\0')) throw new CairnError('BAD_REQUEST', 'a path must not begin with U+0000')
   const isFolder = path.at(-1) === ''
   return {
     root:

@@ -260,6 +260,8 @@ serve('writes need a token, and foreign pages can read only by CID', async () =>
         assert.is((await fetch(`${url}/name/photos/a`, { method })).status, 401)
       assert.is((await change('PUT', `/ipfs/${root}/a`, 'two')).status, 405)
       assert.is((await change('PUT', '/name/.cairn-s3/a', 'two')).status, 403)
+      for (const method of ['PUT', 'DELETE'])
+        assert.is((await change(method, '/name/photos/%00settings', 'two')).status, 400)
       assert.is(roots.get('photos'), root)
 
       const readable = async (path: string, origin: string): Promise<string | null> => {

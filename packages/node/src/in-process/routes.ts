@@ -1,5 +1,5 @@
 /** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
-import { type BucketQuota, type BucketSettings, parseCid } from '@cairn/blocks'
+import { type BucketQuota, type BucketSettings, HIDDEN, parseCid } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
 import { CairnError, fromHex, fromRefName, given, type PeerId, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
@@ -123,6 +123,7 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'POST buckets/:': async (node, { params: [written = ''], body }) => {
     const name = fromRefName(written)
     const { key, object, ifMatch, ifNoneMatch } = body as { [K in keyof Change]: Change[K] }
+    if (key.startsWith(HIDDEN)) throw new CairnError('BAD_REQUEST', 'a key must not begin with U+0000')
     const unless = Object.entries({ ifMatch, ifNoneMatch }).filter(([, etag]) => etag !== undefined)
     const value = object && { ...object, cid: parseCid(`${object.cid}`), modifiedMs: Date.now() }
     const change: Change = { key, ...Object.fromEntries(unless), ...(value && { object: value }) }

@@ -28,6 +28,7 @@ settings(
       await Promise.all(['a', 'b', 'c', 'd'].map((key, i) => tag(at(i % 2), name, key)))
       for (const node of nodes) assert.equal(await read(node, name), { tags: { a: '', b: '', c: '', d: '' } })
       assert.equal(await before.settings(), {})
+      if (!encrypt) assert.is(await codeOf(at(0).client.bucket(name).rm('\0settings')), 'BAD_REQUEST')
       assert.equal((await at(1).buckets.page(name, { limit: 1 })).entries, [])
       assert.is(await codeOf(tag(at(1), name, 'long', 'x'.repeat(16_000))), 'TOO_LARGE')
       await at(1).buckets.remove(name)
