@@ -25,5 +25,5 @@ publicHoistPattern:
 
 # Cairn does not import this peer of the certificate library itself.
 packageExtensions:
-  '@peculiar/asn1-schema': { dependencies: { asn1js: 4.1.0 } }
-  '@peculiar/asn1-x509': { dependencies: { asn1js: 4.1.0 } }
+  "@peculiar/asn1-schema": { dependencies: { asn1js: 4.1.0 } }
+  "@peculiar/asn1-x509": { dependencies: { asn1js: 4.1.0 } }

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 
-const aside = suite('aside')
+const aside = suite('hashing')
 
 /** Enough blocks to exceed the inline hashing limit. */
 const GOOD = 20

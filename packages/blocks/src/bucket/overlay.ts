@@ -102,13 +102,13 @@ export type InBase =
   | { readonly key: string; readonly bucket: CID }
 
 /** The type of an entry, read from its block. */
-type What =
+type EntryType =
   | { readonly type: 'file'; readonly size: number; readonly facts?: Partial<StoredObject> }
   | { readonly type: 'directory' | 'bucket' | 'other' }
 
 export async function findInBase(base: Base, key: string, getBlock: GetBlock): Promise<InBase | undefined> {
   const top = rootOf(base)
-  const what = await whatIs(top, getBlock)
+  const what = await entryType(top, getBlock)
   if (what.type === 'file')
     return key === base.name ? objectIn(base, key, { cid: base.cid, what, getBlock }) : undefined
   const path = key.split('/')
@@ -129,7 +129,7 @@ export async function findInBase(base: Base, key: string, getBlock: GetBlock): P
     cid = cidOfLink(link)
     if (depth < path.length - 1) continue
     const type = cid.code === CODECS.raw ? ('file' as const) : undefined
-    const found = await whatIs({ name, cid, dagSize: link.size, type }, getBlock)
+    const found = await entryType({ name, cid, dagSize: link.size, type }, getBlock)
     return found.type === 'file' ? objectIn(base, key, { cid, what: found, getBlock }) : undefined
   }
   return undefined
@@ -137,7 +137,7 @@ export async function findInBase(base: Base, key: string, getBlock: GetBlock): P
 
 interface Found {
   readonly cid: CID
-  readonly what: Extract<What, { type: 'file' }>
+  readonly what: Extract<EntryType, { type: 'file' }>
   readonly getBlock: GetBlock
 }
 
@@ -147,7 +147,7 @@ async function markerOf(
   key: string,
   { cid, getBlock }: Omit<Found, 'what'>
 ): Promise<InBase | undefined> {
-  if ((await whatIs({ name: '', cid, dagSize: 0, type: undefined }, getBlock)).type !== 'directory')
+  if ((await entryType({ name: '', cid, dagSize: 0, type: undefined }, getBlock)).type !== 'directory')
     return undefined
   const entries = await indexDirectory(cid, getBlock, () => {})
   return entries.length === 0 ? objectIn(base, key, { cid: EMPTY_FILE, what: NO_BYTES, getBlock }) : undefined
@@ -183,7 +183,7 @@ export async function* entriesInBase(
   { range, leaveOut = () => {} }: { range: Range; leaveOut?: LeaveOut | undefined }
 ): AsyncGenerator<InBase, void> {
   const top = rootOf(base)
-  const what = await whatIs(top, getBlock)
+  const what = await entryType(top, getBlock)
   if (what.type !== 'file') yield* below(top.cid, '', 0)
   else if (!isBefore(base.name, range) && !isPast(base.name, range))
     yield objectIn(base, base.name, { cid: base.cid, what, getBlock })
@@ -203,9 +203,9 @@ export async function* entriesInBase(
       if (entry.type !== 'file') {
         const end = Math.min(i + ENTRIES_AHEAD, places.length)
         for (asked = Math.max(asked, i); asked < end; asked++)
-          whatIs(places.at(asked).entry, getBlock).catch(() => {}) // the later await reports the error
+          entryType(places.at(asked).entry, getBlock).catch(() => {}) // the later await reports the error
       }
-      const what = await whatIs(entry, getBlock)
+      const what = await entryType(entry, getBlock)
       if (what.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
       if (what.type === 'file' && !isFolder) yield objectIn(base, key, { cid: entry.cid, what, getBlock })
       else if (what.type === 'bucket' && isFolder) yield { key, bucket: entry.cid }
@@ -219,15 +219,15 @@ function rootOf({ cid, name }: Base): Entry {
 }
 
 /** Cache of entry types by CID, at about 300 bytes each. */
-const known = createLru<string, Promise<What>>({ max: 10_000 })
+const known = createLru<string, Promise<EntryType>>({ max: 10_000 })
 
-function whatIs(entry: Entry, getBlock: GetBlock): Promise<What> {
-  if (isPlainFile(entry)) return readWhat(entry, getBlock)
+function entryType(entry: Entry, getBlock: GetBlock): Promise<EntryType> {
+  if (isPlainFile(entry)) return readEntryType(entry, getBlock)
   const id = `${entry.cid}`
   const before = known.get(id)
   // A read that one caller cancelled must not fail the next.
-  if (before !== undefined) return before.catch(() => readWhat(entry, getBlock))
-  const what = readWhat(entry, getBlock)
+  if (before !== undefined) return before.catch(() => readEntryType(entry, getBlock))
+  const what = readEntryType(entry, getBlock)
   known.set(id, what)
   what.catch(() => known.delete(id))
   return what
@@ -238,7 +238,7 @@ function isPlainFile({ cid, type }: Entry): boolean {
   return type === 'file' && !isInlined(cid)
 }
 
-async function readWhat(entry: Entry, getBlock: GetBlock): Promise<What> {
+async function readEntryType(entry: Entry, getBlock: GetBlock): Promise<EntryType> {
   const { cid, dagSize } = entry
   if (isPlainFile(entry)) return { type: 'file', size: dagSize }
   try {

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { IMPATIENT_BATCHES, SimdBatchQueue } from '../../src/hashing/simd-batch.ts'
 
-const gathering = suite('gathering')
+const gathering = suite('simd batch')
 const LONG = { bytes: new Uint8Array(1024 * 1024) }
 
 function open(width: number) {

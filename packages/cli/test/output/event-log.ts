@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventText } from '../../src/output/event-log.ts'
 
-const tell = suite('tell')
+const tell = suite('event log')
 
 const member = { type: 'member', peer: 'p', name: 'iron-owl\u001b[1m', atMs: 0 } as const
 

@@ -123,7 +123,7 @@ export function retainingRefs(means: RetentionDependencies & { refs: BringingRef
   }
 }
 
-/** Like `spareReplaced`, but reads the name's current state first. */
+/** Like `retainReplaced`, but reads the name's current state first. */
 export async function retainCurrent(
   means: RetentionDependencies & { refs: Pick<Refs, 'get'> },
   name: string,

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hedgeWhenSlow } from '../../src/download/hedge.ts'
 
-const second = suite('askSecond')
+const second = suite('hedge')
 
 /** A hedge that has seen this latency, with this many blocks requested. */
 function hedgeAt(tookMs: number, asked: number) {

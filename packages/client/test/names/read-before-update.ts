@@ -19,7 +19,7 @@ function refsOf(names: Partial<Record<string, 'there' | 'removed'>>) {
   return { refs, asked }
 }
 
-const now = suite('nameNow')
+const now = suite('read before update')
 
 now('a read before an update does not search the names of other nodes', async () => {
   const cases = [

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import type { Pin } from '../../src/index.ts'
 import { resolveArgument } from '../../src/names/resolve.ts'
 
-const meant = suite('meant')
+const meant = suite('resolve')
 const ROOTS = [
   'bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku',
   'bafkreiaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa'

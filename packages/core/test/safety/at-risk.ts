@@ -49,7 +49,7 @@ function listFor(state: Surveys, actions: readonly SurveyAction[], count: (slot:
 
 const placesTo = (count: number) => Array.from({ length: count }, (_, slot) => placeOf({ slot, replicas: 3 }))
 
-const doomed = suite('doomed')
+const doomed = suite('at risk')
 
 doomed('at-risk blocks are listed by key, for the matching replication factor only', () => {
   const [one, two] = [createSurveys(peer(1)), createSurveys(peer(2))]

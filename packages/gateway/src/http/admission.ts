@@ -21,7 +21,7 @@ export const IDLE_MS = 5_000
 
 /** The slot of an admitted transfer. */
 export interface TransferSlot {
-  /** Marks the transfer as waiting for its client, until `goOn`. */
+  /** Marks the transfer as waiting for its client, until `resume`. */
   awaitClient(): void
   resume(): void
   /** Marks the transfer as holding upload memory, for which others may wait. */

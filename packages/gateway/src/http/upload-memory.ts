@@ -17,7 +17,7 @@ export interface MemoryLease {
   /** Marks the received bytes as being stored; that time does not count against the client. */
   handOn(): void
   /** Marks them as stored; the client may send more. */
-  goOn(): void
+  resume(): void
   leave(): void
 }
 
@@ -77,7 +77,7 @@ function leaseOf(held: Held, nowMs: () => number, onLeave: () => void): MemoryLe
     handOn() {
       held.sinceMs = undefined
     },
-    goOn() {
+    resume() {
       held.here = 0
       held.sinceMs = nowMs()
       if (held.isSlow) shrink(held)

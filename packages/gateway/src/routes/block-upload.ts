@@ -53,7 +53,7 @@ export async function receive(
         for (const { bytes } of group) blockBuffers.give(bytes)
       }
       outcomes.push(await upload.put(group, { ...options, onReleased }))
-      room.goOn()
+      room.resume()
     }
     if (outcomes.length === 0)
       throw new CairnError('BAD_REQUEST', 'the CAR holds no block', { hint: 'send at least one' })

@@ -9,7 +9,7 @@ import {
   type TransferSlot
 } from '../../src/http/admission.ts'
 
-const places = suite('places')
+const places = suite('admission')
 
 function script(total: number) {
   const at = { ms: 0 }

@@ -4,7 +4,7 @@ import { COMING_BYTES, createUploadMemory } from '../../src/http/upload-memory.t
 
 const MIB = 1024 * 1024
 const SLOW_MS = 10_000
-const rooms = suite('rooms')
+const rooms = suite('upload memory')
 
 function script(total: number) {
   const at = { ms: 0 }
@@ -44,7 +44,7 @@ rooms('stalled uploads with large reservations block nobody', async () => {
   small.leave()
   assert.not.ok(hung[0]?.hold(MIB), 'what comes late is handed on at once')
   hung[0]?.handOn()
-  hung[0]?.goOn()
+  hung[0]?.resume()
   assert.is(used(), 2 * COMING_BYTES)
   for (const room of hung) room.leave()
   assert.is(used(), 0)

@@ -159,7 +159,7 @@ export async function initiateHandshake(stream: Stream, role: Role, facts: Hello
 /**
  * Runs the listener's side of the handshake. `admit` is called before the welcome is sent, so that the peer's
  * next stream is not refused.
- * @throws CairnError as `sayHello`, after sending the reason to the peer
+ * @throws CairnError as `initiateHandshake`, after sending the reason to the peer
  */
 export async function acceptHandshake(
   stream: Stream,

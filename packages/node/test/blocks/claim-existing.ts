@@ -6,7 +6,7 @@ import { blocksOf, openNodes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const keeping = suite('keep')
+const keeping = suite('claim existing')
 
 keeping(
   'new blocks are not claimed',

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeMemoryShare } from '../../src/files/memory-share.ts'
 
-const places = suite('places')
+const places = suite('memory share')
 
 places('large files share the limit on chunks being hashed', () => {
   const all = Array.from({ length: 9 }, takeMemoryShare)

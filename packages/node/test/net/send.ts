@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createSend } from '../../src/net/send.ts'
 
-const tells = suite('telling')
+const tells = suite('send')
 
 const [ONE, TWO] = ['12D3KooWa', '12D3KooWb'] as [PeerId, PeerId]
 const GOOD: Message = { type: 'ask-scrub', run: '01'.repeat(8) }

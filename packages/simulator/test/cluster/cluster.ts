@@ -85,7 +85,7 @@ cluster('a put with fewer than N members succeeds, and is repaired when one join
   heals(three, keys, 3)
 })
 
-cluster('a killed member gets a stand-in at once, and its blocks are re-replicated', () => {
+cluster('a killed member gets a fallback at once, and its blocks are re-replicated', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const five = gathered({ seed, nodes: 5, link: LOSSY, config: { repairDelayMs: 3_000 } })
     const before = putAll(five, 0, 100)
@@ -96,7 +96,7 @@ cluster('a killed member gets a stand-in at once, and its blocks are re-replicat
   }
 })
 
-cluster('stand-ins supply the receipts of a frozen holder', () => {
+cluster('fallbacks supply the receipts of a frozen holder', () => {
   const five = gathered({ seed: 3, nodes: 5, link: LAN })
   freeze(five, 2)
   const keys = freshKeys(five, 50)
@@ -187,7 +187,7 @@ cluster('a leaving member that restarts rejoins placement', () => {
   heals(five, keys, 3)
 })
 
-cluster('a put retries a broken connection when no stand-in exists', () => {
+cluster('a put retries a broken connection when no fallback exists', () => {
   const three = gathered({ seed: 12, nodes: 3, link: LAN })
   kill(three, 2)
   const keys = freshKeys(three, 10)

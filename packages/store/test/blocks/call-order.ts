@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createCallOrder } from '../../src/blocks/call-order.ts'
 
-const order = suite('orderOfCalls')
+const order = suite('call order')
 
 const [a, b, c] = ['1220aa', '1220bb', '1220cc'] as BlockKey[] as [BlockKey, BlockKey, BlockKey]
 

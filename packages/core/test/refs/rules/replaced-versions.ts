@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isSpared, isToSpare, SPARED_MAX, sparedLabel } from '../../../src/refs/rules/replaced-versions.ts'
 
-const sparing = suite('sparing')
+const sparing = suite('replaced versions')
 
 sparing('content is retained if an update discards more than half of it', () => {
   const photos = { bytes: 1_000, newBytes: 1_000, spared: 0 }
