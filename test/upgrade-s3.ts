@@ -1,14 +1,22 @@
 /**
  * Rolling upgrade from the real code of 892b72d2 under S3 load, with a node killed halfway: every
- * acknowledged write survives, and the old CLI works against the new nodes. Needs the git history and npm.
+ * acknowledged write survives, and the old library and CLI work against the new nodes, also once these use
+ * the directory of names and delta commits. Needs the git history and npm.
  */
 // limit: 400 s
 // beside others
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
+import {
+  CreateBucketCommand,
+  GetObjectCommand,
+  HeadBucketCommand,
+  PutObjectCommand
+} from '@aws-sdk/client-s3'
+import { isDeltaBlock } from '@cairn/blocks'
 import type { S3Key } from '@cairn/client'
 import { CairnError, DIRECTORY_NAME } from '@cairn/core'
+import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkOut } from './support/earlier.ts'
@@ -18,6 +26,8 @@ import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
 const RELEASED = '892b72d2'
 const Bucket = 'upgrade'
+/** Written only before the upgrade, so that the directory has to adopt it. */
+const IDLE = 'idle'
 const FLAGS = [...WITH_S3, '--repair-delay', '1s']
 const WAIT_MS = 90_000
 /** Acknowledged writes through each running node before the next step of the upgrade. */
@@ -50,10 +60,45 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
   await Promise.all([stepped, ...nodes.map(write)])
 }
 
+/** Runs in the old checkout. It reads and changes the busy bucket, and creates a bucket and a name. */
+const OLD_PROGRAM = `
+import { createClient } from './index.ts'
+const [url, token, known] = process.argv.slice(2)
+const client = createClient({ url, token })
+const [busy, own] = [client.bucket('${Bucket}'), client.bucket('by-old-library')]
+const text = async (bucket, key) => (await bucket.get(key))?.text()
+await own.create()
+for (const bucket of [busy, own]) for (const key of ['kept', 'removed']) await bucket.put(key, key)
+for (const bucket of [busy, own]) await bucket.rm('removed')
+const keys = []
+for await (const { key } of busy.list()) keys.push(key)
+console.log(JSON.stringify({ keys, texts: [await text(busy, known), await text(own, 'kept')] }))
+`
+
+async function directoryOpened(nodes: readonly Node[]): Promise<void> {
+  await eventually('the directory of names has adopted all names', WAIT_MS, async (report) => {
+    const directory = await clientOf(nodes)
+      .refs.get(DIRECTORY_NAME)
+      .catch((error: unknown) => {
+        if (!CairnError.is(error, 'NOT_FOUND')) throw error
+      })
+    report(directory === undefined ? 'there is none' : `its sequence is ${directory.sequence}`)
+    return directory?.electorate.length === 3 && directory.metadata.opening === undefined ? true : undefined
+  })
+}
+
+async function deltasWritten(node: Node): Promise<void> {
+  const client = clientOf([node])
+  await eventually('the bucket is written as deltas', WAIT_MS, async () => {
+    const cid = CID.parse(`${(await client.refs.get(Bucket, { latest: true })).root}`)
+    return isDeltaBlock({ cid, bytes: await client.getBlock(cid) }) ? true : undefined
+  })
+}
+
 const upgrade = suite('upgrade under S3 load')
 
 upgrade(
-  'no acknowledged object is lost, and the old CLI keeps working',
+  'no acknowledged object is lost, and the old library and CLI keep working',
   withNodes(async (world) => {
     const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
@@ -64,6 +109,8 @@ upgrade(
     })
     const creator = await s3ClientOf(first, key)
     await creator.send(new CreateBucketCommand({ Bucket }))
+    await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
+    await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
     creator.destroy()
 
     const acknowledged: string[] = []
@@ -75,38 +122,59 @@ upgrade(
         await met(nodes)
       })
     }
-    await healed(nodes, WAIT_MS)
-    await eventually('the directory of names has adopted all names', WAIT_MS, async () => {
-      const directory = await clientOf(nodes)
-        .refs.get(DIRECTORY_NAME)
-        .catch((error: unknown) => {
-          if (!CairnError.is(error, 'NOT_FOUND')) throw error
-        })
-      return directory?.electorate.length === 3 && directory.metadata.opening === undefined ? true : undefined
-    })
-    await Promise.all(
-      nodes.map(async (node, i) => {
-        const s3 = await s3ClientOf(node, key)
-        for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) {
-          const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
-          assert.is(await Body?.transformToString(), Key)
-        }
-        s3.destroy()
-      })
-    )
+    await directoryOpened(nodes)
 
-    const oldCli = async (...args: string[]): Promise<string> => {
-      const { exit, stdout, stderr } = await cairn(['--home', first.home, ...args], { main: earlier.main })
+    const run = async (main: string, ...args: string[]): Promise<string> => {
+      const { exit, stdout, stderr } = await cairn(args, { main })
       assert.is(exit, 0, stderr)
       return stdout
     }
-    assert.is(await oldCli('cat', `${Bucket}/${acknowledged[0]}`), acknowledged[0])
+    const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
+    const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+    await writeFile(program, OLD_PROGRAM)
+    // The load keeps the bucket from being folded for being idle.
+    await underLoad(nodes.slice(1), key, acknowledged, async () => {
+      await deltasWritten(first)
+      const before = [...acknowledged]
+      const last = before.at(-1) as string
+      const { keys, texts } = JSON.parse(await run(program, first.url, first.token, last))
+      const listed = new Set(keys)
+      assert.equal(texts, [last, 'kept'])
+      assert.equal(
+        [...before, 'kept', 'removed'].filter((one) => !listed.has(one)),
+        ['removed']
+      )
+      await deltasWritten(first)
+      const latest = acknowledged.at(-1)
+      assert.is(await oldCli('cat', `${Bucket}/${latest}`), latest)
+    })
     const file = join(world.folder, 'file')
     for (const text of ['created', 'updated']) {
       await writeFile(file, text)
       await oldCli('put', file, '--name', 'by-old-cli')
       assert.is(await oldCli('cat', 'by-old-cli'), text)
     }
+
+    await healed(nodes, WAIT_MS)
+    await Promise.all(
+      nodes.map(async (node, i) => {
+        const s3 = await s3ClientOf(node, key)
+        // Each object contains its key.
+        const check = async (Bucket: string, Key: string) => {
+          const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
+          assert.is(await Body?.transformToString(), Key)
+        }
+        for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) await check(Bucket, Key)
+        await s3.send(new CreateBucketCommand({ Bucket: IDLE }))
+        await check(IDLE, 'early')
+        await check('by-old-library', 'kept')
+        const absent = await s3
+          .send(new HeadBucketCommand({ Bucket: 'never-created' }))
+          .catch((error) => error)
+        assert.is(absent.$metadata.httpStatusCode, 404)
+        s3.destroy()
+      })
+    )
   })
 )
 
