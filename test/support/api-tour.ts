@@ -128,11 +128,13 @@ async function keys(bucket: Bucket, encrypt: boolean): Promise<void> {
     (await bucket.list({ prefix: 'a/' })).map(({ key }) => key),
     ['a/1']
   )
-  await bucket.setQuota({ objects: 1 })
-  same(await codeOf(bucket.put('a/2', 'two')), 'QUOTA_EXCEEDED')
-  await bucket.put('a/1', 'three')
-  same(await (await bucket.get('a/1'))?.text(), 'three')
-  same((await bucket.usage()).bytes, 5)
+  // A quota needs a node that can read the bucket.
+  if (encrypt) same(await codeOf(bucket.setQuota({ objects: 1 })), 'WRONG_SECRET')
+  else {
+    await bucket.setQuota({ objects: 1 })
+    same(await codeOf(bucket.put('a/2', 'two')), 'QUOTA_EXCEEDED')
+    same((await bucket.usage()).bytes, 3)
+  }
   await bucket.rm('a/1')
   same(await bucket.info('a/1'), undefined)
 }

@@ -161,7 +161,11 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
 async function delegate({ nodes }: EncryptedBucketDeps, name: string, change: Change, secret: Uint8Array) {
   const body = JSON.stringify({ request: base64url.baseEncode(await sealRequest(secret, name, change)) })
   const path = `/v1/buckets/${encodeURIComponent(name)}/encrypted`
-  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body })
+  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body }).catch((cause: unknown) => {
+    if (!CairnError.is(cause, 'WRONG_SECRET')) throw cause
+    const message = `${fromRefName(name)} has versioning or a quota, and the node lacks its encryption key`
+    throw new CairnError('WRONG_SECRET', message, { cause, hint: 'connect to a node that has the key' })
+  })
 }
 
 async function prepare(
