@@ -70,12 +70,13 @@ const READS = [
     '/v1/lending',
     '/v1/refs'
   ],
-  ...['/v1/refs/:owner/:name', '/v1/mirrors', '/v1/events']
+  ...['/v1/refs/:owner/:name', '/v1/mirrors', '/v1/events'],
+  ...['/v1/buckets', '/v1/history', '/v1/nodes/usage']
 ]
 const ANY = ['GET /v1/node', 'GET /v1/token']
 const SENDS = ['POST /v1/uploads/:id/blocks', 'POST /v1/uploads/:id/keep', 'POST /v1/uploads/:id/end']
 const BY_CID = ['POST /v1/prove/:cid', 'POST /v1/content/:cid']
-/** All that a token opens which may one thing. What is not here it must never open. */
+/** The routes that a token with one permission opens. It must open no other. */
 const OPENED: Record<Right, string[]> = {
   read: [...ANY, ...READS.map((path) => `GET ${path}`), 'POST /v1/blocks', ...BY_CID],
   put: [...ANY, ...SENDS, 'POST /v1/uploads/:id/finish', 'POST /v1/pins/:cid', 'POST /v1/files'],
@@ -83,7 +84,8 @@ const OPENED: Record<Right, string[]> = {
     ...[...ANY, ...SENDS, 'GET /v1/refs/:owner/:name', 'POST /v1/refs/:owner/:name'],
     ...['POST /v1/refs/:owner/:name/draft', 'POST /v1/refs/:owner/:name/propose'],
     ...['PUT /name/:name/*path', 'DELETE /name/:name/*path'],
-    ...['POST /v1/buckets/:name', 'POST /v1/buckets/:name/root', 'POST /v1/buckets/:name/encrypted']
+    ...['POST /v1/buckets/:name', 'POST /v1/buckets/:name/root', 'POST /v1/buckets/:name/encrypted'],
+    'POST /v1/buckets/:name/move'
   ],
   'name:photo': [...ANY, ...SENDS]
 }

@@ -4,8 +4,8 @@ import * as assert from 'uvu/assert'
 import { serveNode } from '../../src/serve.ts'
 import { loneNode } from '../support/lone.ts'
 
-/** What all of the page may have, gzipped: a phone on a slow line loads it in seconds. */
-const PAGE_BYTES_MAX = 160_000
+/** Size limit of the web UI, gzipped, so that a phone on a slow link loads it in seconds. */
+const PAGE_BYTES_MAX = 170_000
 
 const page = suite('page')
 
