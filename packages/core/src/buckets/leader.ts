@@ -4,7 +4,6 @@
  * ref and from the deduplication table, so any node may commit a batch itself.
  */
 import type { PeerId } from '../base/block.ts'
-import { CairnError } from '../base/errors.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
 import type { Holders } from '../placement/holders.ts'
@@ -80,20 +79,9 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
   }
 
   function openQueue(name: string): WriteQueue<Request> {
-    /** Without a quorum, the queued requests share one failure instead of each waiting for its own. */
-    let failure: CairnError | undefined
     const queue: WriteQueue<Request> = createWriteQueue({
       traits,
-      *submit(requests) {
-        if (failure !== undefined && !view.hasQuorum(name)) throw failure
-        failure = undefined
-        try {
-          return yield* submit(name, requests)
-        } catch (error) {
-          if (CairnError.is(error, 'TOO_FEW_REPLICAS')) failure = error
-          throw error
-        }
-      },
+      submit: (requests) => submit(name, requests),
       node: {
         isLeader: () => route(name, [], true) === undefined,
         commit: (batches) => committer.commit(name, batches, view.hasQuorum(name)),

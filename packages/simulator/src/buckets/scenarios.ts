@@ -187,7 +187,7 @@ export function minorityBucket(seed: number): Promise<string | undefined> {
 export function lostQuorum(seed: number): Promise<string | undefined> {
   return play({ seed, nodes: 3 }, function* ({ world, nodes, write, wait }) {
     const { cluster, proposed } = world
-    const survivor = nodes[seed % nodes.length] as number
+    const survivor = nodes[(seed - 1) % nodes.length] as number
     yield* write(survivor, { key: 'a', value: '1' })
     for (const node of nodes) if (node !== survivor) kill(cluster, node)
     yield* wait(ANSWER_MS)

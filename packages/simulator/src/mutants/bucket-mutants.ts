@@ -98,11 +98,11 @@ export const BUCKET_MUTANTS = [
     put: 'return false'
   },
   {
-    name: 'each queued batch waits for a lost quorum',
+    name: 'a write is proposed although the quorum is known to be lost',
     experiment: 'lostQuorum',
     file: 'core/src/buckets/leader.ts',
-    find: 'if (failure !== undefined && !view.hasQuorum(name)) throw failure',
-    put: ''
+    find: 'committer.commit(name, batches, view.hasQuorum(name))',
+    put: 'committer.commit(name, batches, true)'
   },
   {
     name: 'a leaving voter counts others that leave too',

@@ -13,7 +13,7 @@ const SCENARIOS = {
   'a full cluster deletes objects and buckets': played.fullCluster,
   'a bucket survives the loss of two of five nodes': played.twoNodesLost,
   'one cut link delays no write by more than five seconds': played.oneCutLink,
-  'without a quorum, queued writes fail together': played.lostQuorum,
+  'without a quorum, queued writes fail within seconds and are not proposed': played.lostQuorum,
   'two of three voters leave at the same moment': played.votersLeave,
   'a leader without a quorum is overruled': played.leaderWithoutQuorum
 }
