@@ -72,11 +72,14 @@ export async function start(site: Site, machine: number, home: string, invite?: 
     ...['--listen', `${address}:${PEER_PORT}`, '--host', address, '--name', home],
     ...['--s3', '--s3-port', `${S3_PORT}`, '--repair-delay', `${REPAIR_DELAY_MS}ms`]
   ]
-  const node = await site.world.start(home, {
-    netns,
-    flags,
-    ...(invite === undefined ? {} : { join: invite })
-  })
+  const options = { netns, flags, ...(invite === undefined ? {} : { join: invite }) }
+  // A join gives up after ten seconds, which an overloaded machine can exceed.
+  const node = await eventually(`${home} starts`, SETTLE_MS, (report) =>
+    site.world.start(home, options).catch((error: Error) => {
+      if (invite === undefined || !error.message.includes('"code":"UNREACHABLE"')) throw error
+      return void report(error.message)
+    })
+  )
   site.nodes[machine] = node
   site.processes.push(node)
 }

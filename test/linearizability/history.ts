@@ -5,6 +5,8 @@ import { join } from 'node:path'
 export type OperationType =
   | 'create-bucket'
   | 'head-bucket'
+  /** Shows whether this bucket is listed. */
+  | 'list-buckets'
   | 'delete-bucket'
   | 'get'
   | 'list'

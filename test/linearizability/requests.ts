@@ -31,7 +31,7 @@ function etagOf(value: string): string {
 export async function perform(endpoint: Endpoint, call: Call): Promise<Operation> {
   if (call.value !== undefined) values.set(etagOf(call.value), call.value)
   const [method, path, body = ''] = requestOf(call)
-  const url = new URL(`/${call.bucket}${path}`, endpoint.url)
+  const url = new URL(call.type === 'list-buckets' ? '/' : `/${call.bucket}${path}`, endpoint.url)
   const headers = { ...sign(endpoint, method, url), ...conditionOf(call), 'content-length': body.length }
   const startUs = nowUs()
   try {
@@ -51,6 +51,8 @@ function requestOf({ type, key, value = '', upload }: Call): [method: string, pa
       return ['PUT', '']
     case 'head-bucket':
       return ['HEAD', '']
+    case 'list-buckets':
+      return ['GET', '']
     case 'delete-bucket':
       return ['DELETE', '']
     case 'list':
@@ -80,7 +82,11 @@ function conditionOf(call: Call): Record<string, string> {
 
 type Result = Pick<Operation, 'outcome' | 'value' | 'listing' | 'upload' | 'error'>
 
-function resultOf({ type }: Call, { statusCode = 0, headers }: IncomingMessage, body: string): Result {
+function resultOf(
+  { type, bucket }: Call,
+  { statusCode = 0, headers }: IncomingMessage,
+  body: string
+): Result {
   const code = textOf(body, 'Code')
   if (code === 'NoSuchBucket' || (type === 'head-bucket' && statusCode === 404))
     return { outcome: 'no-bucket' }
@@ -89,6 +95,8 @@ function resultOf({ type }: Call, { statusCode = 0, headers }: IncomingMessage, 
   // A slow response reports its error after the status 200.
   if (statusCode >= 300 || code !== '')
     return { outcome: 'unknown', error: `${statusCode} ${code}: ${textOf(body, 'Message')}` }
+  if (type === 'list-buckets')
+    return { outcome: body.includes(`<Name>${bucket}</Name>`) ? 'ok' : 'no-bucket' }
   if (type === 'create-upload') return { outcome: 'ok', upload: textOf(body, 'UploadId') }
   if (type === 'list') {
     const entries = body.split('<Contents>').slice(1)

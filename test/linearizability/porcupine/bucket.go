@@ -63,7 +63,7 @@ func (b bucket) apply(op *operation) (string, bucket) {
 	switch op.Type {
 	case "create-bucket":
 		b.exists = true
-	case "head-bucket":
+	case "head-bucket", "list-buckets":
 	case "delete-bucket":
 		if len(b.objects) > 0 {
 			return "refused", b
