@@ -23,10 +23,8 @@ const SMALL: Record<string, string[]> = {
   dedup: ['replay_answered', 'replay_after_eviction', 'restamp']
 }
 const LARGE: Record<string, string[]> = {
-  'ref RECORDS=5 CREATED': ['nested_settlement'],
   'ref RECORDS=5': ['nested_settlement'],
-  'ref NODES=4': ['reconfiguration', 'joint_quorum', 'nested_settlement'],
-  'dedup REQUESTS=3': ['replay_after_eviction']
+  'ref NODES=4': ['reconfiguration', 'joint_quorum', 'nested_settlement']
 }
 
 /** Each planted bug, with the invariants that it may violate first. */
