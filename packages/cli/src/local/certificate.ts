@@ -129,5 +129,7 @@ export async function selfSignedFiles(
 
 function covers({ cert }: Certificate, name: string): boolean {
   const leaf = new X509Certificate(cert)
+  // OpenSSL matches nothing against the wildcard of a single label, such as `*.nas`.
+  if (leaf.subjectAltName?.split(', ').includes(`DNS:${name}`)) return true
   return (isIP(name) ? leaf.checkIP(name) : leaf.checkHost(name.replace('*', 'bucket'))) !== undefined
 }

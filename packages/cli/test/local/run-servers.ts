@@ -163,8 +163,9 @@ test('the self-signed certificate changes only for a new name, and says so', () 
     const lines: string[] = []
     const fingerprint = async (...names: string[]) =>
       (await readCertificate(await selfSignedFiles(home, names, logOf(lines)))).fingerprint
-    const first = await fingerprint('nas.test', '*.nas.test', '0.0.0.0', '::', 'fd00::7')
-    assert.is(await fingerprint('nas.test', '*.nas.test', '0.0.0.0', '::', 'fd00::7'), first)
+    const names = ['nas.test', '*.nas.test', 'nas', '*.nas', '0.0.0.0', '::', 'fd00::7']
+    const first = await fingerprint(...names)
+    assert.is(await fingerprint(...names), first)
     assert.is(await fingerprint(), first)
     assert.equal(lines, [])
     assert.is.not(await fingerprint('other.test'), first)
