@@ -21,7 +21,7 @@ import { parseAck, parseHash, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
-import { wantsMetadata, withMetadata } from '../trees/posix-metadata.ts'
+import { metadataOptions, wantsMetadata, withMetadata } from '../trees/posix-metadata.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 import { warnOfReadableStates } from './readable-states.ts'
@@ -249,7 +249,8 @@ interface Report {
   taken: FileSelection
 }
 
-function report(out: Output, { ack, onlyCid, lifetime, keep }: PutFlags, about: Report): number {
+function report(out: Output, flags: PutFlags, about: Report): number {
+  const { ack, onlyCid, lifetime, keep } = flags
   const { path, name, result, tookMs, named, cache, taken } = about
   const cid = result.cid.toString()
   const { replicas, wanted, holders, blocks, size: bytes, short, replaced } = result
@@ -284,7 +285,7 @@ function report(out: Output, { ack, onlyCid, lifetime, keep }: PutFlags, about: 
     // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
     const what = named === undefined || name === undefined || /^-|\p{Cc}/u.test(name) ? cid : quoted(name)
     const how = path === '-' ? `cat ${what}` : `get ${what} -o ${quoted(basename(resolve(path)))}`
-    out.note(`Restore with: cairn ${how}`)
+    out.note(`Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`)
   }
   if (taken.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.

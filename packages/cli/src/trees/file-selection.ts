@@ -44,6 +44,7 @@ export function selectFiles(
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   let modes = 0
+  let specialBits = 0
   let hardLinks = 0
   let foreignOwners = 0
   let xattrs = 0
@@ -64,6 +65,7 @@ export function selectFiles(
       onRead(path, stats) {
         if (dropsXattrs && losesXattrs(join(root, ...path))) xattrs++
         if (hasModeOfItsOwn(stats)) modes++
+        if ((stats.mode & 0o7000n) !== 0n) specialBits++
         if (stats.nlink > 1n) hardLinks++
         if (uid !== undefined && stats.uid !== BigInt(uid)) foreignOwners++
       },
@@ -75,6 +77,11 @@ export function selectFiles(
       if (modes > 0 && !preserve) {
         out.note(
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
+        )
+      }
+      if (preserve && specialBits > 0) {
+        out.note(
+          `setuid, setgid and sticky bits are not stored: ${plural(specialBits, 'file')} will lose them`
         )
       }
       if (preserve && hardLinks > 0 && recorded.hardLinks !== true) {

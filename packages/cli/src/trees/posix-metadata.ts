@@ -29,8 +29,14 @@ export interface MetadataFlags {
   xattrs?: boolean | undefined
 }
 
-export function wantsMetadata({ hardLinks, owners, xattrs }: MetadataFlags): boolean {
-  return hardLinks === true || owners === true || xattrs === true
+/** The flags that are set, as they are typed. */
+export function metadataOptions({ hardLinks, owners, xattrs }: MetadataFlags): string[] {
+  const options = { '--hard-links': hardLinks, '--owners': owners, '--xattrs': xattrs }
+  return Object.entries(options).flatMap(([option, isSet]) => (isSet === true ? [option] : []))
+}
+
+export function wantsMetadata(flags: MetadataFlags): boolean {
+  return metadataOptions(flags).length > 0
 }
 
 /** Paths are relative to the root, which is the empty path. */

@@ -19,6 +19,7 @@ test('a backup records them, and get restores them on request, repeatedly', asyn
     const saved = await cairn('backup', tree, '--name', 'b', '--hard-links', '--owners', '--encrypt')
     assert.is(saved.exit, 0, saved.stderr)
     assert.not.match(saved.stderr, 'are not stored')
+    assert.match(saved.stderr, 'Restore with: cairn get b -o tree --hard-links --owners\n')
     assert.match((await cairn('get', 'b', '-o', back)).stderr, 'add --hard-links, --owners or --xattrs')
     assert.is((await stat(join(back, 'a.txt'))).nlink, 1)
     for (const round of ['first', 'again']) {
@@ -39,7 +40,9 @@ test('extended attributes are reported if dropped, and restored on request', asy
     const value = Buffer.of(0, 255, 10)
     for (const path of ['a.txt', 'sub']) await setAttribute(join(tree, path), 'user.note', value)
     await chmod(join(tree, 'a.txt'), 0o444)
+    await chmod(join(tree, 'sub/big'), 0o4755)
     const dropped = await cairn('backup', tree, '--name', 'b')
+    assert.match(dropped.stderr, 'setuid, setgid and sticky bits are not stored: 1 file')
     assert.match(dropped.stderr, 'extended attributes are not stored: 1 file')
     const saved = await cairn('backup', tree, '--name', 'b', '--xattrs')
     assert.is(saved.exit, 0, saved.stderr)
