@@ -39,7 +39,9 @@ versions('a locked bucket refuses every command that would drop it, and is resto
       const state = await stateNow(name)
       await bucket.put('note', 'second')
       await bucket.put('later', '')
-      assert.is((await cairn('rm', `${name}/docs`)).exit, 0)
+      const removed = await cairn('rm', `${name}/docs`)
+      assert.is(removed.exit, 0)
+      assert.match(removed.stderr, 'Earlier states and versions keep their data')
 
       for (const args of [
         ['rm', name],
@@ -69,6 +71,10 @@ versions('a locked bucket refuses every command that would drop it, and is resto
       assert.equal(await listed(name), ['later', 'note'])
       assert.is((await cairn('cat', `${state}/note`)).stdout, 'first')
       assert.match((await cairn('cat', `${state}/later`)).stderr, `${state} does not contain later`)
+      const iso = state.slice(name.length + 1).replace(/(\d\d)(\d\d)(\d\d)$/, '$1:$2:$3')
+      const east = new Date(Date.parse(`${iso}Z`) + 7_200_000).toISOString().slice(0, 19)
+      for (const time of [iso, `${iso}Z`, `${iso}.999000+00:00`, `${east}+02:00`])
+        assert.is((await cairn('cat', `${name}@${time}/note`)).stdout, 'first', time)
     }
   })
 )
@@ -78,6 +84,7 @@ versions('cairn s3 quota sets a limit and shows the usage, and cairn ls shows th
     await put(join(folder, 'tree', 'sub'), '--name', 'files') // a directory has no counters yet
     const bucket = node.client.bucket('notes')
     await bucket.put('a', '12345')
+    assert.match((await cairn('ls', 'notes@2026-01-10')).stderr, 'notes has no versioning')
     const quota = async (...args: string[]) =>
       jsonLines((await cairn('s3', 'quota', ...args, '--json')).stdout)[0]
     assert.is((await quota('files', '--objects', '3'))?.bytes, 2_500_001)

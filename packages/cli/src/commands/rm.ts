@@ -26,7 +26,7 @@ async function remove(session: Session, what: string, command: Command): Promise
     const told = await removeObjects(session, client, { what, ...meant })
     const { name, removed, objects } = told
     out.result(told, () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`)
-    return out.note(GC_DELAY_NOTE)
+    return out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
   }
   const told = await removeResolved(client, { what, meant, flags, signal })
   const name = told.name === undefined ? '' : `${safe(told.name)}  `
