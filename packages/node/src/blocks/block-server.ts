@@ -32,8 +32,6 @@ type BlockServerDeps = Pick<
   | 'crypto'
   | 'core'
   | 'store'
-  | 'transport'
-  | 'rpcHandlers'
   | 'damage'
   | 'trusted'
   | 'dispatch'

@@ -34,13 +34,9 @@ type GcDeps = Pick<
   | 'transport'
   | 'rpcHandlers'
   | 'reads'
-  | 'damage'
-  | 'events'
   | 'trusted'
   | 'dispatch'
   | 'changed'
-  | 'during'
-  | 'usable'
   | 'nameOf'
   | 'log'
 >

@@ -27,7 +27,6 @@ type ReadsDeps = Pick<
   | 'core'
   | 'store'
   | 'transport'
-  | 'rpcHandlers'
   | 'damage'
   | 'events'
   | 'trusted'

@@ -39,7 +39,6 @@ type BucketsDeps = Pick<
   | 'id'
   | 'home'
   | 'network'
-  | 'crypto'
   | 'claimer'
   | 'secrets'
   | 'core'

@@ -17,8 +17,6 @@ type DecommissionDeps = Pick<
   | 'id'
   | 'claimer'
   | 'core'
-  | 'transport'
-  | 'rpcHandlers'
   | 'refs'
   | 'coreRequests'
   | 'dispatch'

@@ -28,13 +28,8 @@ type StatusTextDeps = Pick<
   | 'store'
   | 'transport'
   | 'rpcHandlers'
-  | 'damage'
-  | 'events'
   | 'trusted'
   | 'dispatch'
-  | 'changed'
-  | 'during'
-  | 'usable'
   | 'nameOf'
   | 'log'
 >
