@@ -36,9 +36,13 @@ export interface BatchCommitter<Request> {
   version(name: string): Task<RefVersion>
   /**
    * Returns a reply for each batch.
-   * @param expectsQuorum if false it reads first, which fails sooner than a vote and leaves nothing in doubt
+   * @param maySucceed if false for the cached version it reads first: a failed swap leaves batches in doubt
    */
-  commit(name: string, batches: readonly WriteBatch<Request>[], expectsQuorum: boolean): Task<BatchReply[]>
+  commit(
+    name: string,
+    batches: readonly WriteBatch<Request>[],
+    maySucceed: (cached: RefVersion) => boolean
+  ): Task<BatchReply[]>
 }
 
 /** State of one commit across its attempts. */
@@ -63,9 +67,10 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
   }
   return {
     version: read,
-    *commit(name, batches, expectsQuorum) {
+    *commit(name, batches, maySucceed) {
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
-      const cached = expectsQuorum ? last.get(name) : undefined
+      const known = last.get(name)
+      const cached = known !== undefined && maySucceed(known) ? known : undefined
       last.delete(name)
       try {
         const replies = yield* compareAndSwap(runtime, {

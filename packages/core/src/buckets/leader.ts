@@ -8,9 +8,9 @@ import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
 import type { Holders } from '../placement/holders.ts'
 import { quorumCount } from '../refs/quorum-read.ts'
-import { refId } from '../refs/rules/record.ts'
+import { compareRefs, refId } from '../refs/rules/record.ts'
 import type { Refs } from '../refs/state.ts'
-import { livingSlotCarriers } from '../refs/table.ts'
+import { knownRef, livingSlotCarriers } from '../refs/table.ts'
 import { type BatchReply, failedReply, inDoubt, type WriteBatch } from './batch.ts'
 import type { BatchCommitter } from './commit.ts'
 import { tooManyWriters } from './compare-and-swap.ts'
@@ -30,6 +30,8 @@ export interface LeaderView {
   /** The nodes that may lead the bucket, in order of preference. */
   candidates(name: string): readonly PeerId[]
   hasQuorum(name: string): boolean
+  /** True if this node knows of a later version. */
+  isOutdated(name: string, version: RefVersion): boolean
 }
 
 /** @param owner the key that owns the buckets */
@@ -39,6 +41,10 @@ export function leaderView(core: { refs: Refs; holders: Holders }, owner: PeerId
   return {
     self: table.self,
     candidates: (name) => livingSlotCarriers(table, core.holders, idOf(name)),
+    isOutdated(name, version) {
+      const best = knownRef(table, idOf(name))?.entry.best?.record
+      return best !== undefined && compareRefs(best, version) > 0
+    },
     hasQuorum(name) {
       const { online, voters } = quorumCount(core.refs, core.holders, idOf(name))
       return 2 * online > voters
@@ -84,7 +90,8 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
       submit: (requests) => submit(name, requests),
       node: {
         isLeader: () => route(name, [], true) === undefined,
-        commit: (batches) => committer.commit(name, batches, view.hasQuorum(name)),
+        commit: (batches) =>
+          committer.commit(name, batches, (cached) => view.hasQuorum(name) && !view.isOutdated(name, cached)),
         onIdle: () => void (queues.get(name) === queue && queues.delete(name))
       }
     })

@@ -55,9 +55,7 @@ function* commitOnce<Ref extends BucketRecord, Update>(
         if (type === 'expired' && base !== undefined) return outcomeUnknown(name)
         const planned = yield* plan(ref)
         if (planned === 'done' || CairnError.is(planned)) return planned
-        // Batches that were meant for an earlier bucket of this name expire.
-        const floor = ref?.root === undefined ? table.at.sequence : table.floor
-        const dedup = writeDedup(recordBatch({ ...table, floor }, stamp, 0n))
+        const dedup = writeDedup(recordBatch(table, stamp, 0n))
         const metadata = { ...planned.metadata, [DEDUP_KEY]: dedup }
         try {
           yield* register.swap(name, { from: ref, to: planned.to, metadata, reserve: full !== undefined })

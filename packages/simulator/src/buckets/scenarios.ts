@@ -212,3 +212,23 @@ export function votersLeave(seed: number): Promise<string | undefined> {
     return yield* writeThrough(stage, [...world.members], LOSS_WAIT_MS_MAX)
   })
 }
+
+/**
+ * Without any fault, no write may fail because its node has cached an old version: neither after the bucket
+ * was created again, nor after other writers have filled the deduplication table.
+ */
+export function outdatedCache(seed: number): Promise<string | undefined> {
+  return play({ seed, nodes: 3, kind: 'encrypted' }, function* ({ history, nodes, write }) {
+    const via = nodes[(seed - 1) % nodes.length] as number
+    const results = [
+      yield* write(via, { key: 'a', value: '1' }),
+      yield* write(via, { key: 'a' }),
+      yield* history.perform(via, { type: 'remove' }),
+      yield* history.perform(via, { type: 'create' }),
+      yield* write(via, { key: 'a', value: '2' })
+    ]
+    for (let i = 0; i < EVICTING_COMMITS; i++) yield* write('library', { key: 'b', value: `${100 + i}` })
+    results.push(yield* write(via, { key: 'a', value: '3' }))
+    return results.every((result) => result === 'ok') ? '' : `the operations give ${results}`
+  })
+}

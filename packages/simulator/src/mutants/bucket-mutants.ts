@@ -101,8 +101,8 @@ export const BUCKET_MUTANTS = [
     name: 'a write is proposed although the quorum is known to be lost',
     experiment: 'lostQuorum',
     file: 'core/src/buckets/leader.ts',
-    find: 'committer.commit(name, batches, view.hasQuorum(name))',
-    put: 'committer.commit(name, batches, true)'
+    find: 'view.hasQuorum(name) && ',
+    put: ''
   },
   {
     name: 'a leaving voter counts others that leave too',

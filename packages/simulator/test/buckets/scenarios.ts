@@ -15,6 +15,7 @@ const SCENARIOS = {
   'one cut link delays no write by more than five seconds': played.oneCutLink,
   'without a quorum, queued writes fail within seconds and are not proposed': played.lostQuorum,
   'two of three voters leave at the same moment': played.votersLeave,
+  'an outdated cache fails no write': played.outdatedCache,
   'a leader without a quorum is overruled': played.leaderWithoutQuorum
 }
 
