@@ -1,3 +1,5 @@
+// limit: 120 s
+// beside others
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createCounted } from '../support/counted.ts'
@@ -12,6 +14,8 @@ idle('idle nodes send probes and little else', async () => {
     const second = await createCounted({ home: ':memory:', join: first.invite() }, sent)
     try {
       await until(() => (sent.get('agree') ?? 0) >= 2, 'they have compared what they hold')
+      // Both carry the directory of names, and compare it every second for seven rounds after a change.
+      await until(() => (sent.get('ref-compare') ?? 0) >= 16, 'their ref anti-entropy has backed off')
       sent.clear()
       await until(() => (sent.get('ping') ?? 0) >= 16, 'they have probed each other')
       const others = [...sent].filter(([type]) => type !== 'ping' && type !== 'ack')
