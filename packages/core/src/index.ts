@@ -139,6 +139,7 @@ export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { doubtOf, isPlaced } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
+export { isFinal } from './refs/rules/finality.ts'
 export { RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
 export {
   INLINE_HANDOFF_MS,

@@ -14,6 +14,7 @@ import {
   fromRefName,
   guardRefUpdate,
   type InlineBlock,
+  isFinal,
   isInline,
   newRefWriter,
   noQuorum,
@@ -21,6 +22,7 @@ import {
   type PeerId,
   quorumCount,
   type RefAction,
+  type RefEntry,
   type RefEvent,
   type RefRecord,
   type RefResult,
@@ -219,17 +221,26 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
   }
 }
 
-async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
+function readEntry(state: State, ref: RefName, latest: boolean): Promise<Told<'ref-read-over'>> {
   const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
-  const own = ref.owner === state.shell().id
-  const read = () => ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own })
-  if (!latest) {
-    const { entry, quorum } = await read()
-    return entry.best && viewOf(state.shell(), entry, quorum)
-  }
+  return ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own: ref.owner === state.shell().id })
+}
+
+async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
+  if (latest) return await readLatest(state, ref, (entry) => entry.best && viewOf(state.shell(), entry, true))
+  const { entry, quorum } = await readEntry(state, ref, false)
+  return entry.best && viewOf(state.shell(), entry, quorum)
+}
+
+/** @param answer is called with an entry whose best record is final */
+async function readLatest<T extends object | undefined>(
+  state: State,
+  ref: RefName,
+  answer: (entry: RefEntry) => T
+): Promise<T> {
   const reading = readLatestRef({
     runtime: systemRuntime,
-    read: () => promiseTask(read()),
+    read: () => promiseTask(readEntry(state, ref, true)),
     *propose(record, why) {
       const proposing =
         why === 'finish' && isInline(record)
@@ -241,7 +252,7 @@ async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefV
       if (ref.owner !== state.shell().claimer.id) return false
       return (yield* promiseTask(renewRef(state, ref))).type === 'acknowledged'
     },
-    answer: (entry) => entry.best && viewOf(state.shell(), entry, true)
+    answer
   })
   const view = await runTask(reading)
   if (view === 'no-quorum') throw unreadable(state.shell(), ref)
@@ -398,6 +409,21 @@ async function letGo(
   }
 }
 
+/**
+ * The record, or a later one, once it is final. A settlement may supersede any other, and would then need the
+ * blocks that it released. Undefined while there is no quorum.
+ */
+async function finalRecord(state: State, record: RefRecord): Promise<RefRecord | undefined> {
+  const best = state.shell().core.refs.table.carried.get(record.id)?.entry.best
+  if (best?.record.hash === record.hash && isFinal(best)) return record
+  try {
+    return await readLatest(state, record, (entry) => entry.best?.record)
+  } catch (error) {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return undefined
+    throw error
+  }
+}
+
 async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Promise<void> {
   const { shell } = state
   const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
@@ -405,8 +431,10 @@ async function tidy(state: State, { id, record, expired }: Told<'tidy-ref'>): Pr
   // The core retries it.
   if (!isGone && !isDue(state, id)) return shell().dispatch({ ...told, failed: true, throttled: true })
   try {
-    await letGo(state, record, { expired })
-    shell().dispatch({ ...told, failed: false })
+    const final = await finalRecord(state, record)
+    const applies = final !== undefined && (!expired || final.hash === record.hash)
+    if (applies) await letGo(state, final, { expired })
+    shell().dispatch({ ...told, failed: !applies })
   } catch (error) {
     shell().dispatch({ ...told, failed: true })
     throw error
@@ -432,7 +460,8 @@ async function checkClaims(state: State): Promise<void> {
   for (const id of (await claims.due()).filter((one) => isDue(state, one))) {
     const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
     const forks = entry.forks.map(({ record }) => record)
-    if (entry.best !== undefined) await claims.check(entry.best.record, forks)
+    const final = entry.best && (await finalRecord(state, entry.best.record))
+    if (final !== undefined) await claims.check(final, forks)
   }
 }
 
