@@ -44,6 +44,7 @@ const server = createServer((req, res) => {
   respond(req, res).catch((error) => {
     console.error(error)
     if (res.headersSent) res.destroy()
+    else if (error.name === 'URIError') res.writeHead(400).end()
     else res.writeHead(CairnError.is(error) && error.retryable ? 503 : 500).end()
   })
 })

@@ -67,7 +67,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
       'CLOCK_UNCONFIRMED',
       'object lock needs the time, and no second node has confirmed it',
       {
-        hint: 'retry when another node is online'
+        hint: 'retry when another node is online; if all others were forgotten, restart this one'
       }
     )
   }

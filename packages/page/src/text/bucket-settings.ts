@@ -25,7 +25,7 @@ export function settingsSummary({
   return [
     quota?.bytes !== undefined && `quota ${sized(quota.bytes)}`,
     quota?.objects !== undefined && `at most ${counted(quota.objects, 'object')}`,
-    (policy ?? acl) !== undefined && 'public',
+    (policy ?? acl) !== undefined && 'public access',
     versioning && `versioning ${versioning}`,
     objectLock && 'object lock',
     cors && 'CORS',

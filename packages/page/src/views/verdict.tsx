@@ -24,7 +24,7 @@ export function Verdict() {
         <div role="status">
           <h1>{title}</h1>
           <p class="why">
-            {why} {when}
+            {why.replaceAll('`', '')} {when}
           </p>
         </div>
         <ul class="problems">

@@ -1,7 +1,7 @@
 /** Retained earlier versions of a name, and the dialog that removes a name or pin. */
 
 import { rootsKept } from '@cairn/client'
-import { fromRefName, sized } from '@cairn/core'
+import { fromRefName, isMarked, sized } from '@cairn/core'
 import { useRef, useState } from 'preact/hooks'
 import { mayEdit } from '../state/editing.ts'
 import { loadNames, type Named, names } from '../state/names.ts'
@@ -55,6 +55,7 @@ export function Versions({ at }: { at: Route }) {
   if (named?.ref === undefined || at.path.length > 0) return null
   const past = pastOf(named)
   const { name, sequence } = named.ref
+  const isRestorable = mayEdit(at) && named.name !== 'Encrypted' && !isMarked(named.ref.metadata)
   const restore = ({ root, text }: Version): void => {
     if (
       !confirm(
@@ -75,7 +76,7 @@ export function Versions({ at }: { at: Route }) {
             <li key={title}>
               <a href={hashOf({ at: 'cid', id: `${root}`, title, path: [] })}>{text}</a>
               <span class="soft">{isCurrent ? 'current' : bytes !== undefined && sized(bytes)}</span>
-              {mayEdit(at) && named.name !== 'Encrypted' && !isCurrent && (
+              {isRestorable && !isCurrent && (
                 <button
                   type="button"
                   class="quiet small"
@@ -91,6 +92,11 @@ export function Versions({ at }: { at: Route }) {
         })}
       </ol>
       {status}
+      {isMarked(named.ref.metadata) && (
+        <p class="soft small">
+          To restore this bucket's objects, use cairn get {printable(named.name)}@TIME or an S3 client.
+        </p>
+      )}
       {past.length === 0 && <p class="soft small">No earlier versions are stored.</p>}
     </details>
   )
