@@ -161,7 +161,7 @@ export async function bundleClient(root: string, folder: string): Promise<string
       entryPoints: [join(root, 'packages/client/src/index.ts')],
       outdir: join(folder, 'dist', 'code'),
       platform: 'node',
-      target: 'node20.12',
+      target: 'node20.18',
       inject: [OLDER_RUNTIMES]
     }),
     bundleForWeb(root, folder)

@@ -69,6 +69,6 @@ function pass(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): v
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     const { buffer, byteOffset, length } = cipher.update(bytes.subarray(at, at + SLICE_BYTES))
     into.set(new Uint8Array(buffer, byteOffset, length), at)
-    if (buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0)
+    if (buffer.byteLength === length && 'transfer' in buffer) (buffer as ArrayBuffer).transfer(0)
   }
 }
