@@ -16,6 +16,15 @@ export interface RefProblem {
   offline: PeerId[]
 }
 
+/**
+ * False for a report of a lost quorum whose missing voters have just answered the asking node. It comes from
+ * a node that is isolated itself, such as a second process with a member's identity.
+ */
+export function isConfirmedProblem(found: RefProblem, hasAnswered: (peer: PeerId) => boolean): boolean {
+  const offline = found.offline.filter((peer) => !hasAnswered(peer))
+  return found.problem === 'fork' || 2 * offline.length >= found.voters
+}
+
 /** @param isGone whether a node has left or was forgotten. Only such voters count against a removed name. */
 export function refProblems(
   refs: Iterable<{ entry: RefEntry }>,

@@ -13,6 +13,7 @@ import {
   decode,
   encode,
   fromRefName,
+  isConfirmedProblem,
   isStoredBy,
   KEYS_BUCKET,
   list,
@@ -90,7 +91,9 @@ export async function nameProblems(
     return answer === undefined ? [] : decode(response, answer).problems
   }
   const answers = await askNodes(peers, ask)
-  const found = [...[...answers.values()].flat(), ...localProblems(shell, without)]
+  const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
+  const reported = [...answers.values()].flat().filter((one) => isConfirmedProblem(one, hasAnswered))
+  const found = [...reported, ...localProblems(shell, without)]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return {
