@@ -1,3 +1,4 @@
+// limit: 120 s
 /** Client-side encrypted buckets, stored through nodes that do not have the key. */
 // beside others
 import { Readable } from 'node:stream'

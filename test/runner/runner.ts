@@ -1,3 +1,4 @@
+// limit: 120 s
 // beside others
 /**
  * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner

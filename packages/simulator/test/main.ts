@@ -1,3 +1,4 @@
+// limit: 120 s
 /** The simulator's CLI: its output and exit code. */
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

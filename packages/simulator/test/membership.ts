@@ -1,3 +1,4 @@
+// limit: 120 s
 /** Membership under virtual time, with 1 … 50 ms of delay and 10% of messages lost. */
 
 import {

@@ -1,3 +1,4 @@
+// limit: 120 s
 /**
  * Data movement after joins, departures, and changes of capacity, zone or replication factor. It may be at
  * most 1.1 times the minimum, which is one transfer per replica that must be somewhere new.

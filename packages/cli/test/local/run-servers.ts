@@ -1,3 +1,4 @@
+// limit: 120 s
 /** TLS, addresses, the access log and request metrics of a node's servers. */
 import { once } from 'node:events'
 import { readFile, rename, writeFile } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// limit: 120 s
 // beside others
 import { randomBytes } from 'node:crypto'
 import {

@@ -1,3 +1,4 @@
+// limit: 120 s
 // beside others
 /** Stalled downloads and uploads hold no resource that other clients need. */
 import { randomBytes } from 'node:crypto'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { randomBytes } from 'node:crypto'
 import { cpSync } from 'node:fs'
 import { basename, join } from 'node:path'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { decode, encode, type PeerId } from '@cairn/core'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { SEAT_RULES, TESTNET_RULES } from '@cairn/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { suite } from 'uvu'

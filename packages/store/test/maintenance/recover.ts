@@ -1,3 +1,4 @@
+// limit: 120 s
 import { appendFile, cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, pick, seeded } from '@cairn/core'
