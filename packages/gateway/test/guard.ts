@@ -70,7 +70,10 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/gc',
     '/v1/refs',
     '/v1/refs/:owner/:name',
-    '/v1/mirrors'
+    '/v1/mirrors',
+    '/v1/buckets',
+    '/v1/nodes/usage',
+    '/v1/history'
   ].map((path) => `GET ${path}`)
   // These two need a code or a link, which only an authorized client gets.
   const byLink = ['POST /v1/sign-in', 'POST /v1/content/:cid', 'GET /v1/content/:key/*path']
