@@ -30,6 +30,11 @@ export function processesOf(owner: Owner): Left[] {
   return process.platform === 'linux' ? fromProc(owner) : fromPs(owner)
 }
 
+/** True if the main thread is runnable or waits for the disk. An open handle leaves it asleep instead. */
+export function isWorking(pid: number): boolean {
+  return ['R', 'D'].includes(statOf(pid)[0] ?? '')
+}
+
 export function describeLeft({ pid, command, ports }: Left): string {
   const listening = ports.length === 0 ? '' : `, listening on ${ports.join(', ')}`
   return `process ${pid} (${command})${listening}`
@@ -61,9 +66,14 @@ function fromProc(owner: Owner): Left[] {
     .map((name) => ({ pid: Number(name), command: commandOf(Number(name)), ports: portsOf(Number(name)) }))
 }
 
-function belongs(pid: number, owner: Owner): boolean {
+/** The fields of /proc/PID/stat that follow the command: state, parent, group, session and so on. */
+function statOf(pid: number): string[] {
   const stat = readProc(`${pid}/stat`)
-  const [state, , group, session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+}
+
+function belongs(pid: number, owner: Owner): boolean {
+  const [state, , group, session] = statOf(pid)
   if (state === undefined || state === '' || state === 'Z' || state === 'X') return false
   if (Number(group) === owner.pid || Number(session) === owner.pid) return true
   const tmp = /(?:^|\0)TMPDIR=([^\0]*)/.exec(readProc(`${pid}/environ`))?.[1]

@@ -10,7 +10,15 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { TestFile } from './find.ts'
-import { describeLeft, killAll, type Left, networkNamespaces, type Owner, processesOf } from './leaks.ts'
+import {
+  describeLeft,
+  isWorking,
+  killAll,
+  type Left,
+  networkNamespaces,
+  type Owner,
+  processesOf
+} from './leaks.ts'
 
 export interface RunOptions {
   root: string
@@ -36,6 +44,11 @@ export interface Outcome {
 
 /** A process exits 1.0 s after `libp2p.stop()` (measured). Allow ten times that for a loaded machine. */
 const LINGER_MS = 10_000
+/**
+ * A process that is still working then is given more time, in these steps, up to the limit of its file.
+ * Node.js writes its compile cache at exit, over a thousand files, which a busy disk can delay.
+ */
+const LINGER_STEP_MS = 2_000
 /** Time for a killed child to leave the process table, and for its output to arrive. */
 const SETTLE_MS = 1_500
 const SETTLE_STEP_MS = 25
@@ -126,10 +139,13 @@ async function ending(
     end.ports = alive.find(({ pid }) => pid === owner.pid)?.ports ?? []
     killAll(alive)
   }
+  const stopIfAsleep = (): void => {
+    if (isWorking(owner.pid)) linger = setTimeout(stopIfAsleep, LINGER_STEP_MS)
+    else stop('linger')
+  }
   const append = (text: string): void => {
     output.text = (output.text + text).slice(-OUTPUT_CHARS_MAX)
-    if (linger === undefined && summaries(output.text).length > 0)
-      linger = setTimeout(stop, lingerMs, 'linger')
+    if (linger === undefined && summaries(output.text).length > 0) linger = setTimeout(stopIfAsleep, lingerMs)
   }
   child.stdout?.setEncoding('utf8').on('data', append)
   child.stderr?.setEncoding('utf8').on('data', append)

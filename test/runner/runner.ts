@@ -22,7 +22,7 @@ const fixtures = fileURLToPath(new URL('fixtures', import.meta.url))
 /** How long a fixture may run after its last test: generous by default, short for those that never exit. */
 const LINGER_MS = 30_000
 const STAYS_MS = 1_500
-const STAYS = ['leaked-port']
+const STAYS = ['leaked-port', 'slow-exit']
 
 function run(fixture: string): Promise<Outcome> {
   const file = describe(root, `test/runner/fixtures/${fixture}.ts`)
@@ -51,7 +51,7 @@ const BROKEN: Record<string, RegExp> = {
   'early-exit': /it ended before its last test/,
   'limit-too-long': /the maximum is 600 s/
 }
-const GOOD = ['good', 'skips']
+const GOOD = ['good', 'skips', 'slow-exit']
 const FORMAT = 'packages/cli/test/output/format.ts'
 
 const runner = suite('runner')
@@ -70,6 +70,10 @@ for (const [fixture, why] of Object.entries(BROKEN)) {
     assert.match(lineOf(outcome), /^FAIL /)
   })
 }
+
+runner('a file that is still working after its last test is given time to exit', async () => {
+  assert.equal((await run('slow-exit')).problems, [])
+})
 
 runner('a good file passes', async () => {
   const outcome = await run('good')
