@@ -1,0 +1,52 @@
+/** Garbage collection of refs. Blocks are released only for a final record. */
+import { CairnError, isFinal, type RefRecord } from '@cairn/core'
+import { readLatest } from './ref-reads.ts'
+import { type ActionOf, ask, type State } from './ref-state.ts'
+import { release } from './ref-updates.ts'
+
+/**
+ * The record, or a later one, once it is final. A settlement may supersede any other, and would then need the
+ * blocks that it released. Undefined while there is no quorum.
+ */
+async function finalRecord(state: State, record: RefRecord): Promise<RefRecord | undefined> {
+  const best = state.shell().core.refs.table.carried.get(record.id)?.entry.best
+  if (best?.record.hash === record.hash && isFinal(best)) return record
+  try {
+    return await readLatest(state, record, (entry) => entry.best?.record)
+  } catch (error) {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return undefined
+    throw error
+  }
+}
+
+export async function tidy(state: State, { id, record, expired }: ActionOf<'tidy-ref'>): Promise<void> {
+  const { shell } = state
+  const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
+  const isGone = record.root === undefined || expired
+  // The core retries it.
+  if (!isGone && !isDue(state, id)) return shell().dispatch({ ...told, failed: true, throttled: true })
+  try {
+    const final = await finalRecord(state, record)
+    const applies = final !== undefined && (!expired || final.hash === record.hash)
+    if (applies) await release(state, final, { expired })
+    shell().dispatch({ ...told, failed: !applies })
+  } catch (error) {
+    shell().dispatch({ ...told, failed: true })
+    throw error
+  }
+}
+
+function isDue({ ending, claims }: State, id: string): boolean {
+  return ending.isDue(id) || claims.isUrgent(id)
+}
+
+/** Ends local claims of failed and superseded proposals. */
+export async function checkClaims(state: State): Promise<void> {
+  const { claims } = state
+  for (const id of (await claims.due()).filter((one) => isDue(state, one))) {
+    const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
+    const forks = entry.forks.map(({ record }) => record)
+    const final = entry.best && (await finalRecord(state, entry.best.record))
+    if (final !== undefined) await claims.check(final, forks)
+  }
+}

@@ -1,0 +1,75 @@
+/** Reads of refs. A latest read finishes or settles an open update, so that it returns only final records. */
+import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
+import {
+  CairnError,
+  checkRefName,
+  fromRefName,
+  isInline,
+  noQuorum,
+  type RefEntry,
+  readLatestRef,
+  refId
+} from '@cairn/core'
+import type { RefView } from '../api/refs.ts'
+import type { RefName } from '../shell/subsystems.ts'
+import { type ActionOf, ask, type RefsDeps, type State, votersOnline } from './ref-state.ts'
+import { claimAndPropose, renewRef } from './ref-updates.ts'
+import { viewOf } from './ref-views.ts'
+
+function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-over'>> {
+  const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
+  return ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own: ref.owner === state.shell().id })
+}
+
+export async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
+  if (latest) return await readLatest(state, ref, (entry) => entry.best && viewOf(state.shell(), entry, true))
+  const { entry, quorum } = await readEntry(state, ref, false)
+  return entry.best && viewOf(state.shell(), entry, quorum)
+}
+
+/** @param answer is called with an entry whose best record is final */
+export async function readLatest<T extends object | undefined>(
+  state: State,
+  ref: RefName,
+  answer: (entry: RefEntry) => T
+): Promise<T> {
+  const reading = readLatestRef({
+    runtime: systemRuntime,
+    read: () => promiseTask(readEntry(state, ref, true)),
+    *propose(record, why) {
+      const proposing =
+        why === 'finish' && isInline(record)
+          ? claimAndPropose(state, record, undefined)
+          : ask<'ref-updated'>(state, { type: 'ref-propose', record })
+      return (yield* promiseTask(proposing)).outcome
+    },
+    *settle() {
+      if (ref.owner !== state.shell().claimer.id) return false
+      return (yield* promiseTask(renewRef(state, ref))).type === 'acknowledged'
+    },
+    answer
+  })
+  const view = await runTask(reading)
+  if (view === 'no-quorum') throw unreadable(state.shell(), ref)
+  if (view === 'split') throw split(ref.name)
+  return view
+}
+
+function split(name: string): CairnError {
+  return new CairnError(
+    'TOO_FEW_REPLICAS',
+    `concurrent updates of ${fromRefName(name)} are not resolved yet`,
+    {
+      hint: 'retry; a read without --latest returns the last acknowledged state'
+    }
+  )
+}
+
+function unreadable(shell: RefsDeps, ref: RefName): CairnError {
+  const count = votersOnline(shell, ref)
+  return noQuorum(
+    ref.name,
+    count.isKnown ? 'its latest state is unknown' : 'cannot tell whether it exists',
+    count
+  )
+}

@@ -1,0 +1,74 @@
+/** State shared by the ref modules of a node, and their requests to the core. */
+import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import type { RefFiles } from '../home/ref-files.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { RefName } from '../shell/subsystems.ts'
+import type { RefClaims } from './ref-claims.ts'
+import type { TombstoneWriter } from './tombstones.ts'
+
+export type RefsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'uploads'
+  | 'reads'
+  | 'events'
+  | 'trusted'
+  | 'dispatch'
+  | 'noteForeground'
+  | 'changed'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
+export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
+type Question =
+  Extract<RefEvent, { request: number }> extends infer E
+    ? E extends RefEvent
+      ? Omit<E, 'request'>
+      : never
+    : never
+
+interface Waiting {
+  resolve(action: RefAction): void
+  reject(error: unknown): void
+}
+
+export interface State {
+  shell(): RefsDeps
+  files: RefFiles
+  ending: TombstoneWriter
+  claims: RefClaims
+  /** Pending requests to the core, by id. */
+  waiting: Map<number, Waiting>
+  nextRequest: number
+  /** The running check of local claims. */
+  checking: Promise<void> | undefined
+}
+
+/** Sends a request to the core, and resolves with the answering action of type `T`. */
+export function ask<T extends RefAction['type']>(state: State, question: Question): Promise<ActionOf<T>> {
+  state.shell().usable()
+  const request = state.nextRequest++
+  const { promise, resolve, reject } = Promise.withResolvers<RefAction>()
+  state.waiting.set(request, { resolve, reject })
+  state.shell().dispatch({ ...question, request } as RefEvent)
+  return promise as Promise<ActionOf<T>>
+}
+
+export function background({ shell }: State, work: Promise<unknown>): void {
+  const toLog = (error: unknown): void => shell().log('warn', asCairnError(error).message)
+  void shell().during(work).catch(toLog)
+}
+
+export function votersOnline({ core, crypto }: RefsDeps, ref: RefName): ReturnType<typeof quorumCount> {
+  return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
+}

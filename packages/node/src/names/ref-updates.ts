@@ -1,0 +1,178 @@
+/** Updates of refs: draft, sign, claim the blocks, propose, and release what is no longer retained. */
+import { setTimeout as delay } from 'node:timers/promises'
+import {
+  bestRef,
+  CairnError,
+  checkRefName,
+  DIRECTORY_NAME,
+  equalBytes,
+  fromRefName,
+  guardRefUpdate,
+  type InlineBlock,
+  isInline,
+  newRefWriter,
+  onRefWriter,
+  type PeerId,
+  type RefRecord,
+  type RefResult,
+  type RefStep,
+  type RefWant,
+  readRef,
+  reconfigurationOf,
+  refFailure,
+  signRef,
+  toLetGo
+} from '@cairn/core'
+import type { RefAsked, RefOutcome, RefUpdate } from '../api/refs.ts'
+import { asCairnError } from '../base/errors.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
+import { canInline, claimInline } from './inline-commit.ts'
+import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
+import { outcomeView, rootText, updateOf } from './ref-views.ts'
+import { nameClaimer } from './trees.ts'
+
+interface Change {
+  asked: RefAsked
+  by: Pick<Claimer, 'id' | 'crypto'>
+  means: RefUpdateOptions
+}
+
+export async function setRef(state: State, name: string, { asked, by, means }: Change): Promise<RefUpdate> {
+  const shell = state.shell()
+  if (name === DIRECTORY_NAME && asked.root !== 'same') {
+    throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
+  }
+  const want = wantOf(by.id, checkRefName(name), asked)
+  const result = await update(state, want, { crypto: by.crypto, ...means })
+  if (result.type === 'acknowledged') return updateOf(shell, result)
+  if (result.type !== 'too-few') throw refFailure(name, result, rootText)
+  const silent = result.silent.map((peer) => shell.nameOf(peer as PeerId))
+  throw refFailure(name, { ...result, silent }, rootText, votersOnline(shell, want))
+}
+
+export async function proposeRef(
+  state: State,
+  bytes: Uint8Array,
+  { name, means }: { name: string | undefined; means: RefUpdateOptions }
+): Promise<RefOutcome> {
+  const shell = state.shell()
+  const record = readRef(bytes, shell.network.id, shell.crypto)
+  if (name !== undefined && record.name !== name) {
+    throw new CairnError(
+      'BAD_REQUEST',
+      `the record is for the name ${fromRefName(record.name)}, not for ${fromRefName(name)}`
+    )
+  }
+  return outcomeView(shell, await vote(state, record, means))
+}
+
+/** Drives the core's writer through draft, sign and propose until it ends. */
+async function update(
+  state: State,
+  want: RefWant,
+  { crypto, ...means }: Pick<Claimer, 'crypto'> & RefUpdateOptions
+): Promise<RefResult> {
+  const { writer, step } = newRefWriter(want, Math.random)
+  let next: RefStep = step
+  while (next.type !== 'end') {
+    if (next.type === 'draft') {
+      if (next.afterMs > 0) await delay(next.afterMs)
+      let draft = await draftOf(state, next.want)
+      if (draft.type === 'draft' && want.owner === state.shell().claimer.id)
+        draft = {
+          ...draft,
+          body: guardRefUpdate(draft.chain.at(-1)?.record, draft.body, means.bucket === true)
+        }
+      next = onRefWriter(writer, { type: 'drafted', draft })
+    } else if (next.type === 'sign') {
+      const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
+      next = onRefWriter(writer, { type: 'signed', record })
+    } else {
+      next = onRefWriter(writer, { type: 'updated', outcome: await vote(state, next.record, means) })
+    }
+  }
+  return next.result
+}
+
+export async function draftOf(state: State, want: RefWant): Promise<ActionOf<'ref-drafted'>['draft']> {
+  return (await ask<'ref-drafted'>(state, { type: 'ref-draft', want })).draft
+}
+
+/** Claims what a record retains, proposes it, and releases what it no longer retains. */
+async function vote(
+  state: State,
+  record: RefRecord,
+  { added, onProgress }: RefUpdateOptions
+): Promise<ActionOf<'ref-updated'>['outcome']> {
+  const shell = state.shell()
+  const { outcome } = await claimAndPropose(state, record, added)
+  if (outcome.type !== 'acknowledged') return outcome
+  // A removed name is released at once. If that fails, the ref's garbage collection retries it.
+  if (record.root === undefined) {
+    await release(state, record, { expired: false, onProgress }).catch((error) => {
+      shell.log('warn', asCairnError(error).message)
+    })
+  }
+  // Only this node can end its own claims, and there may be no later update to trigger that.
+  else if (!shell.claimer.shared && record.owner !== shell.id) {
+    background(state, release(state, record, { expired: false }))
+  }
+  return outcome
+}
+
+/** Proposes a record with its blocks, or else after storing and claiming them. */
+export async function claimAndPropose(
+  state: State,
+  record: RefRecord,
+  added: RefUpdateOptions['added']
+): Promise<ActionOf<'ref-updated'>> {
+  const shell = state.shell()
+  const isMarked = isInline(record) && record.owner === shell.claimer.id
+  if (isMarked && !(added && record.root && equalBytes(added.root.bytes, record.root))) {
+    const finished = await ask<'ref-updated' | 'ref-unstored'>(state, { type: 'ref-finish', record })
+    if (finished.type === 'ref-updated') return finished
+  }
+  let inline: { blocks: InlineBlock[] } | undefined
+  await state.claims.hold(record, bestRef(shell.core.refs, record.id), added, (claims) => {
+    if (isMarked && added !== undefined && canInline(shell, added.blocks))
+      inline = { blocks: claimInline(shell, claims, added.blocks) }
+    return inline !== undefined
+  })
+  return await ask<'ref-updated'>(state, { type: 'ref-propose', record, ...inline })
+}
+
+export function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
+  const shell = state.shell()
+  const { crypto } = owner === shell.id ? shell : shell.claimer
+  return update(state, reconfigurationOf(shell.core.refs, { owner, name }), { crypto })
+}
+
+/** Writes tombstones for what a committed record and its forks do not retain. */
+export async function release(
+  { shell, ending, claims }: State,
+  record: RefRecord,
+  { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
+): Promise<void> {
+  const forks = shell()
+    .core.refs.table.carried.get(record.id)
+    ?.entry.forks.map((fork) => fork.record)
+  for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
+    if (record.root === undefined || expired) await ending.end(one, onProgress)
+    else await claims.check(record, forks ?? [], one.roots)
+  }
+}
+
+export function wantOf(owner: PeerId, name: string, asked: RefAsked): RefWant {
+  const { root, ifRoot, metadata, ...rest } = asked
+  return {
+    ...rest,
+    owner,
+    name,
+    root: root === 'same' ? 'same' : root?.bytes,
+    ...(ifRoot === undefined ? {} : { ifRoot: ifRoot.bytes }),
+    ...(metadata === undefined
+      ? {}
+      : { metadata: Object.entries(metadata).map(([key, value]) => ({ key, value })) })
+  }
+}
