@@ -153,6 +153,23 @@ export interface Usage {
   readOnly: boolean
 }
 
+/**
+ * `full`, `read-only` and `draining` disks serve their blocks. A `missing` disk is not mounted, and is used
+ * again once it is. A `failed` one is out of use until it is added again. A `drained` one can be removed.
+ */
+export type DiskState = 'ok' | 'full' | 'read-only' | 'draining' | 'drained' | 'missing' | 'failed'
+
+/** One of a node's disks. */
+export interface DiskStatus extends Pick<Usage, 'blocks' | 'diskBytes' | 'capacity'> {
+  /** The folder on the node's machine. The blocks are in its subfolder `store`. */
+  path: string
+  state: DiskState
+  /** Blocks are being moved from this disk to others. */
+  moving: boolean
+  /** What is wrong with the disk and what to do, if anything. */
+  problem?: string | undefined
+}
+
 /** Progress and findings of a node's background scrub. */
 export interface ScrubStatus {
   /** Rate limit of the background scrub. */
@@ -181,6 +198,8 @@ export interface NodeStatus extends Safety {
   alive: number
   members: number
   usage: Usage
+  /** The node's disks. Absent if the node runs version 0.1.0. */
+  disks?: DiskStatus[] | undefined
   scrub: ScrubStatus
   damage: DamageStatus
   /** This node's last repair estimate, and the actual duration. */

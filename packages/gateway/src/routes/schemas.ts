@@ -4,6 +4,7 @@ import type { PeerId } from '@cairn/core'
 import type {
   AccessToken,
   DagStatus,
+  DiskStatus,
   GcResult,
   LendingStatus,
   Mirror,
@@ -95,6 +96,18 @@ export const usage = shapeOf<Usage>()(
   }),
   'DiskUsage'
 )
+export const disk = shapeOf<DiskStatus>()(
+  z.object({
+    path: text,
+    state: z.enum(['ok', 'full', 'read-only', 'draining', 'drained', 'missing', 'failed']),
+    blocks: number,
+    diskBytes: number,
+    capacity: number,
+    moving: flag,
+    problem: text.optional()
+  }),
+  'DiskStatus'
+)
 const safety = {
   verdict: z.enum(['healthy', 'under-replicated', 'at-risk', 'lost']),
   reason: text,
@@ -130,6 +143,7 @@ export const status = shapeOf<NodeStatus>()(
     alive: number,
     members: number,
     usage,
+    disks: z.array(disk).optional(),
     scrub: z.object({
       bytesPerSecond: number,
       oldestMs: atMs,
