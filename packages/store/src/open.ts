@@ -20,6 +20,8 @@ export interface OpenOptions extends DiskOptions {
   onProgress?: (progress: RecoveryProgress) => void
   /** Rebuild the index from the segments. */
   rebuild?: boolean
+  /** The index's directory, such as one on an SSD. Default: `index` in the store's directory. */
+  index?: string | undefined
   /** Set to false to disable O_DIRECT, so that all I/O goes through the page cache. */
   direct?: boolean
 }
@@ -35,7 +37,7 @@ export async function openStore(options: OpenOptions): Promise<DiskStore> {
 }
 
 async function open(options: OpenOptions): Promise<DiskStore> {
-  const { directory, capacity, onProgress, rebuild = false, direct = true } = options
+  const { directory, capacity, index, onProgress, rebuild = false, direct = true } = options
   const room = new FreeSpace(directory, capacity)
   const files = await Files.open(directory, { direct })
   let catalog: Catalog | undefined
@@ -45,7 +47,7 @@ async function open(options: OpenOptions): Promise<DiskStore> {
     const nonce = Buffer.from(known.identity.nonce, 'hex')
     const { writeBufferBytes } = room
     const nowS = seconds((options.nowMs ?? Date.now)())
-    const recovered = await recover({ files, nonce, writeBufferBytes, nowS, rebuild, onProgress })
+    const recovered = await recover({ files, nonce, writeBufferBytes, nowS, rebuild, index, onProgress })
     catalog = recovered.catalog
     const store = new DiskStore({
       options,

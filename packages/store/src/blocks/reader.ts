@@ -296,6 +296,11 @@ export class Reader {
     }
   }
 
+  /** All claims of a row, including those of mirrors. Undefined if a proof is corrupt or has moved. */
+  allClaims(row: Row, proofs: Map<string, Uint8Array>): Promise<HeldClaim[] | undefined> {
+    return this.#claims(row.claims, proofs)
+  }
+
   /** Loads the claims' proofs, which blocks claimed together share. Undefined if a proof is corrupt. */
   async #claims(
     claims: readonly RowClaim[],

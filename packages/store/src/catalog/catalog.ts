@@ -119,9 +119,10 @@ export class Catalog {
     }
   }
 
-  #make(): Level {
+  #make(createIfMissing = true): Level {
     return new (levelDb())<Buffer, Buffer>(this.directory, {
       ...BINARY,
+      createIfMissing,
       compression: false, // digests do not compress
       cacheSize: CACHE_BYTES,
       writeBufferSize: this.#writeBufferBytes
@@ -144,7 +145,7 @@ export class Catalog {
   /** Reopens LevelDB, which accepts no writes after a failed one. */
   async reopen(): Promise<void> {
     await this.#level.close()
-    this.#level = this.#make()
+    this.#level = this.#make(false) // never create directories in an empty mount point
     await this.#openLevel()
   }
 

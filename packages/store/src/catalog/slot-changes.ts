@@ -65,6 +65,16 @@ export class SlotChanges {
     this.#contents.forget(slot)
   }
 
+  /**
+   * Returns the slot's summaries again, because this store takes it over from another.
+   * @param reported the N that the other store last returned with blocks; they are returned even if empty
+   */
+  takeOver(slot: number, reported: number): void {
+    this.#reported[slot] = (this.#reported[slot] as number) | reported
+    this.#markBits(slot, this.#reported[slot] as number)
+    if (this.#unclaimed.blocksIn(slot) > 0) this.#markBits(slot, bit(1))
+  }
+
   /** Records that a block changed from `before` to `after`. Undefined means not held. */
   changed(key: BlockKey, before: Fingerprinted | undefined, after: Fingerprinted | undefined): void {
     const slot = slotOf(key)

@@ -26,6 +26,8 @@ export interface Recovery {
   nowS: number
   /** Rebuild the index unconditionally. */
   rebuild: boolean
+  /** The index's directory, if it is not in the store's. */
+  index?: string | undefined
   onProgress?: ((progress: RecoveryProgress) => void) | undefined
 }
 
@@ -82,7 +84,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
   const { files, writeBufferBytes } = recovery
   const [mark, inUse] = [rebuildMark(files.directory), inUseMark(files.directory)]
   const [marked, crashed] = await Promise.all([exists(mark), exists(inUse)])
-  const directory = indexDirectory(files.directory)
+  const directory = recovery.index ?? indexDirectory(files.directory)
   // A corrupt index may have caused the crash: LevelDB aborts on some kinds of corruption.
   if (recovery.rebuild || marked || (crashed && !(await areTablesWhole(directory)))) {
     await Catalog.destroy(directory)

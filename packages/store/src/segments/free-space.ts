@@ -168,7 +168,10 @@ export class FreeSpace {
   async #writeBallast(): Promise<boolean> {
     const part = Buffer.alloc(this.#ballastBytes / BALLAST_FILES)
     try {
-      await mkdir(this.#ballastPath, { recursive: true })
+      // Not recursive: that would recreate the store's directory in an empty mount point.
+      await mkdir(this.#ballastPath).catch((cause) => {
+        if (!isErrno(cause, 'EEXIST')) throw cause
+      })
       // Fresh random bytes per file, because some file systems compress or deduplicate.
       for (const path of this.#ballastPaths()) await writeFile(path, randomFillSync(part), { flush: true })
       return true
