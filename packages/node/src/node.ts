@@ -61,7 +61,13 @@ import { awaitHandover } from './names/join-handover.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { isPublic } from './net/admission.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import { advertisedAddresses, announceAddressChanges, foundPeers, joinNetwork } from './net/joining.ts'
+import {
+  advertisedAddresses,
+  announceAddressChanges,
+  foundPeers,
+  joinNetwork,
+  otherSeeds
+} from './net/joining.ts'
 import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport, type Transport } from './net/transport.ts'
 import { perform } from './perform.ts'
@@ -143,7 +149,6 @@ async function start(
   noteIgnored(options, known, notes)
   const { credentials, addresses: given } = joinNetwork.credentials(created, options.join)
   const expected = { isNamed: credentials.id !== undefined, isLooking: options.mdns === true }
-  const addresses = isPublic(credentials) ? await resolveNames(given) : given
   const settings = await resolveSettings(options, { home, notes, isPublic: isPublic(credentials) })
   const members = await keptMembers(home, notes)
   const events = broadcast<NodeEvent>((count) => {
@@ -167,6 +172,7 @@ async function start(
   const transport = await openTransport({
     privateKey: home.identity.privateKey,
     listen: settings.listen,
+    advertise: settings.advertise,
     admission: credentials,
     local: settings.local,
     mdns: options.mdns ?? false,
@@ -178,6 +184,10 @@ async function start(
     ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
   })
   ending.add(() => withinLimit(transport.close()))
+  notes.push(...transport.notes)
+  // Without a network id, whichever network answers at a seed would be joined.
+  const contacts = [...given, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
+  const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts
   const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, expected))
   const backlog = createBlockBacklog(store, {
     log,
@@ -196,7 +206,7 @@ async function start(
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
   const core = coreOf({ options, settings, network, home, transport, store, refs: refOptions, founds })
-  await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.addresses()) })
+  await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined) await home.saveNetwork(network)
 
   shell = runningShell({

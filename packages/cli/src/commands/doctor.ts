@@ -33,7 +33,7 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
 
 function seenLine({ name, by, host = 'an unknown address', reached }: Outlook['seen'][number]) {
   const how = reached.length > 0 ? `reaches port ${reached.join(', ')}` : 'reaches no port'
-  return `${safe(name ?? by)} sees this node at ${safe(host.replace(/^\/ip[46]\//, ''))}, and ${how}`
+  return `${safe(name ?? by)} sees this node at ${safe(host.replace(/^\/\w+\//, ''))}, and ${how}`
 }
 
 export interface Diagnosis {

@@ -6,6 +6,7 @@ import type { NodePlan } from '../local/run-node.ts'
 import {
   collect,
   type LendingLimits,
+  parseAdvertise,
   parseCount,
   parseDuration,
   parseFilesAddress,
@@ -15,6 +16,7 @@ import {
   parseListen,
   parsePort,
   parseReplicas,
+  parseSeed,
   parseSize
 } from '../session/parse.ts'
 import { type RuleFlags, rulesOf } from '../session/seat-rules.ts'
@@ -68,9 +70,21 @@ export function nodeFlags(command: Command): Command {
     .option('-d, --detach', 'run in the background until cairn stop')
     .option(
       '--listen <ADDRESS>',
-      'address for other nodes, e.g. 0.0.0.0:4001 (repeatable; default: loopback)',
+      'address for other nodes, e.g. 0.0.0.0:4001 or NAME:4001 (repeatable; default: loopback)',
       (text, all) => collect(parseListen(text), all as unknown as string[] | undefined)
     )
+    .option(
+      '--advertise <HOST[:PORT]>',
+      'name or address that other nodes dial (repeatable; default: that of --listen)',
+      (text, all: string[] | false | undefined) => collect(parseAdvertise(text), all || [])
+    )
+    .option(
+      '--seed <HOST:PORT>',
+      "also look for this network's nodes there, whatever their ids (repeatable)",
+      (text, all: string[] | false | undefined) => collect(parseSeed(text), all || [])
+    )
+    .addOption(new Option('--no-advertise').hideHelp())
+    .addOption(new Option('--no-seed').hideHelp())
     .addOption(settable('--bulk-port <PORT>', 'port for block transfers (default: any free port)', parsePort))
   return servingFlags(command)
     .addOption(
@@ -173,6 +187,10 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   const { whilePid, new: anew, local } = command.opts<StartOptions>()
   const plan: Record<string, unknown> = { home: session.home, whilePid, anew, local }
   for (const key of PLANNED) plan[key] = setting(session, command, key)
+  // The --no- forms give false. An empty list replaces the remembered one.
+  const list = (value: string[] | false | undefined) => (value === false ? [] : value)
+  plan.advertise = list(setting(session, command, 'advertise'))
+  plan.seeds = list(setting(session, command, 'seed'))
   plan.repairDelayMs = setting(session, command, 'repairDelay')
   const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
   const notify = given({ url, command: notifyCommand, mail })

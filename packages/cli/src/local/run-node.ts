@@ -27,6 +27,8 @@ type OfNode =
   | 'local'
   | 'mdns'
   | 'listen'
+  | 'advertise'
+  | 'seeds'
   | 'capacity'
   | 'lend'
   | 'zone'
@@ -126,7 +128,14 @@ function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
   const own = given({ create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name })
-  return { home, ...own, secrets: secretsOf(home), config: { ...plan.config, ...given({ repairDelayMs }) } }
+  const addressing = given({ advertise: plan.advertise, seeds: plan.seeds })
+  return {
+    home,
+    ...own,
+    ...addressing,
+    secrets: secretsOf(home),
+    config: { ...plan.config, ...given({ repairDelayMs }) }
+  }
 }
 
 interface Ends {

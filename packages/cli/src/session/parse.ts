@@ -147,14 +147,41 @@ export function parseHash(text: string): (typeof HASHES)[number] {
   return hash
 }
 
-/** Accepts a multiaddr, or converts `0.0.0.0:4001` or `[::1]:4001` to one. */
+/** Accepts a multiaddr, or converts `0.0.0.0:4001`, `[::1]:4001` or `nas.example.org:4001` to one. */
 export function parseListen(text: string): string {
+  const address = multiaddrOf(text)
+  if (address !== undefined) return address
+  throw refuse(
+    'an address to listen on',
+    text,
+    'write it as 0.0.0.0:4001, nas.example.org:4001 or /ip4/0.0.0.0/tcp/4001'
+  )
+}
+
+/** Like `parseListen`, but the port is optional: 0 stands for the listening port. */
+export function parseAdvertise(text: string): string {
+  const address = multiaddrOf(text, '0')
+  if (address !== undefined) return address
+  throw refuse('an address to advertise', text, 'write it as nas.example.org or nas.example.org:4001')
+}
+
+export function parseSeed(text: string): string {
+  const address = multiaddrOf(text)
+  if (address !== undefined && /\/tcp\/[1-9]\d*$/.test(address)) return address
+  throw refuse("a seed's address", text, 'write it as nas.example.org:4001, without a node id')
+}
+
+/** A DNS name. Its last label starts with a letter, so a mistyped IP address is not taken for one. */
+const DNS_NAME = /^(?:\w[\w-]*\.)*[a-z][\w-]*\.?$/i
+
+function multiaddrOf(given: string, defaultPort?: string): string | undefined {
+  const text = given.trim()
   if (text.startsWith('/')) return text
-  const [, v6, v4, port] = /^(?:\[([0-9a-f:]+)\]|(\d+\.\d+\.\d+\.\d+)):(\d+)$/i.exec(text) ?? []
-  if (port === undefined) {
-    throw refuse('an address to listen on', text, 'write it as 0.0.0.0:4001 or /ip4/0.0.0.0/tcp/4001')
-  }
-  return v6 === undefined ? `/ip4/${v4}/tcp/${parsePort(port)}` : `/ip6/${v6}/tcp/${parsePort(port)}`
+  const [, inBrackets, plain, port = defaultPort] = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? []
+  const host = inBrackets ?? plain ?? text
+  if (port === undefined) return undefined
+  if (isIP(host) !== 0) return `/ip${isIP(host)}/${host}/tcp/${parsePort(port)}`
+  return DNS_NAME.test(host) ? `/dns/${host.toLowerCase()}/tcp/${parsePort(port)}` : undefined
 }
 
 /** An address to listen on. */

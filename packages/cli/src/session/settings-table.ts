@@ -21,6 +21,18 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Addresses on which other nodes reach this node',
     example: '["0.0.0.0:4001"]'
   },
+  advertise: {
+    type: 'list of addresses',
+    without: 'those of listen',
+    about: 'Names or addresses that other nodes dial',
+    example: '["nas.example.org"]'
+  },
+  seed: {
+    type: 'list of addresses',
+    without: 'none',
+    about: 'Addresses at which to look for other nodes',
+    example: '["nas.example.org:4001"]'
+  },
   capacity: {
     type: 'size',
     without: 'half of the free space',

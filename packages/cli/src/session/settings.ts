@@ -8,6 +8,7 @@ import { parse, TomlError } from 'smol-toml'
 import {
   type FilesAddress,
   type LendingLimits,
+  parseAdvertise,
   parseCount,
   parseDuration,
   parseFilesAddress,
@@ -15,6 +16,7 @@ import {
   parseHostname,
   parseLending,
   parseListen,
+  parseSeed,
   parseSize
 } from './parse.ts'
 import { ifThere, readText } from './text-file.ts'
@@ -29,6 +31,8 @@ export interface Settings {
   /** Whether puts encrypt. */
   encrypt?: boolean
   listen?: string[]
+  advertise?: string[]
+  seed?: string[]
   port?: number
   host?: string
   hostname?: string[]
@@ -105,6 +109,8 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   replicas: whole('a number of replicas', { least: 1, most: REPLICAS_MAX }),
   encrypt: flag,
   listen: texts(parseListen),
+  advertise: texts(parseAdvertise),
+  seed: texts(parseSeed),
   port: whole('a port', { least: 0, most: 65_535 }),
   host: worded('an address such as "192.168.1.7"', parseHost),
   hostname: texts(parseHostname),

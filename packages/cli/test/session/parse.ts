@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   parseAck,
+  parseAdvertise,
   parseCount,
   parseDagPath,
   parseDuration,
@@ -17,6 +18,7 @@ import {
   parsePort,
   parseRange,
   parseReplicas,
+  parseSeed,
   parseSize
 } from '../../src/session/parse.ts'
 
@@ -120,7 +122,19 @@ parse('an address to listen on may be HOST:PORT', () => {
   assert.is(parseListen('0.0.0.0:4001'), '/ip4/0.0.0.0/tcp/4001')
   assert.is(parseListen('[::1]:4001'), '/ip6/::1/tcp/4001')
   assert.is(parseListen('/dns4/a.example/tcp/1'), '/dns4/a.example/tcp/1')
-  for (const text of ['4001', 'host:4001', '0.0.0.0', '0.0.0.0:99999']) refused(() => parseListen(text), text)
+  assert.is(parseListen('NAS.example:4001'), '/dns/nas.example/tcp/4001')
+  for (const text of ['4001', 'host', '10.0.1:4001', '0.0.0.0', '0.0.0.0:99999']) {
+    refused(() => parseListen(text), text)
+  }
+})
+
+parse('an advertised address may omit the port, and a seed may not', () => {
+  assert.is(parseAdvertise('nas.example'), '/dns/nas.example/tcp/0')
+  assert.is(parseAdvertise('2001:db8::1'), '/ip6/2001:db8::1/tcp/0')
+  assert.is(parseAdvertise('192.0.2.1:14001'), '/ip4/192.0.2.1/tcp/14001')
+  assert.is(parseSeed('nas:4001'), '/dns/nas/tcp/4001')
+  for (const text of ['', 'http://nas', 'a b']) refused(() => parseAdvertise(text), text)
+  for (const text of ['nas', 'nas:0', '/dns/nas/tcp/1/p2p/12D3']) refused(() => parseSeed(text), text)
 })
 
 parse('a CID with a path is accepted in all common spellings', () => {

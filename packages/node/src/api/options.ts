@@ -23,8 +23,21 @@ export interface NodeOptions {
    * LAN. Default: public addresses only.
    */
   local?: boolean | undefined
-  /** Multiaddrs to listen on for peers. Default: a free loopback port. */
+  /**
+   * Multiaddrs to listen on for peers. A DNS name is resolved at each start, and advertised as a name.
+   * Default: a free loopback port.
+   */
   listen?: string[] | undefined
+  /**
+   * Multiaddrs to advertise instead of those in `listen`, such as `/dns/nas.example.org/tcp/4001`. Port 0
+   * stands for the listening port. An empty list restores the default.
+   */
+  advertise?: string[] | undefined
+  /**
+   * Multiaddrs without a node id at which any node of this network may answer. They are dialled when joining
+   * and whenever no live node advertises them. They do not replace `join`, which names the network.
+   */
+  seeds?: string[] | undefined
   /** The TLS port for block transfers, in addition to `listen`. 0 picks a free port; false opens none. */
   bulkPort?: number | false | undefined
   /** Disk space that the node may use, bytes. Default: half of the free space. */

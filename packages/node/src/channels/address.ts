@@ -22,6 +22,11 @@ export function withoutPeer(address: Multiaddr): string {
   return address.decapsulateCode(CODE_P2P).toString()
 }
 
+/** The host of a multiaddr, if it is a DNS name. */
+export function dnsNameOf(address: string): string | undefined {
+  return /^\/dns[46]?\/([^/]+)/.exec(address)?.[1]
+}
+
 export function isLoopback(address: Multiaddr): boolean {
   const host = address.getComponents()[0]?.value ?? ''
   return host.startsWith('127.') || host === '::1' || host === 'localhost'
@@ -63,6 +68,9 @@ function explain(cause: unknown): { words: string; hint: string } {
       words: 'another node answers there',
       hint: 'get a new invite from a node of the network: cairn invite'
     }
+  }
+  if (any(/ENOTFOUND|EAI_AGAIN/) && !any(/ECONNREFUSED/)) {
+    return { words: 'the name does not resolve', hint: "check the name, and this machine's DNS settings" }
   }
   if (any(/ECONNREFUSED/)) {
     return {

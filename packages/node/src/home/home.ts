@@ -49,6 +49,8 @@ const networkFile = z.object({
 const settingsFile = z.object({
   ...version,
   listen: z.array(z.string()),
+  advertise: z.array(z.string()).optional(),
+  seeds: z.array(z.string()).optional(),
   /** Bytes. */
   capacity: z.int().positive(),
   zone: z.string().optional(),
@@ -115,6 +117,8 @@ const runningFile = z.object({ pid: z.int(), url: z.string(), addresses: z.array
 /** Persistent startup settings, so that a restart needs no arguments. */
 export interface Settings {
   listen: string[]
+  advertise?: string[] | undefined
+  seeds?: string[] | undefined
   capacity: number
   zone?: string | undefined
   name: string

@@ -13,6 +13,9 @@ export const LISTEN_DEFAULT: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
 /** The default for LAN discovery and permissionless networks, where other machines must reach the node. */
 export const LISTEN_ALL: readonly string[] = ['/ip4/0.0.0.0/tcp/0']
 const LISTEN_MAX = 16
+/** The number of addresses that gossip carries beside the signature. */
+const ADVERTISE_MAX = 7
+const SEED = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/[1-9]\d{0,4}$/
 /** Limit on the invites and addresses of one start. */
 const JOIN_MAX = 32
 const PORT_MAX = 65_535
@@ -46,6 +49,11 @@ const options = z.strictObject({
   mdns: z.boolean().optional(),
   local: z.boolean().optional(),
   listen: z.array(z.string().startsWith('/')).min(1).max(LISTEN_MAX).optional(),
+  advertise: z.array(z.string().startsWith('/')).max(ADVERTISE_MAX).optional(),
+  seeds: z
+    .array(z.string().regex(SEED, 'an address such as /dns/nas.example.org/tcp/4001'))
+    .max(JOIN_MAX)
+    .optional(),
   bulkPort: z.union([z.int().min(0).max(PORT_MAX), z.literal(false)]).optional(),
   capacity: z.int().positive().optional(),
   lend: z

@@ -24,6 +24,7 @@ export async function resolveSettings(
   }
   return {
     listen: options.listen ?? kept?.listen ?? [...(isReached ? LISTEN_ALL : LISTEN_DEFAULT)],
+    ...given({ advertise: options.advertise ?? kept?.advertise, seeds: options.seeds ?? kept?.seeds }),
     capacity,
     ...(zone === undefined ? {} : { zone }),
     name: options.name ?? kept?.name ?? nameOf(home.identity.id),
@@ -36,9 +37,7 @@ export async function resolveSettings(
 }
 
 /** Replaces port 0 with the assigned port, so that peers find this node after a restart. */
-export function stableListen(listen: readonly string[], addresses: readonly string[]): string[] {
-  if (!listen.some((address) => /\/tcp\/0(\/|$)/.test(address))) return [...listen]
-  const port = addresses[0]?.match(/\/tcp\/(\d+)/)?.[1] ?? '0'
+export function stableListen(listen: readonly string[], [port = 0]: readonly number[]): string[] {
   return listen.map((address) => address.replace(/\/tcp\/0(?=\/|$)/, `/tcp/${port}`))
 }
 

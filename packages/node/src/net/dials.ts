@@ -2,7 +2,14 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { dialError, peerOf, readAddress, usableAddresses, withoutPeer } from '../channels/address.ts'
+import {
+  dialError,
+  dnsNameOf,
+  peerOf,
+  readAddress,
+  usableAddresses,
+  withoutPeer
+} from '../channels/address.ts'
 import type { Role } from './admission.ts'
 import { acceptsConnections, dialAnew } from './dial-probe.ts'
 import { greet } from './handshake.ts'
@@ -99,10 +106,10 @@ async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connecti
   }
 }
 
-/** The first part of the peer's address, with its protocol: `/ip4/192.0.2.1`. */
+/** The first part of the peer's address, with its protocol: `/ip4/192.0.2.1`, or the dialled name. */
 export function hostOf({ peers }: State, id: PeerId): string | undefined {
   const address = peers.get(id)?.connections.control.findLast(isOpen)?.remoteAddr
-  return address && /^\/ip[46]\/[^/]+/.exec(address.toString())?.[0]
+  return address && /^\/(?:ip[46]|dns[46]?)\/[^/]{1,90}(?=\/)/.exec(address.toString())?.[0]
 }
 
 export async function reaches(state: State, id: PeerId, port: number): Promise<boolean> {
@@ -146,7 +153,11 @@ export async function canDial(state: State, id: PeerId): Promise<boolean> {
   const open = connections.control.filter(isOpen)
   if (open.some(({ direction }) => direction === 'outbound')) return true
   const texts = open[0] === undefined ? told : usableAddresses(told, open[0].remoteAddr)
-  const addresses = texts
+  // A name may be cached with its previous address for a while. That does not put the peer behind NAT.
+  const host = hostOf(state, id)
+  const named = host === undefined ? [] : texts.filter((text) => dnsNameOf(text) !== undefined)
+  const observed = named.map((text) => `${host}${text.slice(text.lastIndexOf('/tcp/'))}`)
+  const addresses = [...texts, ...observed]
     .map((text) => readAddress(`${text}/p2p/${id}`))
     .filter((one) => one !== undefined && state.gate.mayDial(one)) as Multiaddr[]
   return addresses.length > 0 && acceptsConnections(addresses, state.patience)

@@ -156,11 +156,11 @@ async function dialFound(transport: Dialler, { peers }: Found): Promise<CairnErr
   return failure
 }
 
-/** Groups addresses by peer id. */
+/** Groups addresses by peer id. A seed has none, and is a group of its own. */
 function membersAt(addresses: readonly string[]): string[][] {
   const members = new Map<string, string[]>()
   for (const address of addresses) {
-    const peer = address.slice(address.lastIndexOf('/') + 1)
+    const peer = address.split('/p2p/')[1] ?? address
     members.set(peer, [...(members.get(peer) ?? []), address])
   }
   return [...members.values()]
@@ -172,9 +172,21 @@ function different({ message }: { message: string }): CairnError {
   })
 }
 
-/** The addresses that this node advertises in gossip. */
+/** The seeds without this node's own addresses, since all nodes usually get the same list. */
+export function otherSeeds(
+  seeds: readonly string[] | undefined,
+  transport: Pick<Transport, 'addresses'>
+): string[] {
+  const own = transport.addresses()
+  return (seeds ?? []).filter((seed) => !own.some((address) => address.startsWith(`${seed}/p2p/`)))
+}
+
+/** The addresses that this node advertises in gossip. A long name leaves no room for the optional `/p2p`. */
 export function advertisedAddresses(transport: Pick<Transport, 'addresses'>): string[] {
-  return transport.addresses().slice(0, MEMBER_LIMITS.addresses)
+  return transport
+    .addresses()
+    .slice(0, MEMBER_LIMITS.addresses)
+    .map((one) => (one.length > MEMBER_LIMITS.addressChars ? one.replace(/\/p2p\/.*/, '') : one))
 }
 
 /** Announces changes of this node's addresses. Returns a function that stops it. */

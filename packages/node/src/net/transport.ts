@@ -7,18 +7,17 @@ import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/inte
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Flow } from '../api/flow.ts'
-import { advertisable, readAddress, withoutPeer } from '../channels/address.ts'
+import { advertisable, withoutPeer } from '../channels/address.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { createLan, isOnLan, type Lan } from '../channels/lan.ts'
 import {
-  checkListen,
   listenError,
   makeLibp2p,
   type Parts,
   STREAMS_A_PROTOCOL_MAX,
   startLibp2p
 } from '../channels/libp2p.ts'
-import { type Gate, gateOf, isPublicAddress } from '../channels/public-addresses.ts'
+import { type Gate, gateOf } from '../channels/public-addresses.ts'
 import { streamChannel } from '../channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
 import { createSecure, hostsOf, type Secure } from '../channels/tls-peers.ts'
@@ -28,6 +27,13 @@ import { type Bulk, createBulk } from './bulk.ts'
 import { type BulkServer, serveBulk, serverBudgets } from './bulk-server.ts'
 import { CONTROL_PROTOCOL, createControl } from './control.ts'
 import { createLinks, HELLO_MS, type Links } from './links.ts'
+import {
+  type Binding,
+  bindingsOf,
+  checkAdvertise,
+  createOwnAddresses,
+  loopbackNotes
+} from './own-addresses.ts'
 import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
 import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type RpcResponder } from './rpc.ts'
 
@@ -61,6 +67,8 @@ export interface TransportEvents {
 export interface TransportOptions {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
+  /** Addresses to advertise instead of those in `listen`. Port 0 stands for the listening port. */
+  advertise?: readonly string[] | undefined
   /**
    * The network's credentials: complete, from an invite, or empty. If empty, the first node of an open
    * network supplies them.
@@ -93,7 +101,9 @@ export interface TransportOptions {
 
 export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
   readonly id: PeerId
-  /** Where this node listens, with `/p2p`. Addresses that others can use are first. */
+  /** Warnings about the listen and advertise addresses. */
+  readonly notes: readonly string[]
+  /** The advertised addresses, with `/p2p`. Those that others can use are first. */
   addresses(): string[]
   /** The network, once its credentials are complete. */
   network(): Network | undefined
@@ -147,9 +157,11 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
 }
 
 /** @throws CairnError PORT_IN_USE, BAD_CONFIG */
-export async function openTransport(options: TransportOptions): Promise<Transport> {
-  checkListen(options.listen)
-  const parts = partsOf(options, await makeLibp2p(options))
+export async function openTransport(given: TransportOptions): Promise<Transport> {
+  checkAdvertise(given.advertise ?? [])
+  const bindings = await bindingsOf(given.listen)
+  const options = { ...given, listen: bindings.map(({ address }) => address) }
+  const parts = partsOf(options, await makeLibp2p(options), bindings)
   const { id, libp2p, links, secure } = parts
   await offerProtocols(options, parts)
   await startLibp2p(libp2p, options.listen)
@@ -157,38 +169,34 @@ export async function openTransport(options: TransportOptions): Promise<Transpor
     await libp2p.stop()
     throw cause
   })
+  await parts.own.resolve()
   const named = (all: Multiaddr[]) => all.map((address) => `${withoutPeer(address)}/p2p/${id}`)
-  const addresses = () => named(parts.own())
+  const addresses = () => named(parts.own.all())
   // LAN discovery may reveal private addresses, since its queries are local
   const here = () => named(advertisable(libp2p.services.listeners.addresses()))
   const lan = lanOf(options, { self: id, addresses: here, links, gate: parts.gate })
   if (options.mdns === true) lan.look('always')
-  return transportOf(options, parts, { addresses, lan })
+  const notes = loopbackNotes(bindings, options.advertise ?? [])
+  return transportOf(options, parts, { addresses, lan, notes })
 }
 
 type Limits = Required<TransportLimits>
 type Made = ReturnType<typeof partsOf>
 
 /** Creates and wires the components on top of libp2p. */
-function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
+function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: readonly Binding[]) {
   const { on, admission: credentials } = options
   const limits: Limits = { bulkStallMs: BULK_STALL_MS, helloMs: HELLO_MS, ...options.limits }
   const id = peerIdFromPrivateKey(options.privateKey).toString() as PeerId
   const isStrict = () => options.local !== true && isPublic(credentials)
   const gate = gateOf(isStrict)
-  const listened = (): Multiaddr[] => {
-    const all = advertisable(libp2p.services.listeners.addresses())
-    return isStrict() ? all.filter(isPublicAddress) : all
-  }
-  let learned: Multiaddr[] = []
-  const own = (): Multiaddr[] => [...listened(), ...learned]
-  const outlook = {
-    lacksAddress: () => isStrict() && listened().length === 0,
-    learned(addresses: readonly string[]) {
-      const read = addresses.map(readAddress).filter((one) => one !== undefined)
-      learned = outlook.lacksAddress() ? read.filter(isPublicAddress) : []
-    }
-  }
+  const own = createOwnAddresses({
+    bindings,
+    advertise: options.advertise ?? [],
+    bound: () => libp2p.services.listeners.addresses(),
+    isPermissionless: () => isPublic(credentials),
+    isStrict
+  })
   const greeted = (stream: Stream, connection: Connection) => links.greeted(stream, connection)
   const offerPublic = () =>
     libp2p.handle(PUBLIC_HELLO_PROTOCOL, greeted, { maxInboundStreams: 1, force: true })
@@ -197,8 +205,8 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
     self: id,
     credentials,
     gate,
-    joinedPublic: offerPublic,
-    addresses: () => own().map(withoutPeer),
+    joinedPublic: () => offerPublic().then(own.resolve),
+    addresses: () => own.all().map(withoutPeer),
     on: {
       ...on,
       unreached: (peer) => on.unreached?.(peer),
@@ -242,7 +250,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>) {
   })
   const serving = { control: control.receive, bulk: serveOne }
   const made = { id, libp2p, own, limits, links, control, secure, bulk, questions, budgets, serving }
-  return { ...made, gate, greeted, offerPublic, outlook }
+  return { ...made, gate, greeted, offerPublic }
 }
 
 function stallMsOf(role: Role, { bulkStallMs }: Limits): number {
@@ -280,13 +288,14 @@ async function offerProtocols({ on, bulkPort, admission }: TransportOptions, par
 
 function transportOf(
   options: TransportOptions,
-  { id, libp2p, links, control, secure, bulk, questions, budgets, gate, outlook }: Made,
-  { addresses, lan }: { addresses(): string[]; lan: Lan }
+  { id, libp2p, links, control, secure, bulk, questions, budgets, gate, own }: Made,
+  { addresses, lan, notes }: Pick<Transport, 'addresses' | 'notes'> & { lan: Lan }
 ): Transport {
   const { admission: credentials, mdns, listen } = options
   const looks = () => mdns === true || (credentials.open === false && isOnLan(listen))
   return {
     id,
+    notes,
     addresses,
     network() {
       const { id: network, open, replicas } = credentials
@@ -295,7 +304,8 @@ function transportOf(
       return { ...known, id: network, open, replicas }
     },
     dial: links.dial,
-    ...outlook,
+    lacksAddress: own.lacksAddress,
+    learned: own.learned,
     ports: () => portsOf(libp2p.services.listeners.addresses()),
     hostOf: links.hostOf,
     reaches: links.reaches,
@@ -327,6 +337,7 @@ function transportOf(
     sendBlocks: bulk.sendBlocks,
     fetchBlocks: bulk.fetchBlocks,
     async close() {
+      own.close()
       lan.close()
       links.close()
       bulk.close()

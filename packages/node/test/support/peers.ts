@@ -29,6 +29,7 @@ export interface TestPeerOptions {
   mdns?: boolean
   local?: boolean
   listen?: string[]
+  advertise?: string[]
   limits?: Partial<TransportLimits>
   bulk?: Partial<BulkServer>
   /** False: bulk by libp2p streams alone. */

@@ -1,7 +1,7 @@
 /**
  * A substitute for `await using`, which Node 22 lacks: resources are closed in reverse order after the test.
  */
-type Use = <T extends AsyncDisposable>(resource: T) => T
+export type Use = <T extends AsyncDisposable>(resource: T) => T
 
 export function scoped(test: (use: Use) => Promise<void>): () => Promise<void> {
   return async () => {
