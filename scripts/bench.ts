@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url'
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
-  s3: 'latency, throughput and server CPU of 4 KiB objects, beside MinIO [--operations N] [--only NAME]',
-  'large-bucket': 'disk, CPU and memory of many small objects [--objects N] [--clients N] [--keep] [--now]',
+  s3: 'latency, throughput and server CPU, beside MinIO [--large] [--operations N] [--only NAME]',
+  'large-bucket':
+    'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
   scale: 'failure detection and gossip traffic by cluster size, simulated [--nodes 10,100,1000]',
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'

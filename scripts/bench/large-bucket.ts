@@ -1,7 +1,8 @@
 /**
  * Cost of a large bucket on three nodes: 4 KiB objects with random keys are written, then deleted while
  * another client lists them. CPU and disk are counted until the nodes are quiet, because folds and garbage
- * collection are part of the price of a write. Linux only.
+ * collection are part of the price of a write. With `--bulk`, the objects between the timed phases are loaded
+ * through the library in key order, which is faster but says nothing about that price. Linux only.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -9,12 +10,23 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { createDaemons, run } from './daemons.ts'
+import { cidOf } from '@cairn/blocks'
+import { createNode } from '@cairn/node'
+import { createDaemons, run, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
-import { cairn, cli } from './systems/cairn.ts'
+import { cairn, cli, startNode } from './systems/cairn.ts'
 
-const { objects, clients, keep, now } = flagsOf({ objects: 120_000, clients: 32, keep: false, now: false })
+const { objects, clients, keep, now, bulk } = flagsOf({
+  objects: 120_000,
+  clients: 32,
+  keep: false,
+  now: false,
+  bulk: false
+})
+/** Objects per timed phase, at most, and per commit of the bulk load. */
+const PHASE_OBJECTS = bulk ? 8_000 : 50_000
+const BULK_OBJECTS = 1_000
 /** The grace period of garbage collection, and a minute for the last tombstones. */
 const GRACE_MS = 660_000
 const OBJECT_BYTES = 4_096
@@ -87,6 +99,35 @@ async function write(endpoint: Endpoint, count: number) {
   return { rate: (1_000 * count) / (performance.now() - startedMs), seconds: cpuSeconds() - before }
 }
 
+/** Runs the first node in this process meanwhile. The keys are spread evenly among the random ones. */
+async function load(endpoint: Endpoint, count: number): Promise<void> {
+  const home = join(directory, '0')
+  await cli('--home', home, 'stop')
+  const node = await createNode({ home, tuneV8: true })
+  const changeOf = (index: number) => {
+    const bytes = new Uint8Array(randomBytes(OBJECT_BYTES))
+    const etag = hash('md5', bytes)
+    const start = Math.floor((index / count) * 2 ** 32).toString(16)
+    const object = { cid: cidOf(bytes), size: OBJECT_BYTES, etag, modifiedMs: Date.now() }
+    return { key: start.padStart(8, '0') + etag.slice(8), object, bytes }
+  }
+  try {
+    await until('the bucket is readable', () => node.buckets.snapshot(BUCKET))
+    for (let done = 0; done < count; done += BULK_OBJECTS) {
+      if (done % (50 * BULK_OBJECTS) === 0) console.error(`loaded ${done} of ${count}`)
+      const length = Math.min(BULK_OBJECTS, count - done)
+      await node.buckets.change(
+        BUCKET,
+        Array.from({ length }, (_, i) => changeOf(done + i))
+      )
+    }
+  } finally {
+    await node.stop()
+  }
+  await startNode(home, daemons, ['--s3'])
+  await until('S3 answers', () => keysAfter(endpoint, '0'))
+}
+
 async function ask(endpoint: Endpoint, method: string, query: string, body?: string): Promise<string> {
   const url = new URL(`/${BUCKET}?${query}`, endpoint.url)
   const md5 = body === undefined ? {} : { 'content-md5': hash('md5', body, 'base64') }
@@ -133,23 +174,26 @@ try {
   const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
   await wait(WINDOW_MS)
   const [idleCores, emptyDisk] = [await coresInWindow(), await diskBytes()]
-  // The first tenth warms the nodes up. The second is the rate of a nearly empty bucket.
-  const tenth = Math.min(50_000, Math.floor(objects / 10))
-  const phases = []
-  for (const count of [tenth, tenth, objects - 3 * tenth, tenth]) phases.push(await write(endpoint, count))
-  const [, early, , late] = phases as [unknown, (typeof phases)[0], unknown, (typeof phases)[0]]
-  const writeSeconds = phases.reduce((sum, { seconds }) => sum + seconds, 0)
+  // The first phase warms the nodes up. The second is the rate of a nearly empty bucket.
+  const phase = Math.min(PHASE_OBJECTS, Math.floor(objects / 10))
+  const [warm, early] = [await write(endpoint, phase), await write(endpoint, phase)]
+  if (bulk) await load(endpoint, objects - 4 * phase)
+  const middle = await write(endpoint, bulk ? phase : objects - 3 * phase)
+  const late = await write(endpoint, phase)
   tell('PUT/s, early', early.rate, 0)
   tell('PUT/s, at the end', late.rate, 0)
   tell('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 1,000,000')
   tell('the same by CPU per PUT', early.seconds / late.seconds, 2)
-  tell('CPU of the writes, s', writeSeconds, 1)
   tell('peak memory while writing, MiB', peakMemory(), 0)
-  const cleanup = await cleanUp(idleCores)
-  peakDisk = Math.max(peakDisk, await diskBytes())
-  tell('cleanup CPU, of that of the writes', cleanup / writeSeconds, 3, '0.1')
-  tell('disk of an empty node, MiB', emptyDisk / MIB, 1)
-  tell('peak disk beyond that, of the payload', (peakDisk - emptyDisk) / (objects * OBJECT_BYTES), 2, '1.6')
+  if (!bulk) {
+    const writeSeconds = warm.seconds + early.seconds + middle.seconds + late.seconds
+    tell('CPU of the writes, s', writeSeconds, 1)
+    const cleanup = await cleanUp(idleCores)
+    peakDisk = Math.max(peakDisk, await diskBytes())
+    tell('cleanup CPU, of that of the writes', cleanup / writeSeconds, 3, '0.1')
+    tell('disk of an empty node, MiB', emptyDisk / MIB, 1)
+    tell('peak disk beyond that, of the payload', (peakDisk - emptyDisk) / (objects * OBJECT_BYTES), 2, '1.6')
+  }
   if (!keep) {
     peakMemory()
     const startedMs = performance.now()

@@ -15,7 +15,7 @@ function argsOf(...args: string[]): string[] {
 
 export const cli = (...args: string[]): Promise<string> => run(process.execPath, argsOf(...args))
 
-async function startNode(home: string, daemons: Daemons, flags: string[], env: object = {}) {
+export async function startNode(home: string, daemons: Daemons, flags: string[], env: object = {}) {
   const own = ['--home', home, '--port', '0', '--listen', '127.0.0.1:0', '--while-pid', `${process.pid}`]
   await daemons.start(process.execPath, argsOf('start', ...own, ...flags), env)
   return await until('Cairn is up', async () => {
