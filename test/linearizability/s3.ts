@@ -17,7 +17,7 @@ import { buildChecker, explain, nowUs, type Operation, WHY_NO_CHECKER } from './
 import { startWorkload, type Workload } from './workload.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
-/** A long run injects random faults until it has reached both numbers. */
+/** A long run spreads this many random faults evenly over this many operations. */
 const FAULTS = Number(process.env.CAIRN_FAULTS ?? 0)
 const OPERATIONS = Number(process.env.CAIRN_OPERATIONS ?? 0)
 /** It starts no further round after this time. */
@@ -25,7 +25,9 @@ const UNTIL_MS = Number(process.env.CAIRN_MINUTES ?? Infinity) * 60_000
 /** The folder that receives the history and the logs of the nodes. */
 const OUTPUT = process.env.CAIRN_OUTPUT
 
-const [MACHINES, FIRST_NODES] = [6, 4]
+/** With fewer machines each operation has fewer voters, and a long run needs less CPU time. */
+const MACHINES = Number(process.env.CAIRN_MACHINES ?? 6)
+const FIRST_NODES = 4
 const SHORT_RUN: readonly Round[] = [
   ['link', 'join'],
   ['partition', 'kill'],
@@ -44,15 +46,18 @@ async function injectFaults({ cluster, workload, faults, events }: Run): Promise
   const random = seeded(SEED)
   const log = (event: string) => events.push({ startUs: nowUs(), event })
   const next = (index: number): Round | undefined => {
-    if (FAULTS + OPERATIONS === 0) return SHORT_RUN[index]
-    const isDone = faults.length >= FAULTS && answered(workload.history).length >= OPERATIONS
-    return isDone || performance.now() > UNTIL_MS ? undefined : drawRound(cluster, random)
+    if (FAULTS === 0) return SHORT_RUN[index]
+    return faults.length >= FAULTS || isLate() ? undefined : drawRound(cluster, random)
   }
+  const isLate = () => performance.now() > UNTIL_MS
+  const isBehind = () => answered(workload.history).length * FAULTS < OPERATIONS * faults.length
   await workload.progress()
   for (let index = 0, round = next(0); round !== undefined; round = next(++index)) {
     faults.push(...round.filter((fault) => fault !== undefined))
     await runRound(cluster, round, { random, log })
-    await workload.progress()
+    do await workload.progress()
+    while (isBehind() && !isLate())
+    if (FAULTS > 0) console.error(`${faults.length} faults, ${answered(workload.history).length} operations`)
   }
 }
 

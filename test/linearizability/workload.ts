@@ -9,7 +9,7 @@ import { type Cluster, encrypts, endpointOf, members, SETTLE_MS } from './cluste
 import type { Call, Operation, OperationType } from './history.ts'
 import { perform } from './requests.ts'
 
-const CLIENTS_PER_MACHINE = 2
+const CLIENTS_PER_MACHINE = Number(process.env.CAIRN_CLIENTS ?? 2)
 /** A client sends bursts of requests, so that they overlap although the load is light. */
 const BURST_MAX = 10
 const PAUSE_MS_MAX = 500
