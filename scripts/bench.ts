@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 const BENCHMARKS: Readonly<Record<string, string>> = {
   compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
   s3: 'latency, throughput and server CPU, beside MinIO [--large] [--operations N] [--only NAME]',
+  large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
