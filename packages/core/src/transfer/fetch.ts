@@ -144,9 +144,9 @@ function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | 
 }
 
 /** Whether the repair queue accepts more blocks reported by this member. */
-export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefined): boolean {
-  if (wants.byKey.size >= LIMITS.repairQueue) return false
-  return source === undefined || (loads.get(source)?.told ?? 0) < LIMITS.repairQueuePerSource
+export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefined, blocks = 1): boolean {
+  if (wants.byKey.size + blocks > LIMITS.repairQueue) return false
+  return source === undefined || (loads.get(source)?.told ?? 0) + blocks <= LIMITS.repairQueuePerSource
 }
 
 /** Removes the want for a block that is now stored. */
