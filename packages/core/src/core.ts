@@ -27,13 +27,13 @@ import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
 import { livingCarriers } from './refs/table.ts'
-import { type Missing, repairMissing } from './repair.ts'
+import { type Missing, mayList, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
 import type { Count } from './safety/replica-count.ts'
 import { surveysDeadline, surveysTick } from './safety/survey.ts'
 import { isDropped } from './seats/lease-expiry.ts'
 import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
-import { fetchDeadline, fetchForget, fetchTick, hasRepairRoom } from './transfer/fetch.ts'
+import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
 import { membersKnown, mirrorScene, refScene, seatScene, viewOf, withSeats } from './views.ts'
@@ -125,7 +125,7 @@ function withoutExpired({ rounds }: Core, missing: Missing): Missing {
 /** Starts an anti-entropy round if one is due, and updates the data deadline. */
 function compareTick(core: Core, dataMs: number): CompareAction[] {
   const { reconciler, holders, fetches } = core
-  const actions = reconcileTick(reconciler, holders, (peer) => hasRepairRoom(fetches, peer), dataMs)
+  const actions = reconcileTick(reconciler, holders, (peer) => mayList(fetches, peer), dataMs)
   core.dataDueMs = Math.min(core.restDueMs, reconcileDeadline(reconciler))
   return actions
 }

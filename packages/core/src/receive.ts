@@ -14,11 +14,11 @@ import { ownMember } from './membership/state.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { onDirectoryMessage, shareDirectory } from './mirrors/discovery.ts'
 import { onRefMessage } from './refs/refs.ts'
+import { mayList } from './repair.ts'
 import type { AtRiskMessage } from './safety/at-risk.ts'
 import { onScrubMessage } from './safety/scrub.ts'
 import { onSurveyMessage, type SurveyAction, type SurveyMessage } from './safety/survey.ts'
 import { onSeatMessage } from './seats/receive.ts'
-import { hasRepairRoom } from './transfer/fetch.ts'
 import type { Core, CoreEvent, Effect } from './types.ts'
 import { refScene, surveyScene, viewOf } from './views.ts'
 import {
@@ -66,7 +66,7 @@ export function receive(
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
   if (!isCompare(message)) return surveyed(core, from, message, dataMs)
-  const peer = { from, mayAsk: hasRepairRoom(core.fetches, from) }
+  const peer = { from, mayAsk: mayList(core.fetches, from) }
   return onCompareMessage(core.reconciler, core.holders, peer, message, dataMs)
 }
 

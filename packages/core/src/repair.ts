@@ -10,8 +10,9 @@
 
 import type { Listed } from './anti-entropy/messages.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
+import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
-import { type Fetches, want } from './transfer/fetch.ts'
+import { type Fetches, hasRepairRoom, want } from './transfer/fetch.ts'
 
 /** Blocks that another member has and that are missing here. */
 export interface Missing {
@@ -21,11 +22,22 @@ export interface Missing {
   entries: readonly Listed[]
 }
 
+/**
+ * A queue this long is not made of writes in flight, so further repairs skip the delay. It would limit repair
+ * to one queue per delay, 2,000 blocks a second.
+ */
+const BACKLOG_BLOCKS = 1_024
+
+/** Whether the repair queue has space for all keys that listings from this member may return. */
+export function mayList(fetches: Fetches, from: PeerId): boolean {
+  return hasRepairRoom(fetches, from, LIMITS.keysExpected)
+}
+
 /** Queues repairs of missing blocks that this member must hold. A full member fetches nothing. */
 export function repairMissing(fetches: Fetches, holders: Holders, missing: Missing, nowMs: number): void {
   const { from, slot, replicas, entries } = missing
   if (!mayFetch(holders, fetches.self, slot, replicas)) return
-  const urgent = isUrgent(holders, slot, replicas)
+  const urgent = fetches.wants.byKey.size >= BACKLOG_BLOCKS || isUrgent(holders, slot, replicas)
   const notBeforeMs = urgent ? nowMs : nowMs + fetches.config.settleMs
   for (const { key, size } of entries) {
     want(fetches, { key, purpose: 'repair', replicas, source: from, size, notBeforeMs }, nowMs)

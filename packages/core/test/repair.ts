@@ -1,7 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { DATA_LIMITS } from '../src/base/limits.ts'
 import { actingHolders } from '../src/placement/holders.ts'
-import { repairLost, repairMissing } from '../src/repair.ts'
+import { mayList, repairLost, repairMissing } from '../src/repair.ts'
 import { createFetches } from '../src/transfer/fetch.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from './support/data.ts'
 
@@ -38,6 +39,19 @@ repair('repairs at once when a holder of the slot is dead', () => {
   const fetches = createFetches(peer(0), CONFIG)
   repairMissing(fetches, holders, missing(OURS), 100)
   assert.is(fetches.wants.byKey.get(keyIn(OURS))?.notBeforeMs, 100)
+})
+
+repair('with a backlog, repairs start at once, and listing stops before the queue overflows', () => {
+  const fetches = createFetches(peer(0), CONFIG)
+  const holders = six()
+  let count = 0
+  for (; mayList(fetches, peer(1)); count++) {
+    const entries = [{ key: keyIn(OURS, count), size: 1, claims: '00'.repeat(8) }]
+    repairMissing(fetches, holders, { ...missing(OURS), entries }, 100)
+  }
+  assert.is(count - 1 + DATA_LIMITS.keysExpected, DATA_LIMITS.repairQueuePerSource)
+  assert.is(fetches.wants.byKey.get(keyIn(OURS, count - 1))?.notBeforeMs, 100)
+  assert.ok(mayList(fetches, peer(2)))
 })
 
 repair('repairs nothing as a non-holder or while full', () => {

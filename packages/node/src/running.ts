@@ -22,8 +22,8 @@ import { createSend } from './net/send.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-/** Cache size for verified claim headers: one per concurrent put. */
-const TRUSTED_HEADERS_MAX = 4_096
+/** Cache size for verified claim headers, 100 bytes each. A repair meets those of all puts, in slot order. */
+const TRUSTED_HEADERS_MAX = 32_768
 /** Minimum interval between reports of foreground traffic to the core, ms. Each report lasts longer. */
 const SERVED_MS = 250
 

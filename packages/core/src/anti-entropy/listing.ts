@@ -10,6 +10,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createTokens } from '../base/store-requests.ts'
 import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
 import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { isListedElsewhere, keysInFlight, keysOnPage } from './listing-budget.ts'
 import type { Claimed } from './messages.ts'
 import {
   type Asked,
@@ -74,7 +75,7 @@ export interface ListScene extends Held {
 
 /** Requests as many listings as the limits allow. `mayAsk`: the repair queue has space for the results. */
 export function askListings(
-  { listings, mine }: ListScene,
+  { listings, mine, peers }: ListScene,
   peer: Peer,
   { mayAsk, nowMs }: { mayAsk: boolean; nowMs: number }
 ): CompareAction[] {
@@ -83,20 +84,22 @@ export function askListings(
     peer.listing.delete(place)
   }
   if (!mayAsk || peer.toList.size === 0) return []
+  let keys = keysInFlight(peer)
+  if (keys > LIMITS.keysExpected / 2) return [] // avoids one request per slot
   const actions: CompareAction[] = []
   for (;;) {
     const slots: Asked[] = []
     const held: Asked[] = []
-    let keys = 0
     for (const [place, { offered, blocks }] of peer.toList) {
       const count = slots.length + held.length
       if (peer.listing.size >= LIMITS.listsPerMember || count === LIMITS.slotsListed) break
-      keys += blocks
-      if (count > 0 && keys > LIMITS.keysExpected) break
+      if (keys + keysOnPage(blocks) > LIMITS.keysExpected) break
       peer.toList.delete(place)
+      if (!offered && isListedElsewhere({ peers, peer, nowMs }, place, blocks)) continue
+      keys += keysOnPage(blocks)
       const none = { fingerprint: undefined, after: undefined, token: undefined, pages: 0 }
       const untilMs = nowMs + LISTING_TIMEOUT_MS
-      peer.listing.set(place, { offered, missing: false, behind: false, ...none, untilMs })
+      peer.listing.set(place, { offered, blocks, missing: false, behind: false, ...none, untilMs })
       const own = mine.get(place)?.blocks ?? 0
       const isBrief = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
       ;(isBrief ? held : slots).push({ ...fromPlace(place), after: undefined, have: undefined })

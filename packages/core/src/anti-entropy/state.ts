@@ -82,6 +82,8 @@ export interface Round {
 export interface Listing {
   /** The peer offered this place and expects a confirmation once we have all of it. */
   offered: boolean
+  /** The block count that the peer reported. */
+  blocks: number
   missing: boolean
   /** The peer lacks claims that we have. */
   behind: boolean

@@ -47,7 +47,7 @@ export const DATA_LIMITS = {
   claimsPerMember: 8_192,
   /** Slots waiting for their keys to be listed. */
   listQueue: 4_096,
-  /** Slots per list request, and the number of keys expected in its reply. */
+  /** Slots per list request, and the number of keys expected in all replies from one member. */
   slotsListed: 256,
   keysExpected: 2_048,
   /** Bytes of key marks per list request. The whole message stays under 64 KiB. */

@@ -186,12 +186,10 @@ listing('bounds queued and running listings, and starts none while the repair qu
   assert.equal(askListings(sceneOf(), other, NOW), [])
 })
 
-listing('requests fewer slots per message when they have many keys', () => {
+listing('a slot with many keys counts as one page', () => {
   const other = createPeer(peer(1))
-  for (const [i, blocks] of [5, DATA_LIMITS.keysExpected, 1e9, 1, 1].entries()) {
-    queueList(other, { place: PLACE + i, blocks }, false)
-  }
-  assert.equal(slotsOf(askListings(sceneOf(), other, NOW)), [1, 1, 1, 2])
+  for (let i = 0; i < 20; i++) queueList(other, { place: PLACE + i, blocks: 1e9 }, true)
+  assert.equal(slotsOf(askListings(sceneOf(), other, NOW)), [DATA_LIMITS.keysExpected / DATA_LIMITS.pageKeys])
 })
 
 function slotsOf(actions: ReturnType<typeof askListings>): number[] {
@@ -319,6 +317,45 @@ listing('marks depend on claims, and another nonce resolves a collision', () => 
   for (let nonce = 0; nonce < 50; nonce++) {
     assert.is(keyMark(one, nonce).length, 8)
     assert.not.ok(same(nonce, { ...one, claims: '01'.repeat(8) }))
+  }
+})
+
+/** A member with 100 differing slots of 150 blocks, all queued for listing. */
+function withFullSlots(id: number, blockBytes: number): Peer {
+  const other = createPeer(peer(id))
+  for (let slot = 0; slot < 100; slot++) {
+    const place = 3 * 65_536 + slot
+    other.differing.set(place, {
+      slot,
+      replicas: 3,
+      blocks: 150,
+      bytes: 150 * blockBytes,
+      fingerprint: PRINT
+    })
+    queueList(other, { place, blocks: 150 }, false)
+  }
+  return other
+}
+
+listing('expects no more keys from a member than the repair queue has space for', () => {
+  const [scene, other] = [sceneOf(), withFullSlots(1, 16)]
+  askListings(scene, other, NOW)
+  assert.equal(askListings(scene, other, NOW), [])
+  assert.is(other.listing.size, Math.floor(DATA_LIMITS.keysExpected / 150))
+})
+
+listing('lists a slot of small blocks from one member only, unless it still differs afterwards', () => {
+  for (const blockBytes of [16, 2 ** 20]) {
+    const [one, two] = [withFullSlots(1, blockBytes), withFullSlots(2, blockBytes)]
+    const scene = sceneOf(createListings(), [one, two])
+    for (const other of [one, two]) askListings(scene, other, NOW)
+    assert.is(two.listing.size, one.listing.size)
+    assert.is(two.listing.has(PLACE), blockBytes > 16)
+    two.listing.clear()
+    two.toList.clear()
+    queueList(two, { place: PLACE, blocks: 150 }, false)
+    askListings(scene, two, NOW)
+    assert.equal([one.listing.has(PLACE), two.listing.has(PLACE)], [true, true])
   }
 })
 
