@@ -331,7 +331,9 @@ export class DiskStore implements Store {
   }
 
   async changes(limit: number): Promise<SlotSummary[]> {
-    return this.#call(() => this.#changes.take(limit, slotSource(this.#catalog)))
+    const summaries = await this.#call(() => this.#changes.take(limit, slotSource(this.#catalog)))
+    this.#writer.saveSummaries()
+    return summaries
   }
 
   usage(): Usage {

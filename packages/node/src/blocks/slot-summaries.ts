@@ -1,6 +1,6 @@
 /** Debounced reports to core of changed slots and of free space, in bounded pieces. */
 import type { Usage } from '@cairn/blocks'
-import { type CoreEvent, isError, type PeerId } from '@cairn/core'
+import { type CoreEvent, isError, type PeerId, SLOTS, type SlotSummary } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
@@ -24,6 +24,16 @@ const ALONG_MS = 2_000
 const ROOTS_MAX = 4_096
 /** Slots in one event. */
 const PIECE = 1_024
+/**
+ * A changed slot is read in full, so in a large store a fast put would cause continuous reading. While writes
+ * continue and no caller waits, a piece with this many blocks is followed by a pause of this many times its
+ * duration. Summaries then take a tenth of the time, whatever the size of the store.
+ */
+const PACED_BLOCKS_MIN = 8 * PIECE
+const PAUSE_FACTOR = 9
+const PAUSE_MS_MAX = 10_000
+/** Pieces after which a paced read ends, so that the anti-entropy requests waiting for it are served. */
+const PACED_PIECES_MAX = SLOTS / PIECE
 /** Polling interval, ms: blocks may have been deleted, or a read may have failed. */
 const LOOK_AGAIN_MS = 5_000
 
@@ -68,6 +78,10 @@ export function isOutOfSpace(usage: Usage): boolean {
   return stateOf(usage) !== 'room'
 }
 
+function blocksIn(summaries: readonly SlotSummary[]): number {
+  return summaries.reduce((sum, { blocks }) => sum + blocks, 0)
+}
+
 export function startSummaries(
   store: Store,
   dispatch: (event: CoreEvent) => void,
@@ -79,6 +93,10 @@ export function startSummaries(
   let sinceMs: number | undefined
   let reading: Promise<void> | undefined
   let dirty = false
+  let changedMs = Number.NEGATIVE_INFINITY
+  /** Callers that wait for the current summaries. */
+  let flushing = 0
+  let endPause: (() => void) | undefined
   let wereMany = false
   let failed = false
   let stopped = false
@@ -103,14 +121,30 @@ export function startSummaries(
     log(...SAID[state])
     if (usage.diskFull) log('warn', 'the disk is full before the capacity is reached: free disk space')
   }
+  /** Ends early when the writes stop, a caller waits or the node stops. */
+  const pause = async (ms: number): Promise<void> => {
+    const untilMs = nowMs() + Math.min(ms, PAUSE_MS_MAX)
+    const leftMs = (): number => Math.min(untilMs, changedMs + GATHER_MS_MANY) - nowMs()
+    while (flushing === 0 && !stopped && leftMs() > 0) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const timeout = setTimeout(resolve, leftMs())
+      endPause = resolve
+      await promise
+      clearTimeout(timeout)
+    }
+  }
   const read = async (): Promise<void> => {
     dirty = false
     wereMany = false
-    for (let more = true; more && !stopped; ) {
+    for (let paced = 0; !stopped; ) {
+      const startedMs = nowMs()
       const summaries = await store.changes(PIECE)
       if (summaries.length > 0) dispatch({ type: 'summaries', summaries })
-      more = summaries.length === PIECE
-      wereMany ||= more
+      if (summaries.length < PIECE) break
+      wereMany = true
+      if (!dirty || flushing > 0 || blocksIn(summaries) < PACED_BLOCKS_MIN) continue
+      if (++paced > PACED_PIECES_MAX) break // `dirty` schedules the rest
+      await pause(PAUSE_FACTOR * (nowMs() - startedMs))
     }
     failed = false
     look()
@@ -143,6 +177,7 @@ export function startSummaries(
   return {
     changed() {
       dirty = true
+      changedMs = nowMs()
       later()
     },
     hasten() {
@@ -158,11 +193,15 @@ export function startSummaries(
       return isLate ? run() : reading
     },
     async flush() {
+      flushing++
+      endPause?.()
       await reading // it began before the call, and may lack the latest changes
       if (!stopped) await run()
+      flushing--
     },
     async stop() {
       stopped = true
+      endPause?.()
       clearTimeout(timer)
       clearInterval(again)
       await reading

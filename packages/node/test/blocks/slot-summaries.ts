@@ -113,4 +113,36 @@ summaries('a pause in a long put does not trigger a summary, unless status is re
   }
 })
 
+summaries('a large store pauses its summaries under writes, until a caller waits', async () => {
+  const piece = Array.from({ length: 1_024 }, (_, slot) => {
+    return { slot, replicas: 3, blocks: 150, bytes: 150, fingerprint: 'ab'.repeat(16) }
+  })
+  let [reads, nowMs] = [0, 0]
+  const changes = async () => {
+    await undefined
+    nowMs += 500
+    started.changed()
+    return ++reads <= 3 ? piece : []
+  }
+  const ignore = (): void => undefined
+  const started = startSummaries(
+    { ...memoryStore({ capacity: 1_000 }), changes },
+    ignore,
+    ignore,
+    () => nowMs
+  )
+  try {
+    started.changed()
+    nowMs = 3_000
+    const waiting = started.compared('12D3KooWA' as PeerId, 'root')
+    await new Promise(setImmediate)
+    assert.is(reads, 1)
+    await started.flush()
+    await waiting
+    assert.is(reads, 5)
+  } finally {
+    await started.stop()
+  }
+})
+
 summaries.run()

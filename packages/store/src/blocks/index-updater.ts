@@ -2,7 +2,7 @@
  * Index updater: applies batches of durable groups to the index in order, and marks the slots that they
  * change. An index write that the disk rejects is retried until it succeeds.
  */
-import type { BlockKey, CairnError } from '@cairn/core'
+import { type BlockKey, type CairnError, slotOf } from '@cairn/core'
 import type { Catalog, CatalogBatch, CatalogState, SegmentRow } from '../catalog/catalog.ts'
 import { type Row, rowStat } from '../catalog/row.ts'
 import type { SlotChanges } from '../catalog/slot-changes.ts'
@@ -93,6 +93,19 @@ export class IndexUpdater {
     await done
   }
 
+  /** Saves new slot summaries between two batches, when every change in the index has been marked. */
+  saveSummaries(): void {
+    const { changes, room } = this.#context
+    if (!changes.hasUnsaved || this.#closing) return
+    this.#applying = this.#applying.then(async () => {
+      if (this.#refusal.fence !== undefined || this.#refusal.readOnly || room.diskFull) return
+      const mustSync = this.#syncIndex // it is meant for the next batch of rows
+      // No call waits for this batch. If it is lost, the next open reads the slots' rows.
+      await this.#persist({ rows: [], segments: [], summaries: changes.takeUnsaved() }, () => undefined)
+      this.#syncIndex ||= mustSync
+    })
+  }
+
   /** Stops retrying: a batch that fails from now on is replayed at the next open. */
   closing(): void {
     this.#closing = true
@@ -108,11 +121,14 @@ export class IndexUpdater {
     if (this.#refusal.fence !== undefined) return refused(this.#refusal.fence)
     const { segments, totals, changes } = this.#context
     const rows = new Map<BlockKey, Row | undefined>()
+    const changedSlots: number[] = []
     const touched = this.#unsaved
     this.#unsaved = new Set()
     for (const { effects, at, end } of batch) {
       for (const effect of effects) {
         rows.set(effect.key, effect.after)
+        if (!effect.quiet && (effect.before?.block || effect.after?.block))
+          changedSlots.push(slotOf(effect.key))
         weigh(effect, at, (segment, weight) => {
           touched.add(segment)
           const row = segments.get(segment)
@@ -129,7 +145,7 @@ export class IndexUpdater {
     const applied = [...touched].map((segment) => [segment, segments.get(segment)] as const)
     const state = { ...this.#state, applied: last.end, ...totals }
     this.#state = state
-    if (!(await this.#persist({ rows, segments: applied, state }, refused))) return
+    if (!(await this.#persist({ rows, segments: applied, state, changedSlots }, refused))) return
     for (const { effects } of batch) for (const effect of effects) mark(effect, changes)
     done()
   }

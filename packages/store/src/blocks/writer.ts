@@ -133,6 +133,11 @@ export class Writer {
     return this.#indexing.setSegment(segment, change)
   }
 
+  /** Saves the slot summaries computed so far, in the background. */
+  saveSummaries(): void {
+    this.#indexing.saveSummaries()
+  }
+
   async close(): Promise<void> {
     this.#closing = true
     this.#indexing.closing()

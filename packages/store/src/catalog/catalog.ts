@@ -11,9 +11,11 @@ import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { InlineReads } from '../segments/inline-reads.ts'
 import type { Position } from '../segments/record.ts'
+import { BatchLookups } from './batch-lookups.ts'
 import { cut, cutsOf } from './index-log.ts'
 import { levelDb, openError, reading } from './leveldb.ts'
 import { decodeRow, encodeRow, type Row } from './row.ts'
+import { SavedSummaries, type SlotSummaries, SUMMARIES_VERSION } from './saved-summaries.ts'
 
 export interface SegmentRow {
   size: number
@@ -47,8 +49,15 @@ export interface CatalogState {
 export interface CatalogBatch {
   rows: Iterable<readonly [BlockKey, Row | undefined]>
   segments: Iterable<readonly [number, SegmentRow | undefined]>
-  state: CatalogState
+  /** Required unless the batch has only summaries. */
+  state?: CatalogState
+  /** The slots whose summaries the rows change. Default: the slots of all rows. */
+  changedSlots?: readonly number[]
+  /** Summaries to save. They must describe the index as it is after this batch. */
+  summaries?: SlotSummaries
 }
+
+type StoredState = CatalogState & { summaries?: number }
 
 /** Prefixes of the supported multihashes, sorted. */
 const HASH_PREFIXES = ['1220', '1340', '1e20']
@@ -74,6 +83,11 @@ const RUN_ROWS = 1024
 /** Lookups of up to this many rows take about 50 µs and run synchronously. */
 const AT_ONCE_ROWS = 16
 const CACHE_BYTES = 8 * 1024 * 1024
+/**
+ * LevelDB maps every open table of 2 MB into memory. Its minimum, 64 tables and 10 other files, bounds the
+ * resident size. Reopening a table from the page cache costs about 15 µs.
+ */
+const OPEN_FILES_MAX = 74
 
 const BINARY = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
 interface Range {
@@ -89,6 +103,8 @@ export class Catalog {
   readonly directory: string
   readonly #writeBufferBytes: number
   readonly #atOnce = new InlineReads()
+  readonly #summaries = new SavedSummaries()
+  readonly #lookups = new BatchLookups()
   #level: Level
   #isGone = false
 
@@ -107,6 +123,12 @@ export class Catalog {
     }
     const catalog = new Catalog(directory, writeBufferBytes)
     await catalog.#openLevel()
+    try {
+      await catalog.#summaries.load(catalog.#level, (await catalog.#storedState())?.summaries)
+    } catch (cause) {
+      await catalog.close()
+      throw cause
+    }
     return catalog
   }
 
@@ -125,6 +147,7 @@ export class Catalog {
       createIfMissing,
       compression: false, // digests do not compress
       cacheSize: CACHE_BYTES,
+      maxOpenFiles: OPEN_FILES_MAX,
       writeBufferSize: this.#writeBufferBytes
     })
   }
@@ -167,16 +190,20 @@ export class Catalog {
   async #values(names: Buffer[]): Promise<(Buffer | undefined)[]> {
     const few = names.length <= AT_ONCE_ROWS
     const values = few ? this.#atOnce.read(() => names.map((name) => this.#level.getSync(name))) : undefined
-    return values ?? this.#level.getMany(names)
+    return values ?? (few ? this.#level.getMany(names) : this.#lookups.get(this.#level, names))
   }
 
   /** Writes the batch atomically. It is durable on return only with `sync`. */
-  async apply({ rows, segments, state }: CatalogBatch, sync: boolean): Promise<number> {
-    let bytes = 200
+  async apply(update: CatalogBatch, sync: boolean): Promise<number> {
+    const { rows, segments, state, summaries = new Map() } = update
+    const slots: number[] = []
+    const changedSlots = update.changedSlots ?? slots
+    let bytes = 200 + 50 * summaries.size
     try {
       const batch = this.#level.batch() // an array of operations is 50% slower
-      batch.put(STATE_KEY, Buffer.from(JSON.stringify(state)))
+      if (state) batch.put(STATE_KEY, Buffer.from(JSON.stringify({ ...state, summaries: SUMMARIES_VERSION })))
       for (const [key, row] of rows) {
+        slots.push(slotOf(key))
         const value = row && encodeRow(row)
         bytes += 50 + (value?.length ?? 0)
         if (value) batch.put(rowKey(key), value)
@@ -186,7 +213,11 @@ export class Catalog {
         if (row) batch.put(segmentKey(segment), Buffer.from(JSON.stringify(row)))
         else batch.del(segmentKey(segment))
       }
+      this.#summaries.remove(batch, changedSlots)
+      this.#summaries.add(batch, summaries)
       await batch.write({ sync })
+      if (state) this.#lookups.blocks = state.blocks
+      this.#summaries.removed(changedSlots.filter((slot) => !summaries.has(slot)))
     } catch (cause) {
       throw storeError(cause, 'cannot write the index')
     }
@@ -194,8 +225,24 @@ export class Catalog {
   }
 
   async state(): Promise<CatalogState | undefined> {
+    const stored = await this.#storedState()
+    if (stored === undefined) return undefined
+    const { summaries: _, ...state } = stored
+    return state
+  }
+
+  async #storedState(): Promise<StoredState | undefined> {
     const value = await reading(this.#level.get(STATE_KEY))
-    return value && (JSON.parse(value.toString()) as CatalogState)
+    return value && (JSON.parse(value.toString()) as StoredState)
+  }
+
+  get hasSummaries(): boolean {
+    return !this.#isGone && !this.#summaries.isEmpty
+  }
+
+  /** The saved summaries of those of the slots that have one. */
+  async summaries(slots: readonly number[]): Promise<SlotSummaries> {
+    return this.#isGone ? new Map() : this.#summaries.read(this.#level, slots)
   }
 
   async segments(): Promise<Map<number, SegmentRow>> {
@@ -318,7 +365,9 @@ export class Catalog {
     const end = Math.max(slot + 1, Math.min(...ends))
     const slots = new Map<number, [BlockKey, Row][] | undefined>()
     for (const row of all.flat().filter(([key]) => slotOf(key) < end)) {
-      slots.set(slotOf(row[0]), [...(slots.get(slotOf(row[0])) ?? []), row])
+      const rows = slots.get(slotOf(row[0]))
+      if (rows === undefined) slots.set(slotOf(row[0]), [row])
+      else rows.push(row)
     }
     if (Math.min(...ends) <= slot) slots.set(slot, undefined)
     return { slots: new Map([...slots].sort(([a], [b]) => a - b)), end }

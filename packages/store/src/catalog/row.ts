@@ -107,20 +107,21 @@ export function decodeRow(from: Buffer): Row {
 }
 
 /** Size of the direct-mapped claimant intern table. An estimate. */
-const CLAIMANTS_KNOWN = 64
-const known: { bytes: Buffer; text: string }[] = []
+const CLAIMANTS_KNOWN = 4_096
+const known = new Array<{ bytes: Uint8Array; text: string } | undefined>(CLAIMANTS_KNOWN).fill(undefined)
 
 /** Interns a claimant: blocks of one upload have the same claimants, so their rows share one string. */
 function claimantAt(from: Buffer, at: number, length: number): string {
-  const place = (from[at + length - 1] as number) % CLAIMANTS_KNOWN
+  const place = from.readUInt16BE(at + length - 2) % CLAIMANTS_KNOWN
   const last = known[place]
   if (last !== undefined && isAt(from, at, last.bytes, length)) return last.text
   const text = from.toString('hex', at, at + length)
-  known[place] = { bytes: Buffer.from(text, 'hex'), text }
+  // Not a pooled buffer, which would keep its whole pool alive.
+  known[place] = { bytes: new Uint8Array(from.subarray(at, at + length)), text }
   return text
 }
 
-function isAt(from: Buffer, at: number, bytes: Buffer, length: number): boolean {
+function isAt(from: Buffer, at: number, bytes: Uint8Array, length: number): boolean {
   if (bytes.length !== length) return false
   for (let i = 0; i < length; i++) if (bytes[i] !== from[at + i]) return false
   return true

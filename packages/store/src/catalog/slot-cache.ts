@@ -12,7 +12,7 @@ const BLOCKS_MAX = 131_072
 /** Records allocated at a time. */
 const CHUNK_BLOCKS = 2_048
 /** Larger slots are not cached, because an update searches the slot linearly. */
-const SLOT_BLOCKS_MAX = 32
+export const SLOT_BLOCKS_MAX = 32
 
 /** Length for SHA-256 and BLAKE3. A slot with a longer multihash is not cached. */
 const MULTIHASH_BYTES = 34
@@ -25,8 +25,6 @@ const RECORD_BYTES = REPLICAS_AT + 1
 /** Sentinel record numbers: the slot is not cached; end of the slot's list. */
 const UNKNOWN = 0
 const END = 1
-
-const NO_PART = Buffer.alloc(0)
 
 /** A block's position in its slot's list, or its insertion point. */
 interface Place {
@@ -152,9 +150,7 @@ export class SlotCache {
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
       const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
       const [size, replicas] = [chunk.readUInt32LE(from + SIZE_AT), chunk[from + REPLICAS_AT] as number]
-      const part = replicas === 0 ? NO_PART : Buffer.allocUnsafe(SIZE_AT)
-      if (replicas > 0) chunk.copy(part, 0, from, from + SIZE_AT)
-      yield { part, size, replicas }
+      yield { part: replicas === 0 ? '' : chunk.toString('hex', from, from + SIZE_AT), size, replicas }
     }
   }
 
@@ -187,7 +183,7 @@ export class SlotCache {
     const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
     const ended = isEnded(claims)
     if (ended) chunk.writeDoubleLE(this.#endings.numberOf({ replicas, claims }), from + MULTIHASH_BYTES)
-    else chunk.set(digestOf(claims), from + MULTIHASH_BYTES)
+    else chunk.write(digestOf(claims), from + MULTIHASH_BYTES, 'hex')
     chunk.writeUInt32LE(size, from + SIZE_AT)
     chunk[from + REPLICAS_AT] = ended ? 0 : replicas
   }

@@ -1,15 +1,21 @@
 /**
  * Dirty tracking for anti-entropy: one bit per pair of slot and replication factor (N), set when its blocks
- * change and cleared when its summary is returned. Slots missing from `slot-cache.ts` are read from the
- * index.
+ * change and cleared when its summary is returned. A slot is summarized from `slot-cache.ts`, else from
+ * `saved-summaries.ts`, else from its rows in the index.
  */
 import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
-import { SlotCache } from './slot-cache.ts'
+import type { SlotSummaries } from './saved-summaries.ts'
+import { SLOT_BLOCKS_MAX, SlotCache } from './slot-cache.ts'
 import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
 import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed-counts.ts'
 
 export type { Fingerprinted } from './slot-digest.ts'
+
+/** Smaller slots are not saved. That spares small stores the writes, and costs a restart 200,000 rows. */
+export const SAVED_BLOCKS_MIN = 4
+/** Slots summarized at a time, which bounds the memory for their unhashed parts. */
+const SUM_SLOTS_MAX = 256
 
 /** The source of a slot's blocks. */
 export interface SlotSource {
@@ -17,10 +23,12 @@ export interface SlotSource {
   slots(slots: readonly number[], take: (slot: number, block: Fingerprinted) => void): Promise<void>
   /** The blocks of a run of slots, from `slot` up to the returned `end`. */
   run(slot: number): Promise<Run>
+  /** The saved summaries of these slots, if the store saves them. */
+  saved?(slots: readonly number[]): Promise<SlotSummaries>
 }
 
 export interface Run {
-  /** Only slots with blocks, in ascending order. Undefined for a slot with too many to read ahead. */
+  /** Only slots with blocks, in ascending order. Undefined for a slot that was not read ahead. */
   slots: Map<number, Fingerprinted[] | undefined>
   end: number
 }
@@ -36,8 +44,11 @@ export class SlotChanges {
   readonly #changed = new Uint32Array(SLOTS)
   /** Bit N - 1 of a slot is set if that slot was last returned with blocks of this N. */
   readonly #reported = new Uint32Array(SLOTS)
-  /** Lower bound of the changed slots. */
+  /** Lower bounds of the changed slots: those ahead of the current pass, and those behind it. */
   #next = SLOTS
+  #nextPass = SLOTS
+  /** The slots below this were passed. A pass moves on, so that steady writes cannot starve high slots. */
+  #passed = 0
   /** Next slot of the initial sweep, which reports every slot that existed at open. */
   #sweep: number
   /** Slots that were read ahead and not returned yet. */
@@ -50,6 +61,10 @@ export class SlotChanges {
   /** Number of slot reads in flight, and the slots that changed since the first began. */
   #reads = 0
   readonly #changedWhileReading = new Set<number>()
+  /** Current summaries that are not saved yet. */
+  #unsaved = new Map<number, readonly SlotSummary[]>()
+  /** Slots that can be saved once their unclaimed blocks are collected. */
+  readonly #deferred = new Set<number>()
   readonly #contents: SlotCache
   readonly #unclaimed = new Unclaimed()
 
@@ -88,6 +103,11 @@ export class SlotChanges {
   #note(slot: number, replicas: number): void {
     this.#markBits(slot, bit(replicas))
     this.#blocks.delete(slot)
+    this.#unsaved.delete(slot)
+    for (const sums of this.#summing) {
+      const sum = sums.get(slot)
+      if (sum !== undefined) sum.isStale = true
+    }
     if (this.#reads > 0) this.#changedWhileReading.add(slot)
   }
 
@@ -100,6 +120,9 @@ export class SlotChanges {
       this.#unclaimed.blocksIn(slot) > 0 && this.#reading === undefined && this.#isSummedUp(slot)
     if (!isCounted || mirrored === true || !isEnded(claims)) return false
     this.#unclaimed.collected(slot, size)
+    if (this.#unclaimed.blocksIn(slot) === 0 && this.#deferred.delete(slot)) {
+      this.#markBits(slot, this.#reported[slot] as number)
+    }
     return true
   }
 
@@ -117,6 +140,7 @@ export class SlotChanges {
       if (this.#unclaimed.blocksIn(slot) > 0) this.mark(slot, 1)
     }
     this.#blocks.clear()
+    this.#unsaved.clear()
     this.#contents.forgetAll()
     this.#ahead = []
     this.#sweep = SLOTS
@@ -139,34 +163,60 @@ export class SlotChanges {
 
   #markBits(slot: number, bits: number): void {
     this.#changed[slot] = (this.#changed[slot] as number) | bits
-    this.#next = Math.min(this.#next, slot)
+    if (slot < this.#passed) this.#nextPass = Math.min(this.#nextPass, slot)
+    else this.#next = Math.min(this.#next, slot)
+  }
+
+  get hasUnsaved(): boolean {
+    return this.#unsaved.size > 0
+  }
+
+  /** Takes the summaries to save. They are valid only if every change in the index has been recorded here. */
+  takeUnsaved(): SlotSummaries {
+    const unsaved = this.#unsaved
+    this.#unsaved = new Map()
+    return unsaved
   }
 
   /** Takes at most `limit` summaries of changed slots. */
   async take(limit: number, source: SlotSource): Promise<SlotSummary[]> {
     const taken: SlotSummary[] = []
     while (taken.length < limit) {
-      const sums = this.#takeChanged(limit - taken.length)
+      const sums = this.#takeChanged(Math.min(SUM_SLOTS_MAX, limit - taken.length))
       if (sums.size === 0) {
-        if (!(await this.#sweepOne(source))) break
+        if (!(await this.#sweepRun(source))) break
         continue
       }
       this.#summing.add(sums)
+      let saved: SlotSummaries
       try {
-        await this.#sumUp(sums, source)
+        saved = await this.#sumUp(sums, source)
+      } catch (cause) {
+        for (const { slot, bits } of sums.values()) this.#markBits(slot, bits)
+        throw cause
       } finally {
         this.#summing.delete(sums)
       }
       for (const sum of sums.values()) {
+        const summaries = saved.get(sum.slot) ?? sum.summaries()
+        if (source.saved !== undefined) this.#offer(sum, summaries)
         this.#unclaimed.note(sum.slot, sum.ended)
-        taken.push(...this.#report(sum, limit - taken.length))
+        taken.push(...this.#report(sum, summaries, limit - taken.length))
       }
     }
     return taken
   }
 
-  /** Summarizes these slots, reading those that are not cached. */
-  async #sumUp(sums: ReadonlyMap<number, Sum>, source: SlotSource): Promise<void> {
+  /** Queues a slot's summaries for saving. They lack its unclaimed blocks, so it must have none. */
+  #offer({ slot, added, ended, isStale }: Sum, summaries: readonly SlotSummary[]): void {
+    this.#deferred.delete(slot)
+    if (isStale || added - ended.blocks < SAVED_BLOCKS_MIN) return
+    if (ended.blocks > 0) this.#deferred.add(slot)
+    else this.#unsaved.set(slot, summaries)
+  }
+
+  /** Summarizes these slots, except those whose saved summaries it returns. */
+  async #sumUp(sums: ReadonlyMap<number, Sum>, source: SlotSource): Promise<SlotSummaries> {
     const read = new Map<number, Fingerprinted[]>()
     for (const [slot, sum] of sums) {
       const ahead = this.#blocks.get(slot)
@@ -178,19 +228,19 @@ export class SlotChanges {
         for (const block of this.#contents.blocks(slot)) sum.addSummed(block)
       } else read.set(slot, [])
     }
-    if (read.size === 0) return
+    if (read.size === 0) return new Map()
     // Decide now: space freed during the read would come too late for its first blocks.
     const learns = !this.#contents.isFull
     this.#reads++
     try {
+      const saved: SlotSummaries = source.saved ? await source.saved([...read.keys()]) : new Map()
+      for (const slot of saved.keys()) read.delete(slot)
       await source.slots([...read.keys()], (slot, block) => {
         sums.get(slot)?.add(block)
-        if (learns) read.get(slot)?.push(block)
+        if (learns && (read.get(slot)?.push(block) ?? 0) > SLOT_BLOCKS_MAX) read.delete(slot)
       })
       if (learns) this.#learn(read)
-    } catch (cause) {
-      for (const { slot, bits } of sums.values()) this.#markBits(slot, bits)
-      throw cause
+      return saved
     } finally {
       this.#readEnded()
     }
@@ -209,26 +259,35 @@ export class SlotChanges {
 
   /** Takes the next changed slots in ascending order. A later change marks them again. */
   #takeChanged(limit: number): Map<number, Sum> {
+    const sums = this.#takeAhead(limit)
+    if (sums.size > 0) return sums
+    this.#next = this.#nextPass
+    this.#nextPass = SLOTS
+    this.#passed = 0
+    return this.#takeAhead(limit)
+  }
+
+  #takeAhead(limit: number): Map<number, Sum> {
     const sums = new Map<number, Sum>()
     for (; this.#next < SLOTS && sums.size < limit; this.#next++) {
       const bits = this.#changed[this.#next] as number
       if (bits === 0) continue
       this.#changed[this.#next] = 0
       sums.set(this.#next, new Sum(this.#next, bits))
+      this.#passed = this.#next + 1
     }
     return sums
   }
 
-  /** Marks the next slot of the initial sweep. Returns false when the sweep is done. */
-  async #sweepOne(source: SlotSource): Promise<boolean> {
+  /** Marks the next slots of the initial sweep. Returns false when the sweep is done. */
+  async #sweepRun(source: SlotSource): Promise<boolean> {
     if (this.#ahead.length === 0) {
       if (this.#sweep >= SLOTS) return false
       this.#reading ??= this.#readAhead(source)
       await this.#reading
     }
-    const slot = this.#ahead.shift()
     // Skip any N already reported since open: a later change marks it by itself.
-    if (slot !== undefined) this.#markBits(slot, ~(this.#reported[slot] as number))
+    for (const slot of this.#ahead.splice(0)) this.#markBits(slot, ~(this.#reported[slot] as number))
     return true
   }
 
@@ -251,13 +310,15 @@ export class SlotChanges {
   }
 
   /** Omits empty summaries that never had blocks. Summaries beyond the limit stay marked. */
-  #report(sum: Sum, room: number): SlotSummary[] {
-    const { slot } = sum
+  #report({ slot, bits }: Sum, summaries: readonly SlotSummary[], room: number): SlotSummary[] {
     const returned: SlotSummary[] = []
-    for (const summary of sum.summaries()) {
-      const own = bit(summary.replicas)
+    const present = summaries.reduce((all, { replicas }) => all | bit(replicas), 0)
+    for (let left = bits & (present | (this.#reported[slot] as number)); left !== 0; left &= left - 1) {
+      const replicas = 32 - Math.clz32(left & -left)
+      const empty = { slot, replicas, blocks: 0, bytes: 0, fingerprint: '' }
+      const summary = summaries.find((one) => one.replicas === replicas) ?? empty
+      const own = bit(replicas)
       const before = this.#reported[slot] as number
-      if (summary.blocks === 0 && (before & own) === 0) continue
       if (returned.length === room) {
         this.#markBits(slot, own)
         continue

@@ -3,7 +3,7 @@
  * of keys and claims. A put touches many slots with a block or two each, so the pending state is kept small.
  */
 import { createHash, type Hash, hash } from 'node:crypto'
-import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged, multihashOf } from '@cairn/core'
+import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged } from '@cairn/core'
 import { type Aged, claimsDigest, type Register } from '../contract/claims.ts'
 import type { EndedTotal, SlotSummary } from '../contract/store.ts'
 
@@ -19,21 +19,21 @@ export interface Fingerprinted {
 
 /** A block's contribution to a summary. */
 export interface Summed {
-  /** Its multihash and the digest of its claims. */
-  part: Uint8Array
+  /** Its multihash and the digest of its claims, in hex. */
+  part: string
   size: number
   /** 0 if the block is unclaimed. */
   replicas: number
 }
 
-/** Fingerprint parts hashed per update. */
+/** Blocks hashed per update. */
 const PARTS_MAX = 256
 
 interface Group {
   blocks: number
   bytes: number
-  /** Parts that are not hashed yet. */
-  parts: Uint8Array[]
+  /** Parts that are not hashed yet, in hex. Decoding them together is cheaper than a buffer for each. */
+  parts: string
   /** Running hash of the earlier parts. Created lazily: it holds native memory that V8 does not track. */
   digest: Hash | undefined
 }
@@ -43,15 +43,14 @@ export function bit(replicas: number): number {
   return (1 << (replicas - 1)) >>> 0
 }
 
-/** Every N whose bit is set, in ascending order. */
-function* replicasIn(bits: number): Generator<number, void> {
-  for (let left = bits; left !== 0; left &= left - 1) yield 32 - Math.clz32(left & -left)
-}
-
 export class Sum {
   readonly slot: number
-  /** Bit set of the replication factors being summarized. */
+  /** Bit set of the replication factors to report. */
   readonly bits: number
+  /** The slot changed while it was being summarized. */
+  isStale = false
+  /** Number of blocks that were added, claimed or not. */
+  added = 0
   /** Totals of the blocks that have only tombstones. */
   readonly ended: EndedTotal = { blocks: 0, bytes: 0 }
   #groups: Map<number, Group> | undefined
@@ -63,62 +62,69 @@ export class Sum {
 
   add(block: Fingerprinted): void {
     const { key, size, replicas, claims, mirrored } = block
+    this.added++
     if (isEnded(claims)) {
       if (mirrored === true) return
       this.ended.blocks++
       this.ended.bytes += size
       return
     }
-    if (this.#covers(replicas)) this.#count(size, replicas, multihashOf(key), digestOf(claims))
+    this.#count(size, replicas, key + digestOf(claims))
   }
 
   /** Like `add`, for a block from the slot cache. */
   addSummed({ part, size, replicas }: Summed): void {
+    this.added++
     if (replicas === 0) {
       this.ended.blocks++
       this.ended.bytes += size
-    } else if (this.#covers(replicas)) this.#count(size, replicas, part)
+    } else this.#count(size, replicas, part)
   }
 
-  #covers(replicas: number): boolean {
-    return (this.bits & bit(replicas)) !== 0
-  }
-
-  #count(size: number, replicas: number, ...parts: Uint8Array[]): void {
+  #count(size: number, replicas: number, part: string): void {
     this.#groups ??= new Map()
-    const group = this.#groups.get(replicas) ?? { blocks: 0, bytes: 0, parts: [], digest: undefined }
-    this.#groups.set(replicas, group)
-    group.blocks++
+    let group = this.#groups.get(replicas)
+    if (group === undefined) {
+      group = { blocks: 0, bytes: 0, parts: '', digest: undefined }
+      this.#groups.set(replicas, group)
+    }
     group.bytes += size
-    group.parts.push(...parts)
-    if (group.parts.length < PARTS_MAX) return
-    group.digest = (group.digest ?? createHash('sha256')).update(Buffer.concat(group.parts))
-    group.parts = []
+    group.parts += part
+    if (++group.blocks % PARTS_MAX !== 0) return
+    group.digest = (group.digest ?? createHash('sha256')).update(group.parts, 'hex')
+    group.parts = ''
   }
 
+  /** The summaries of every replication factor that has blocks, in ascending order. Call it once. */
   summaries(): SlotSummary[] {
     const summaries: SlotSummary[] = []
-    for (const replicas of replicasIn(this.bits)) {
-      const group = this.#groups?.get(replicas)
-      const { blocks = 0, bytes = 0 } = group ?? {}
-      const fingerprint = group === undefined ? '' : fingerprintOf(group)
-      summaries.push({ slot: this.slot, replicas, blocks, bytes, fingerprint })
+    for (const [replicas, group] of this.#groups ?? []) {
+      const { blocks, bytes } = group
+      summaries.push({ slot: this.slot, replicas, blocks, bytes, fingerprint: fingerprintOf(group) })
     }
-    return summaries
+    return summaries.sort((a, b) => a.replicas - b.replicas)
   }
 }
 
 function fingerprintOf({ parts, digest }: Group): string {
-  const rest = parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts)
+  const rest = Buffer.from(parts, 'hex')
   // Digest to a string: a buffer allocated by OpenSSL costs more than the hash.
   const whole = digest === undefined ? hash('sha256', rest, 'binary') : digest.update(rest).digest('binary')
   return Buffer.from(whole, 'binary').toString('hex', 0, FINGERPRINT_BYTES)
 }
 
-let last: { claims: readonly Register[]; digest: Uint8Array } | undefined
+/** Memoized claim sets, at about 400 bytes each, and the size of the largest. Estimates. */
+const DIGESTS_MAX = 4_096
+const MEMO_CLAIMS_MAX = 4
+const memo = new Map<string, { claims: readonly Register[]; digest: string }>()
 
-/** Digest of a claim set. Memoizes the last one, since blocks of one upload have the same claims. */
-export function digestOf(claims: readonly Register[]): Uint8Array {
-  if (last === undefined || !isUnchanged(last.claims, claims)) last = { claims, digest: claimsDigest(claims) }
-  return last.digest
+/** Digest of a claim set, in hex. Memoized by its last claimant: the blocks of an upload share it. */
+export function digestOf(claims: readonly Register[]): string {
+  const name = claims.length > MEMO_CLAIMS_MAX ? '' : (claims.at(-1)?.claimant ?? '')
+  const known = memo.get(name)
+  if (known !== undefined && isUnchanged(known.claims, claims)) return known.digest
+  if (memo.size >= DIGESTS_MAX) memo.clear()
+  const digest = Buffer.from(claimsDigest(claims)).toString('hex')
+  memo.set(name, { claims, digest })
+  return digest
 }

@@ -1,7 +1,11 @@
 /** Adapter that reads slot contents from the index for slot summaries. */
+import { SLOTS } from '@cairn/core'
 import type { Catalog } from './catalog.ts'
 import { type RowStat, rowStat } from './row.ts'
 import type { Run, SlotSource } from './slot-changes.ts'
+
+/** Slots per step of a sweep over saved summaries. */
+const SAVED_RUN_SLOTS = 1_024
 
 export function slotSource(catalog: Catalog): SlotSource {
   return {
@@ -11,8 +15,15 @@ export function slotSource(catalog: Catalog): SlotSource {
         if (stat !== undefined) take(slot, stat)
         return true
       }),
-    run: (slot) => runOf(catalog, slot)
+    run: async (slot) => (catalog.hasSummaries ? unreadRun(slot) : runOf(catalog, slot)),
+    saved: (slots) => catalog.summaries(slots)
   }
+}
+
+/** Reads nothing ahead, since most of these slots need no rows. */
+function unreadRun(slot: number): Run {
+  const end = Math.min(SLOTS, slot + SAVED_RUN_SLOTS)
+  return { slots: new Map(Array.from({ length: end - slot }, (_, i) => [slot + i, undefined])), end }
 }
 
 async function runOf(catalog: Catalog, slot: number): Promise<Run> {

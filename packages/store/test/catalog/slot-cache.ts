@@ -51,7 +51,8 @@ function sumOf(held: ReadonlyMap<BlockKey, Fingerprinted>, slot: number) {
   const sum = new Sum(slot, 1 << 2)
   const blocks = [...held.values()].filter(({ key }) => slotOf(key) === slot)
   for (const block of blocks.sort((a, b) => (a.key < b.key ? -1 : 1))) sum.add(block)
-  return { ...sum.summaries()[0], ended: sum.ended }
+  const empty = { slot, replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }
+  return { ...(sum.summaries().find(({ replicas }) => replicas === 3) ?? empty), ended: sum.ended }
 }
 
 contents('cached summaries equal those from disk, under concurrent changes', async () => {
