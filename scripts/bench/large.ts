@@ -153,14 +153,18 @@ async function replace(world: World, nodes: readonly Node[]): Promise<number> {
   const all = [first, second, fresh]
   const [startedS, before] = [nowS(), cpuOf(all)]
   let count = 0
+  /** The projection uses the rate after the first third of the window, which includes joining. */
+  let early = { count, atS: startedS }
   while (count < total && !(fast && nowS() - startedS >= windowS)) {
     await wait(POLL_MS)
     count = await held(fresh)
+    if (nowS() - startedS < windowS / 3) early = { count, atS: nowS() }
     progress(`replacing: ${figure(count)} of ${figure(total)} blocks`)
   }
   const cost = { seconds: nowS() - startedS, cpu: cpuOf(all) - before }
   console.log(`  replacement: ${figure(count)} of ${figure(total)} blocks in ${shown(cost)}`)
-  return cost.seconds * Math.max(1, total / count)
+  if (count >= total) return cost.seconds
+  return cost.seconds + ((total - count) * (nowS() - early.atS)) / (count - early.count)
 }
 
 /** The highest resident size of any node, and its part that is not mapped from files, MiB. */
