@@ -301,6 +301,7 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
 
 /** The peer is unchanged since it reported all differences, so request the missing blocks again. */
 function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): void {
+  if (peer.toList.size > LIMITS.listQueue / 2) return // enough is queued, and a new member differs everywhere
   for (const [place, value] of [...peer.differing]) {
     notePeerCount(state, place, value?.blocks ?? 0, nowMs)
     if (value !== undefined) queueMissing({ state, holders, peer, nowMs }, value)

@@ -177,15 +177,18 @@ export function readClaim(
   crypto: Pick<Crypto, 'sha256' | 'verify'>,
   trusted?: TrustedHeaders
 ): HeldClaim {
-  const signed = trusted?.recent(proof) ?? readSigned(proof, expect.network, crypto, trusted)
-  const { head, bytes, nodes } = signed
+  const recent = trusted?.recent(proof)
+  const signed = recent ?? readSigned(proof, expect.network, crypto, trusted)
+  const { head, bytes } = signed
   if (head.network !== expect.network) refuseNetwork(head.network, expect.network)
   const { index, path, leaf: said, mine } = readPart(proof.subarray(bytes.length))
   if (!mine.keys.includes(expect.key) || mine.keys.some((key) => slotOf(key) !== mine.slot)) {
     refuse('it is for another block')
   }
   const part = { leaf: said, index, count: head.parts, path, root: head.root }
-  if (!verifyPacked(part, crypto.sha256, nodes)) refuse('its Merkle path does not lead to the signed root')
+  // Nodes are cached from a change's second part on: in a repair, each part belongs to another change.
+  if (!verifyPacked(part, crypto.sha256, recent?.nodes))
+    refuse('its Merkle path does not lead to the signed root')
   return proved(signed.register, proof)
 }
 
