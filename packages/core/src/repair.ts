@@ -13,6 +13,7 @@ import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
 import { type Fetches, hasRepairRoom, want } from './transfer/fetch.ts'
+import { isBusy } from './transfer/repair-throttle.ts'
 
 /** Blocks that another member has and that are missing here. */
 export interface Missing {
@@ -23,9 +24,10 @@ export interface Missing {
 }
 
 /**
- * A queue this long is not made of writes in flight, so further repairs skip the delay. It would limit repair
- * to one queue per delay, 2,000 blocks a second.
+ * This many missing blocks in one slot, or in the queue of an idle member, are not writes in flight. They
+ * skip the delay, which would limit repair to one queue per delay: 2,000 blocks a second. Estimates.
  */
+const BACKLOG_SLOT_BLOCKS = 8
 const BACKLOG_BLOCKS = 1_024
 
 /** Whether the repair queue has space for all keys that listings from this member may return. */
@@ -37,7 +39,7 @@ export function mayList(fetches: Fetches, from: PeerId): boolean {
 export function repairMissing(fetches: Fetches, holders: Holders, missing: Missing, nowMs: number): void {
   const { from, slot, replicas, entries } = missing
   if (!mayFetch(holders, fetches.self, slot, replicas)) return
-  const urgent = fetches.wants.byKey.size >= BACKLOG_BLOCKS || isUrgent(holders, slot, replicas)
+  const urgent = isBacklog(fetches, missing, nowMs) || isUrgent(holders, slot, replicas)
   const notBeforeMs = urgent ? nowMs : nowMs + fetches.config.settleMs
   for (const { key, size } of entries) {
     want(fetches, { key, purpose: 'repair', replicas, source: from, size, notBeforeMs }, nowMs)
@@ -54,6 +56,11 @@ export function repairLost(
   const { key, replicas } = lost
   if (!mayFetch(holders, fetches.self, slotOf(key), replicas)) return
   want(fetches, { key, purpose: 'repair', replicas, notBeforeMs: nowMs }, nowMs)
+}
+
+function isBacklog({ wants, throttle }: Fetches, { entries }: Missing, nowMs: number): boolean {
+  if (entries.length >= BACKLOG_SLOT_BLOCKS) return true
+  return wants.byKey.size >= BACKLOG_BLOCKS && !isBusy(throttle, nowMs)
 }
 
 /** Whether a holder of the slot is dead. A missing block is then unlikely to be a write still in flight. */
