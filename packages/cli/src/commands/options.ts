@@ -38,6 +38,8 @@ export interface StartOptions extends RuleFlags {
   local?: boolean
   detach?: boolean
   join?: string
+  inviteFile?: string
+  founder?: string
   whilePid?: number
   new?: boolean
 }

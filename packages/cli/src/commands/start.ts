@@ -2,11 +2,12 @@
 
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { findNetwork, placesOf } from '../local/find-network.ts'
-import { runNode } from '../local/run-node.ts'
+import { bootstrap } from '../local/bootstrap.ts'
+import { findNetwork, inviteIn, placesOf } from '../local/find-network.ts'
+import { type NodePlan, runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
 import { rulesOf } from '../session/seat-rules.ts'
-import { act, type Program } from '../session/session.ts'
+import { act, need, type Program, type Session } from '../session/session.ts'
 import { detach, shouldDetach } from './detach.ts'
 import { creation, nodeFlags, nodePlan, replicasOption, type StartOptions, settable } from './options.ts'
 
@@ -28,6 +29,15 @@ export function addStart(root: Command, program: Program): void {
       collect
     )
     .addOption(settable('--join <WHAT>', 'join a network; takes the same values as cairn join'))
+    .option(
+      '--invite-file <FILE>',
+      'with an empty data directory, wait for this file and join with its invite'
+    )
+    .option(
+      '--founder <NAME>',
+      'with --invite-file: the node with this --name creates the network, ' +
+        'unless the file exists or a --seed answers'
+    )
     .addOption(replicasOption())
   nodeFlags(command).action(
     act(program, async (session, command: Command) => {
@@ -38,14 +48,33 @@ export function addStart(root: Command, program: Program): void {
           hint: 'use only one of them'
         })
       }
+      if (flags.inviteFile !== undefined && join !== undefined) {
+        throw new CairnError('BAD_REQUEST', '--invite-file cannot be combined with --join or CAIRN_JOIN', {
+          hint: 'use only one of them'
+        })
+      }
+      if (flags.founder !== undefined) {
+        need(flags.inviteFile, '--founder needs --invite-file', 'name the file that will hold the invite')
+      }
       if (shouldDetach(command)) return detach(session)
       const plan = await nodePlan(session, command)
-      return runNode(
-        join === undefined
-          ? { ...plan, ...(await creation(session, command)) }
-          : { ...plan, join: await findNetwork(join, placesOf(session)) },
-        session
-      )
+      return runNode({ ...plan, ...(await networkPlan(session, command, plan)) }, session)
     })
   )
+}
+
+/** Whether a new data directory creates a network or joins one. */
+async function networkPlan(
+  session: Session,
+  command: Command,
+  { home, name, seeds = [] }: NodePlan
+): Promise<Pick<NodePlan, 'create' | 'join'>> {
+  const { join, inviteFile, founder } = command.opts<StartOptions>()
+  if (join !== undefined) return { join: await findNetwork(join, placesOf(session)) }
+  if (inviteFile === undefined) return creation(session, command)
+  const { out, signal } = session
+  const isFounder = founder !== undefined && founder === name
+  const start = await bootstrap({ home, inviteFile, isFounder, seeds, waiting: out.note, signal })
+  if (start.type === 'join') return { join: await inviteIn(start.invite) }
+  return start.type === 'create' ? creation(session, command) : {}
 }

@@ -1,0 +1,10 @@
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "cairn.name" . }}
+  labels: {{- include "cairn.labels" . | nindent 4 }}
+spec:
+  # Any two nodes may be the majority of some name's voters.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "cairn.selector" . | nindent 6 }}
