@@ -123,6 +123,12 @@ export interface Outlook {
   /** Per probing node: the address that it observes, and the ports that accepted a new connection. */
   seen: { by: PeerId; name?: string | undefined; host?: string; reached: number[] }[]
   isPublic: boolean
+  /** Per connected node: how far its clock is ahead of this node's, give or take `errorMs`. */
+  clocks?: { by: PeerId; name: string; aheadMs: number; errorMs: number }[]
+  /** The file descriptors of the node's process. Reported on Linux only. */
+  openFiles?: { limit: number; used: number }
+  /** Advertised DNS names that do not resolve on the node's machine. */
+  unresolved?: string[]
 }
 
 /** The resources that a node provides to others, and their configured limits. */

@@ -26,6 +26,7 @@ import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
+import { checkup } from './health/checkup.ts'
 import { depart } from './health/decommission.ts'
 import { forgetNode, listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
@@ -138,7 +139,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
       return { diskBytes, capacity, ...shell.lending.told(Date.now()) }
     },
     refused: home.refused,
-    outlook: () => outlookOf(shell),
+    outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
     flow: () => flowOf(shell),
     events: (signal) => shell.events.listen(signal),
     leave: leaving(shell, stop),

@@ -1,34 +1,42 @@
-/** `cairn doctor`: checks that other nodes can reach this one, and that names and buckets have a quorum. */
+/** `cairn doctor`: checks this node's reachability and machine, and the quorums of names and buckets. */
 import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
 import { isLoopbackOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { machineChecks } from './doctor-checks.ts'
 
 export function addDoctor(root: Command, program: Program): void {
   root
     .command('doctor')
-    .summary('check connectivity and quorums, and suggest fixes')
+    .summary('check connectivity, clocks, disks and quorums')
     .description(
-      'Asks up to five nodes to connect to this one, and lists names and buckets that have no quorum or an ' +
-        'unresolved fork. Exits with 1 if this node is unreachable or a name needs attention.'
+      'Asks up to five nodes to connect to this one. Checks that its advertised names resolve, that other ' +
+        "nodes' clocks are within 30 s, that it may open 4,096 files (on Linux), and that its disks work " +
+        'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. ' +
+        'Suggests a fix for each fault, and exits with 1 if there is any.'
     )
     .action(act(program, doctor))
 }
 
 async function doctor({ out, signal, ...session }: Session): Promise<number> {
   const client = await session.firstClient()
-  const [outlook, { nameProblems = [] }] = await Promise.all([client.outlook({ signal }), client.status()])
+  const [outlook, { nameProblems = [], disks }] = await Promise.all([
+    client.outlook({ signal }),
+    client.status()
+  ])
   const { isReached, advice } = diagnose(outlook)
-  out.result({ ...outlook, isReached, advice, nameProblems }, () =>
+  const checks = machineChecks(outlook, disks)
+  out.result({ ...outlook, isReached, advice, checks, nameProblems }, () =>
     [
       ...outlook.seen.map(seenLine),
       ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`),
+      ...checks.map(({ ok, message }) => `${ok ? '✓' : '!'} ${safe(message)}`),
       ...nameProblems.map(({ message }) => `! ${safe(message)}`)
     ].join('\n')
   )
-  return isReached && nameProblems.length === 0 ? EXIT.ok : EXIT.failure
+  return isReached && checks.every(({ ok }) => ok) && nameProblems.length === 0 ? EXIT.ok : EXIT.failure
 }
 
 function seenLine({ name, by, host = 'an unknown address', reached }: Outlook['seen'][number]) {

@@ -184,7 +184,10 @@ export const outlook = shapeOf<Outlook>()(
     seen: z.array(
       z.object({ by: peer, name: text.optional(), host: text.optional(), reached: z.array(number) })
     ),
-    isPublic: flag
+    isPublic: flag,
+    clocks: z.array(z.object({ by: peer, name: text, aheadMs: z.number(), errorMs: number })).optional(),
+    openFiles: z.object({ limit: number, used: number }).optional(),
+    unresolved: z.array(text).optional()
   }),
   'Outlook'
 )

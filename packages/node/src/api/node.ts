@@ -271,7 +271,7 @@ export interface CairnNode {
     add(cids: readonly CID[]): Promise<void>
     remove(cids: readonly CID[]): Promise<void>
   }
-  /** Tests this node's reachability by having some peers dial it. */
+  /** Tests this node's reachability by having some peers dial it, and reads clocks and open files. */
   outlook(): Promise<Outlook>
   /**
    * Verifies every block on this disk. Corrupt replicas are quarantined, and the call waits for replacements

@@ -11,11 +11,11 @@ import {
   varint
 } from '@cairn/core'
 import { within } from '../base/within.ts'
+import { CLOCK_SUBJECT } from '../health/clock-skew.ts'
 import type { Shell } from '../shell/shell.ts'
 
 export type PeerClocksDeps = Pick<Shell, 'id' | 'core' | 'transport' | 'rpcHandlers'>
 
-const SUBJECT = 'bucket clock/1'
 /** Peers whose clocks are read. With this node's own, the median of five survives two wrong clocks. */
 const PEERS_MAX = 4
 /** Wait for a peer's answer, ms. */
@@ -36,13 +36,13 @@ export interface PeerClocks {
 export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = () => Date.now()): PeerClocks {
   /** The agreed time minus the monotonic clock. */
   let reading: { offsets: Promise<AgreedTime>; untilMs: number } | undefined
-  shell.rpcHandlers.set(SUBJECT, async () => encode(varint, Math.max(0, wallMs())))
+  shell.rpcHandlers.set(CLOCK_SUBJECT, async () => encode(varint, Math.max(0, wallMs())))
 
   const peers = () =>
     members(shell.core.membership).filter(({ id, state }) => id !== shell.id && state !== 'left')
   /** The peer's clock minus the monotonic clock. Undefined if it is silent or does not know the RPC. */
   const offsetOf = async (peer: PeerId): Promise<number | undefined> => {
-    const asking = shell.transport.ask(peer, SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
+    const asking = shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
       if (!CairnError.is(error)) throw error
     })
     const answer = await within(ANSWER_MS, asking)

@@ -1,8 +1,10 @@
 /**
- * Clock skew warnings, from the timestamps in peers' receipts. Lifetimes expire by each node's own clock, so
- * the operator should know when one is wrong.
+ * Clock skew: warnings from the timestamps in peers' receipts, and measurement on request. Lifetimes expire
+ * by each node's own clock, so the operator should know when one is wrong.
  */
-import { createLru, type PeerId } from '@cairn/core'
+import type { Outlook } from '@cairn/blocks'
+import { CairnError, createLru, decode, type PeerId, varint } from '@cairn/core'
+import { within } from '../base/within.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Clocks } from '../shell/subsystems.ts'
 
@@ -12,6 +14,31 @@ const APART_MS = 2 * 60_000
 const AGAIN_MS = 24 * 3_600_000
 /** Peers whose last warning is remembered. The oldest entry is evicted first. */
 const TOLD_MAX = 1_000
+/** The RPC that returns a node's wall clock. `buckets/peer-clocks.ts` answers it. */
+export const CLOCK_SUBJECT = 'bucket clock/1'
+/** Limits of a measurement: the peers asked, and the wait for each, ms. */
+const MEASURED_MAX = 32
+const ANSWER_MS = 5_000
+
+/** The offsets of connected peers' clocks (Cristian's algorithm). Silent and older peers are omitted. */
+export async function measureClocks({
+  transport,
+  nameOf
+}: Pick<Shell, 'transport' | 'nameOf'>): Promise<NonNullable<Outlook['clocks']>> {
+  const measure = async (by: PeerId) => {
+    const [sentMs, startMs] = [Date.now(), performance.now()]
+    try {
+      const answer = await within(ANSWER_MS, transport.ask(by, CLOCK_SUBJECT, new Uint8Array(1)))
+      if (answer === undefined) return []
+      const errorMs = Math.ceil((performance.now() - startMs) / 2)
+      return [{ by, name: nameOf(by), aheadMs: decode(varint, answer) - sentMs - errorMs, errorMs }]
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      return [] // the peer went offline, or its answer is malformed
+    }
+  }
+  return (await Promise.all(transport.connectedPeers().slice(0, MEASURED_MAX).map(measure))).flat()
+}
 
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {
   const told = createLru<PeerId, true>({

@@ -92,7 +92,14 @@ serving(
   'peers report a node’s observed address and whether it is reachable',
   scoped(async (use) => {
     const nodes = use(await openNodes(2))
-    const { ports, seen, told, isPublic } = await nodes.at(1).outlook()
+    const { ports, seen, told, isPublic, clocks = [], openFiles } = await nodes.at(1).outlook()
+    assert.equal(
+      clocks.map(({ by, aheadMs, errorMs }) => [by, Math.abs(aheadMs) <= errorMs + 1_000]),
+      [[nodes.at(0).id, true]],
+      'both nodes read the same clock'
+    )
+    if (process.platform === 'linux')
+      assert.ok(openFiles && openFiles.used > 3 && openFiles.used < openFiles.limit)
     assert.is(isPublic, false)
     assert.match(told[0] ?? '', `/tcp/${ports[0]}/`)
     assert.equal(seen, [

@@ -71,10 +71,12 @@ names(
     const started = async (more: Partial<NodeOptions>) => {
       const node = await createNode({ home, ...SMALL, ...more })
       const told = { addresses: node.addresses().map(bare), notes: node.notes.join() }
+      const { unresolved } = await node.outlook()
       await node.stop()
-      return told
+      return { ...told, unresolved }
     }
     const first = await started({ advertise: ['/dns/a.test/tcp/14001', '/dns/b.test/tcp/0'] })
+    assert.equal(first.unresolved, ['a.test', 'b.test'])
     assert.match(first.notes, 'advertises a.test but listens on loopback only')
     assert.equal((await started({})).addresses, first.addresses)
     const [listened = ''] = (await started({ advertise: [] })).addresses

@@ -1,0 +1,76 @@
+/** The checks of `cairn doctor` on the node's machine. What an older node does not report is not judged. */
+import type { DiskStatus, Outlook } from '@cairn/blocks'
+import { count, duration, plural, size } from '../output/format.ts'
+
+/** Clock offset that counts as a fault, ms: far above the error of NTP, so it shows that NTP is off. */
+const SKEW_MS = 30_000
+/** The lowest sufficient limit on open files. The HTTP API alone accepts 2,000 connections. */
+const OPEN_FILES_MIN = 4_096
+/** Share of the open-file limit, or of a disk's capacity, from which it counts as nearly used up. */
+const NEARLY = 0.9
+
+export interface Check {
+  check: 'dns' | 'clock' | 'open-files' | 'disk'
+  ok: boolean
+  /** The finding and, for a fault, its fix. */
+  message: string
+}
+
+export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[] = []): Check[] {
+  const { unresolved = [], openFiles } = outlook
+  return [
+    ...unresolved.map(dnsCheck),
+    ...clockChecks(outlook),
+    ...(openFiles === undefined ? [] : [openFilesCheck(openFiles)]),
+    ...disks.map(diskCheck)
+  ]
+}
+
+function dnsCheck(name: string): Check {
+  const message = `the advertised name ${name} does not resolve on this node: correct DNS or --advertise`
+  return { check: 'dns', ok: false, message }
+}
+
+function clockChecks({ clocks = [], isPublic }: Outlook): Check[] {
+  const found = (ok: boolean, message: string): Check => ({ check: 'clock', ok, message })
+  // A slow answer is no evidence of skew.
+  const apart = clocks.filter(({ aheadMs, errorMs }) => Math.abs(aheadMs) - errorMs >= SKEW_MS)
+  const fix = 'turn on time synchronisation (NTP)'
+  for (const sign of [1, -1]) {
+    const offsets = apart.map(({ aheadMs }) => sign * aheadMs).filter((ms) => ms > 0)
+    if (offsets.length < 2 || 2 * offsets.length <= clocks.length) continue
+    const by = offsetText(-sign * Math.min(...offsets))
+    return [found(false, `this node's clock is ${by} those of ${plural(offsets.length, 'node')}: ${fix}`)]
+  }
+  // In a public network, the operator cannot correct other nodes.
+  if (apart.length > 0 && !isPublic) {
+    return apart.map(({ name, aheadMs }) =>
+      found(false, `the clock of ${name} is ${offsetText(aheadMs)} this node's: ${fix} on both`)
+    )
+  }
+  const agreeing = clocks.filter((clock) => !apart.includes(clock))
+  if (agreeing.length === 0) return []
+  const mostMs = Math.max(...agreeing.map(({ aheadMs, errorMs }) => Math.abs(aheadMs) + errorMs))
+  return [found(true, `the clock is within ${duration(mostMs)} of ${plural(agreeing.length, 'node')}`)]
+}
+
+const offsetText = (aheadMs: number) =>
+  `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+
+function openFilesCheck({ limit, used }: NonNullable<Outlook['openFiles']>): Check {
+  const ok = limit >= OPEN_FILES_MIN && used < NEARLY * limit
+  const wanted = Math.max(65_536, 2 * limit)
+  const fix = `: raise the limit (ulimit -n ${wanted}, or LimitNOFILE in systemd) and restart the node`
+  const message = `${count(used)} files are open, and the limit is ${count(limit)}${ok ? '' : fix}`
+  return { check: 'open-files', ok, message }
+}
+
+function diskCheck({ path, state, problem, diskBytes, capacity }: DiskStatus): Check {
+  const found = (ok: boolean, message: string): Check => ({ check: 'disk', ok, message })
+  if (problem !== undefined) return found(false, problem)
+  if (state === 'draining' || state === 'drained') return found(true, `disk ${path} is ${state}`)
+  if (state !== 'ok') return found(false, `disk ${path} is ${state}: see cairn status`)
+  const usage = `disk ${path} uses ${size(diskBytes)} of ${size(capacity)}`
+  if (diskBytes < NEARLY * capacity) return found(true, usage)
+  return found(false, `${usage}: add a disk or a node, or raise the capacity`)
+}

@@ -1,0 +1,52 @@
+import type { DiskStatus, Outlook } from '@cairn/blocks'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { machineChecks } from '../src/commands/doctor-checks.ts'
+
+const doctor = suite('doctor')
+
+function lines(outlook: Partial<Outlook>, disks?: DiskStatus[]): string {
+  return machineChecks({ ports: [], told: [], seen: [], isPublic: false, ...outlook }, disks)
+    .map(({ ok, message }) => `${ok ? 'ok' : 'fault'} ${message}`)
+    .join('\n')
+}
+
+const clocksAt = (offsets: number[], errorMs = 1) =>
+  offsets.map((aheadMs, i) => ({ by: 'x' as never, name: `n${i}`, aheadMs, errorMs }))
+
+doctor('nothing is judged that an older node does not report', () => {
+  assert.is(lines({}), '')
+})
+
+doctor('clock skew is blamed on the node that differs from the majority', () => {
+  assert.is(lines({ clocks: clocksAt([3, -9]) }), 'ok the clock is within 10 ms of 2 nodes')
+  assert.match(
+    lines({ clocks: clocksAt([0, -60_000]) }),
+    /^fault the clock of n1 is 60 s behind this node's[^\n]*$/
+  )
+  assert.match(lines({ clocks: clocksAt([60_000, 61_000, 0]) }), /^fault this node's clock is 60 s behind/)
+  assert.match(lines({ clocks: clocksAt([-60_000, -61_000]) }), /^fault this node's clock is 60 s ahead/)
+})
+
+doctor("a slow answer is not skew, and neither is one stranger's clock", () => {
+  assert.match(lines({ clocks: clocksAt([31_000], 2_000) }), /^ok/)
+  assert.is(lines({ isPublic: true, clocks: clocksAt([0, 1e9]) }), 'ok the clock is within 1 ms of 1 node')
+})
+
+doctor('a low or nearly exhausted limit on open files is a fault', () => {
+  assert.match(lines({ openFiles: { limit: 4_096, used: 50 } }), /^ok/)
+  assert.match(lines({ openFiles: { limit: 1_024, used: 50 } }), /^fault.*ulimit -n 65536/)
+  assert.match(lines({ openFiles: { limit: 65_536, used: 65_000 } }), /^fault.*ulimit -n 131072/)
+})
+
+doctor('each disk is judged by its state and its usage', () => {
+  const disk: DiskStatus = { path: '/a', state: 'ok', blocks: 1, diskBytes: 10, capacity: 100, moving: false }
+  const of = (change: Partial<DiskStatus>) => lines({}, [{ ...disk, ...change }])
+  assert.is(of({}), 'ok disk /a uses 10 B of 100 B')
+  assert.match(of({ diskBytes: 95 }), /^fault.*add a disk/)
+  assert.is(of({ state: 'drained', capacity: 0 }), 'ok disk /a is drained')
+  assert.match(of({ state: 'read-only' }), /^fault disk \/a is read-only/)
+  assert.is(of({ state: 'missing', problem: '/a is not mounted' }), 'fault /a is not mounted')
+})
+
+doctor.run()

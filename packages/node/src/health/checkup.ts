@@ -1,0 +1,37 @@
+/** Measurements of this node's machine for `cairn doctor`: clock offsets, file descriptors and DNS names. */
+import { readdir, readFile } from 'node:fs/promises'
+import type { Outlook } from '@cairn/blocks'
+import { given } from '@cairn/core'
+import { errnoOf } from '../base/files.ts'
+import { dnsNameOf } from '../channels/address.ts'
+import { resolveNames } from '../channels/resolve.ts'
+import type { Shell } from '../shell/shell.ts'
+import { measureClocks } from './clock-skew.ts'
+
+type Checkup = Pick<Outlook, 'clocks' | 'openFiles' | 'unresolved'>
+
+export async function checkup(shell: Pick<Shell, 'transport' | 'nameOf'>): Promise<Checkup> {
+  const [clocks, openFiles, unresolved] = await Promise.all([
+    measureClocks(shell),
+    countOpenFiles(),
+    unresolvedNames(shell.transport.addresses())
+  ])
+  return { clocks, unresolved, ...given({ openFiles }) }
+}
+
+/** Undefined on systems without /proc. */
+async function countOpenFiles(): Promise<Checkup['openFiles']> {
+  try {
+    const limits = await readFile('/proc/self/limits', 'utf8')
+    const limit = Number(/^Max open files +(\d+)/m.exec(limits)?.[1])
+    return Number.isNaN(limit) ? undefined : { limit, used: (await readdir('/proc/self/fd')).length }
+  } catch (cause) {
+    if (errnoOf(cause) === 'ENOENT' || errnoOf(cause) === 'EACCES') return undefined
+    throw cause
+  }
+}
+
+async function unresolvedNames(addresses: readonly string[]): Promise<string[]> {
+  const failed = addresses.map(async (one) => ((await resolveNames([one])).length === 0 ? [one] : []))
+  return (await Promise.all(failed)).flat().flatMap((address) => dnsNameOf(address) ?? [])
+}
