@@ -15,7 +15,12 @@ export function shouldDetach(command: Command): boolean {
 export async function detach({ home, out, signal }: Session, stdin?: string): Promise<number> {
   const args = process.argv.slice(2)
   const start = () => startDetached(home, args, { signal, stdin })
-  const { pid, url, s3, files, tls, offer, log } = await during(out.live, 'starting the node', start)
+  const { pid, url, s3, files, tls, offer, log, warnings } = await during(
+    out.live,
+    'starting the node',
+    start
+  )
+  for (const warning of warnings) out.warn(warning)
   out.result({ pid, url, s3, tls, log }, () => `running as process ${pid}, at ${url}`)
   if (s3 !== undefined) out.note(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
   if (tls !== undefined) out.note(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)

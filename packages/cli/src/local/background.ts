@@ -1,6 +1,7 @@
 /** Background start for `-d`: reruns the command in a detached process that outlives the terminal. */
 import { open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { CairnError } from '@cairn/core'
 import { codeOfNode, EXIT } from '../output/failure.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
@@ -23,6 +24,8 @@ export const isDetached = (): boolean => process.env[MARK] === '1'
 
 export interface Started extends Running {
   log: string
+  /** The warnings that the node logged while it started. */
+  warnings: string[]
 }
 
 /**
@@ -78,8 +81,19 @@ export async function startDetached(
       hint: `fix the cause and run the command again; the full log is in ${path}`
     })
   }
-  if (seen !== undefined) return { ...seen, log: path }
+  if (seen !== undefined) return { ...seen, log: path, warnings: warningsIn(await readFile(path, 'utf8')) }
   throw new CairnError('TIMEOUT', 'the node is not ready yet; it is still starting in the background', {
     hint: `tail -f ${path}`
   })
+}
+
+/** The complete lines that `Output.warn` wrote, as text or as JSON. */
+function warningsIn(log: string): string[] {
+  return stripVTControlCharacters(log)
+    .split('\n')
+    .slice(0, -1)
+    .flatMap((line) => {
+      if (/^\{"v":\d+,"warning":".*"\}$/.test(line)) return (JSON.parse(line) as { warning: string }).warning
+      return /^warning: (.*)/.exec(line)?.[1] ?? []
+    })
 }

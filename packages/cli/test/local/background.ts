@@ -64,4 +64,17 @@ living('start -d returns once the node is up; config shows the source of each va
   })
 })
 
+living('start -d shows the warning that the certificate was replaced', async () => {
+  await inTempFolder(async (folder) => {
+    const env = { CAIRN_HOME: join(folder, 'home') }
+    const start = async (name: string) => {
+      const { stderr } = await cairn(['start', '-d', '--port', '0', '--tls', '--hostname', name], { env })
+      assert.is((await cairn(['stop'], { env })).exit, 0, stderr)
+      return stderr
+    }
+    assert.not.match(await start('a.test'), 'warning')
+    assert.match(await start('b.test'), /^warning: the self-signed certificate .* was replaced/m)
+  })
+})
+
 living.run()
