@@ -106,4 +106,16 @@ versions('cairn s3 quota sets a limit and shows the usage, and cairn ls shows th
   })
 )
 
+versions('cairn rm needs confirmation for a versioned bucket, and for no other', () =>
+  inScope(async ({ cairn, node }) => {
+    for (const name of ['plain', 'versioned']) await node.client.bucket(name).put('a', '1')
+    await node.buckets.updateSettings('versioned', () => ({ versioning: 'enabled' }))
+    const { exit, stderr } = await cairn('rm', 'versioned')
+    assert.is(exit, 2)
+    assert.match(stderr, /must be confirmed: versioned is a versioned bucket[^$]*--yes/)
+    assert.is((await cairn('rm', 'versioned', '--yes')).exit, 0, 'it was still there')
+    assert.is((await cairn('rm', 'plain')).exit, 0)
+  })
+)
+
 versions.run()

@@ -1,10 +1,10 @@
 /** `cairn network`: show the network, change its replication factor, or export its peers. */
-import { createInterface } from 'node:readline/promises'
 import { changeCopies } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'
+import { confirm } from '../session/confirm.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { formatPeers } from '../session/peers-file.ts'
 import { showRules } from '../session/seat-rules.ts'
@@ -79,7 +79,7 @@ async function set(session: Session, key: string, text: string, command: Command
   }
   const replicas = parseReplicas(text)
   const client = await session.client()
-  if (command.opts<{ yes?: boolean }>().yes !== true) await ask(session, await costOf(client, replicas))
+  if (command.opts<{ yes?: boolean }>().yes !== true) await confirm(session, await costOf(client, replicas))
   const { changed, others } = await changeCopies(client, replicas, {
     signal,
     onProgress: ({ done, of }) => out.live.show(() => `${done} of ${plural(of, 'name')} changed`)
@@ -111,21 +111,4 @@ async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: 
 
 function lossText(replicas: number): string {
   return replicas === 1 ? 'losing any one node loses data' : `losing ${replicas} nodes at once can lose data`
-}
-
-/** @throws CairnError BAD_REQUEST if there is no terminal, or the answer is no */
-async function ask({ out, signal }: Session, cost: string): Promise<void> {
-  const { stdin, stderr } = out.streams
-  if (stdin.isTTY !== true || out.json) {
-    throw new CairnError('BAD_REQUEST', `this must be confirmed: ${cost.replaceAll('\n', ' ')}`, {
-      hint: 'run it again with --yes'
-    })
-  }
-  const lines = createInterface({ input: stdin, output: stderr })
-  try {
-    const answer = await lines.question(`${cost}\nContinue? [y/N] `, { signal })
-    if (!/^y(es)?$/i.test(answer.trim())) throw new CairnError('BAD_REQUEST', 'nothing was changed')
-  } finally {
-    lines.close()
-  }
 }

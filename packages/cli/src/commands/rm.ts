@@ -1,9 +1,10 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 import type { Client, Meant } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, RULES_MARK } from '@cairn/core'
 import type { Command } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
 import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { statesOf } from '../trees/backup-states.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
@@ -14,12 +15,14 @@ export function addRm(root: Command, program: Program): void {
     .command('rm')
     .argument('<NAME[/PATH]|CID>')
     .summary('remove a name, a file within it, or a pin')
-  removalFlags(command).action(act(program, remove))
+  removalFlags(command)
+    .option('--yes', 'do not ask before removing a versioned bucket')
+    .action(act(program, remove))
 }
 
 async function remove(session: Session, what: string, command: Command): Promise<void> {
   const { out, signal } = session
-  const flags = command.opts<RemovalFlags>()
+  const flags = command.opts<RemovalFlags & { yes?: boolean }>()
   const client = await session.client()
   const meant = await client.meant(what, { signal })
   if (isPart(meant, flags) && !(await isPinned(client, meant, signal))) {
@@ -28,7 +31,7 @@ async function remove(session: Session, what: string, command: Command): Promise
     out.result(told, () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`)
     return out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
   }
-  const told = await removeResolved(client, { what, meant, flags, signal })
+  const told = await removeResolved(client, { what, meant, flags, session })
   const name = told.name === undefined ? '' : `${safe(told.name)}  `
   out.result(told, () => `no longer kept: ${name}${told.removed}`)
   const states = meant.ref === undefined ? [] : await statesOf(client, meant.ref.name, signal)
@@ -62,19 +65,26 @@ async function isPinned(client: Client, { root, path }: Meant, signal: AbortSign
 interface Removal {
   what: string
   meant: Meant
-  flags: RemovalFlags
-  signal: AbortSignal
+  flags: RemovalFlags & { yes?: boolean }
+  session: Session
 }
 
 async function removeResolved(
   client: Client,
-  { what, meant, flags: { title, all = false }, signal }: Removal
+  { what, meant, flags: { title, all = false, yes = false }, session }: Removal
 ): Promise<{ removed: string; name?: string }> {
+  const { signal } = session
   const { root, path, ref, pin } = meant
   const sequence = ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
   if (ref !== undefined && path.length === 0 && sequence === undefined && title === undefined && !all) {
-    const { owner } = await client.refs.get(ref.name, { signal })
+    const { owner, metadata } = await client.refs.get(ref.name, { signal })
     if (owner !== ref.owner) throw notOwnerError(ref)
+    if (metadata[RULES_MARK] === 'versioning' && !yes) {
+      await confirm(
+        session,
+        `${safe(ref.name)} is a versioned bucket. All its versions will be removed with it.`
+      )
+    }
     await client.refs.rm(ref.name, { signal })
     return { removed: `${root}`, name: ref.name }
   }
