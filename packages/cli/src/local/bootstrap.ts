@@ -52,7 +52,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
       mayCreate = running === undefined
       why = running
         ? `a node already runs at ${running.at}, so no network is created; `
-        : `cannot tell whether a node runs at ${unknown.at} (${unknown.failure}), so no network is created yet; `
+        : `cannot tell whether a node runs at ${unknown.at} (${unknown.failure}); `
     }
     if (why !== reported) options.waiting(`${why}waiting for an invite in ${inviteFile}`)
     reported = why
