@@ -1,8 +1,8 @@
 /**
  * The store's single writer, with pipelined group commit. It plans operations against the index, writes them
  * in groups and syncs; only then is the index updated (`index-updater.ts`) and the caller answered. The next
- * group is written during a sync, so concurrent callers share syncs. A failed sync is final: nothing more is
- * written, and all unanswered calls are rejected.
+ * group is written during a sync, so concurrent callers share syncs, and so does a backlog of large writes. A
+ * failed sync is final: nothing more is written, and all unanswered calls are rejected.
  */
 import { type BlockKey, CairnError } from '@cairn/core'
 import { newSegment, type SegmentRow } from '../catalog/catalog.ts'
@@ -19,6 +19,13 @@ import { WriteFailure } from './write-failure.ts'
 
 /** Maximum unsynced bytes: six groups. More gave no measurable gain. */
 const UNSYNCED_BYTES_MAX = 16 * 1024 * 1024
+/**
+ * While large writes are queued, this many bytes share a sync. On a spinning disk a sync costs two seeks, the
+ * time of 2.4 MB. It is half of a peer's window, so that the peer can send the other half meanwhile.
+ */
+const SHARED_SYNC_BYTES = 8 * 1024 * 1024
+/** A round that writes less is synced at once, because small writes are sensitive to latency. */
+const LARGE_ROUND_BYTES = 1024 * 1024
 /** Operations planned per round. */
 const ROUND_OPS_MAX = 512
 const ROUND_BYTES_MAX = 2.5 * 1024 * 1024
@@ -154,11 +161,15 @@ export class Writer {
     await undefined // lets calls from the same tick share the first round
     while (this.#queue.length > 0) {
       const round = this.#takeRound()
+      const from = this.#position.offset
       try {
         await this.#runRound(round)
       } catch (cause) {
         await this.#roundFailed(round, storeError(cause, 'cannot write'))
       }
+      const isBacklog = this.#queue.length > 0 && this.#position.offset - from >= LARGE_ROUND_BYTES
+      const waitingBytes = this.#position.offset - (this.#written[0]?.at.offset ?? this.#position.offset)
+      if (!isBacklog || waitingBytes >= SHARED_SYNC_BYTES) void this.#syncWritten()
     }
     this.#running = undefined
   }
@@ -267,7 +278,7 @@ export class Writer {
     const { offset } = this.#position
     const isFull = offset > ALIGN_BYTES && offset + group.bytes > room.segmentBytesMax
     if (isFull || !(await this.#isThere())) await this.#roll()
-    while (this.#syncing !== undefined && this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncing
+    if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
     const at = { ...this.#position }
     const { buffers, length } = group.layOut(at, { nonce, durable: this.#durable })
@@ -288,7 +299,6 @@ export class Writer {
     for (const { key, after } of group.effects) this.#overlay.set(key, { row: after, number })
     this.#written.push(written)
     this.#last = written
-    this.#syncing ??= this.#sync()
   }
 
   /** Checks that the segment file still exists: a write to an unlinked file succeeds but is not durable. */
@@ -315,6 +325,12 @@ export class Writer {
         this.#queue.unshift({ ...job, left: 0, planned: false, retried: true })
       else job.reject(error)
     }
+  }
+
+  /** Starts to sync the written groups. Resolves when none is left. */
+  #syncWritten(): Promise<void> | undefined {
+    if (this.#written.length > 0) this.#syncing ??= this.#sync()
+    return this.#syncing
   }
 
   async #sync(): Promise<void> {
@@ -367,7 +383,7 @@ export class Writer {
   /** Seals the active segment and starts the next. The index is synced with its first group. */
   async #roll(): Promise<void> {
     const { files, segments, room, nonce } = this.#context
-    await this.#syncing
+    await this.#syncWritten()
     await this.#indexing.settled()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
     // A rejected group may be on disk in full, and would be replayed after a crash.
