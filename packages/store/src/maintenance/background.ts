@@ -1,7 +1,6 @@
 /**
- * Background maintenance loops: compaction (woken by deletions and by FULL), the scrub (one pass in six days;
- * seven are promised) and the segment monitor. Compaction and the scrub are rate-limited and resume after a
- * restart.
+ * Background maintenance loops: compaction (woken by deletions and by FULL), the scrub (`scrub-schedule.ts`)
+ * and the segment monitor. Compaction and the scrub are rate-limited and resume after a restart.
  */
 import type { ScrubStatus } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -10,27 +9,16 @@ import { ALIGN_BYTES } from '../segments/format.ts'
 import { type CompactContext, compactOne } from './compact.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
-import {
-  readAtMs,
-  type ScrubContext,
-  type ScrubReport,
-  scrubNext,
-  scrubOrder,
-  scrubSegment
-} from './scrub.ts'
+import { type ScrubContext, type ScrubReport, scrubSegment } from './scrub.ts'
+import { readAtMs, SCRUB_PROMISED_MS, scrubBytesPerSecond, scrubNext, scrubOrder } from './scrub-schedule.ts'
 import { type MonitorContext, SegmentMonitor } from './segment-monitor.ts'
 
-/** Duration of one scrub pass, s. A day less than promised, to allow for downtime. */
-const SCRUB_ROUND_S = 6 * 24 * 60 * 60
-/** Minimum scrub rate: 1 GiB in about an hour. */
-const SCRUB_BYTES_PER_SECOND_MIN = 256 * 1024
-/** Minimum interval between two scrubs of a segment, ms. */
-const SCRUB_EVERY_MS = SCRUB_ROUND_S * 1000
+/** A store is idle after this long without a read or write of a segment, ms. */
+const STORE_IDLE_MS = 60_000
+/** Polling interval of the scrub while nothing is due, ms. */
 const SCRUB_IDLE_MS = 60_000
 /** Interval of the index checksum check, ms. It takes a second of CPU per million blocks. */
 const INDEX_EVERY_MS = 24 * 60 * 60 * 1000
-/** The promised scrub period, ms: a day longer than one pass. */
-const SCRUB_PROMISED_MS = SCRUB_EVERY_MS + 24 * 60 * 60 * 1000
 /** Polling interval of an idle compactor, ms. */
 const COMPACT_IDLE_MS = 10_000
 /** A quarter of an old disk's write throughput. */
@@ -62,6 +50,7 @@ export class Background {
   readonly #now = new Set<RateLimiter>()
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
   #lost = 0
+  #isScrubbing = false
   /** Monotonic: the interval must not depend on corrections of the wall clock. */
   #indexReadMs = performance.now()
   /** Pending calls of `compactNow`. They suspend the rate limit. */
@@ -73,7 +62,7 @@ export class Background {
     this.#compactPace = new RateLimiter(() =>
       this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
     )
-    this.#scrubPace = new RateLimiter(() => this.#scrubBytesPerSecond())
+    this.#scrubPace = new RateLimiter(() => scrubBytesPerSecond(context.room.segments, this.#isIdle()))
   }
 
   start(): void {
@@ -119,7 +108,12 @@ export class Background {
   scrubStatus(): ScrubStatus {
     const { segments, nowMs } = this.#context
     const atMs = nowMs()
-    const status = { bytesPerSecond: this.#scrubBytesPerSecond(), oldestMs: 0, verified: 0, total: 0 }
+    const status = {
+      bytesPerSecond: scrubBytesPerSecond(this.#context.room.segments),
+      oldestMs: 0,
+      verified: 0,
+      total: 0
+    }
     let oldestMs = Number.POSITIVE_INFINITY
     for (const row of segments.values()) {
       if (row.size <= ALIGN_BYTES) continue
@@ -221,7 +215,8 @@ export class Background {
       this.#indexReadMs = performance.now()
       await verifyTables(catalog.directory)
     }
-    const segment = scrubNext(segments, SCRUB_EVERY_MS, nowMs())
+    const segment = scrubNext(segments, { nowMs: nowMs(), worksAhead: this.#isScrubbing && this.#isIdle() })
+    this.#isScrubbing = segment !== undefined
     if (segment === undefined || writer.fenced) return SCRUB_IDLE_MS
     const kept = await catalog.scrubbed()
     const from = kept?.segment === segment ? kept.offset : ALIGN_BYTES
@@ -232,12 +227,7 @@ export class Background {
     return 1
   }
 
-  #scrubBytesPerSecond(): number {
-    return scrubBytesPerSecond(this.#context.room.segments)
+  #isIdle(): boolean {
+    return performance.now() - this.#context.files.usedAtMs >= STORE_IDLE_MS
   }
-}
-
-/** The scrub rate for a store of this size, in bytes per second. */
-export function scrubBytesPerSecond(bytes: number): number {
-  return Math.max(SCRUB_BYTES_PER_SECOND_MIN, bytes / SCRUB_ROUND_S)
 }

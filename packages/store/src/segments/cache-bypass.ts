@@ -32,14 +32,16 @@ export class CacheBypass {
 
   /**
    * Fills `bytes`, and may overwrite the rest of their last page. Returns false if the caller must do a
-   * buffered read, which also reports disk errors.
+   * buffered read, which also reports disk errors. `onRequest` is called just before the read is requested.
    */
-  async read(file: Readable, bytes: Uint8Array, at: Position): Promise<boolean> {
+  async read(file: Readable, bytes: Uint8Array, at: Position, onRequest?: () => void): Promise<boolean> {
     const pages = this.#works ? pagesOf(bytes, at) : undefined
     if (pages === undefined || this.#wasRead(at)) return false
     file.direct ??= openFd(file.path, fs.constants.O_RDONLY | fs.constants.O_DIRECT)
     try {
-      const { bytesRead } = await readFd(await file.direct, pages, 0, pages.length, at.offset)
+      const fd = await file.direct
+      onRequest?.()
+      const { bytesRead } = await readFd(fd, pages, 0, pages.length, at.offset)
       return bytesRead >= bytes.length
     } catch (cause) {
       if (isErrno(cause, 'EINVAL')) this.#works = false // this file system does not support O_DIRECT

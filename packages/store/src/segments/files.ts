@@ -36,8 +36,20 @@ interface OpenFile extends Readable {
   closing: boolean
 }
 
+/**
+ * A short range that lies shortly before a read. If the read goes to the disk, the two are requested together
+ * and share a seek. `bytes` is then set, unless the range is unreadable.
+ */
+export interface Lead {
+  readonly offset: number
+  readonly length: number
+  bytes?: Buffer
+}
+
 export class Files {
   readonly directory: string
+  /** When a segment was last read or written, on the monotonic clock. The scrub does not count. */
+  usedAtMs = performance.now()
   readonly #open = new Map<number, OpenFile>()
   readonly #direct: DirectWriter | undefined
   readonly #once: CacheBypass | undefined
@@ -107,18 +119,27 @@ export class Files {
   }
 
   /** Fills the buffer, up to the end of the file. */
-  async readInto<T extends Uint8Array>(bytes: T, segment: number, offset: number): Promise<T> {
+  async readInto<T extends Uint8Array>(bytes: T, segment: number, offset: number, lead?: Lead): Promise<T> {
     const { length } = bytes
     return this.#using(segment, `cannot read segment ${segment}`, async (fd, file) => {
+      let leading: Promise<void> | undefined
+      const onRequest = (): void => {
+        leading ??= lead && readLead(fd, lead)
+      }
       let done = 0
-      if (length <= AT_ONCE_BYTES) {
-        const atOnce = (): number => fs.readSync(fd, bytes, 0, length, offset)
-        done = this.#atOnce.read(atOnce) ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
-      } else if (await this.#once?.read(file, bytes, { segment, offset })) done = length
-      while (done < length) {
-        const { bytesRead } = await readFd(fd, bytes, done, length - done, offset + done)
-        if (bytesRead === 0) break
-        done += bytesRead
+      try {
+        if (length <= AT_ONCE_BYTES) {
+          const atOnce = (): number => fs.readSync(fd, bytes, 0, length, offset)
+          done = this.#atOnce.read(atOnce) ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
+        } else if (await this.#once?.read(file, bytes, { segment, offset }, onRequest)) done = length
+        while (done < length) {
+          onRequest()
+          const { bytesRead } = await readFd(fd, bytes, done, length - done, offset + done)
+          if (bytesRead === 0) break
+          done += bytesRead
+        }
+      } finally {
+        if (leading !== undefined) await leading
       }
       return done === length ? bytes : (bytes.subarray(0, done) as T)
     })
@@ -242,6 +263,7 @@ export class Files {
   #acquire(segment: number): OpenFile {
     const file = this.#open.get(segment) ?? openFile(this.path(segment))
     file.users++
+    this.usedAtMs = performance.now()
     file.fd.catch(() => this.#forget(segment, file))
     this.#open.delete(segment) // reinsert: the map is in LRU order
     this.#open.set(segment, file)
@@ -272,6 +294,15 @@ export class Files {
     file.closing = true
     await closeUnused(file)
   }
+}
+
+function readLead(fd: number, lead: Lead): Promise<void> {
+  return readFd(fd, Buffer.allocUnsafeSlow(lead.length), 0, lead.length, lead.offset).then(
+    ({ buffer, bytesRead }) => {
+      if (bytesRead === lead.length) lead.bytes = buffer
+    },
+    () => undefined // the caller reads the range by itself, which reports the error
+  )
 }
 
 async function closeUnused(file: OpenFile): Promise<void> {

@@ -16,7 +16,7 @@ export interface ScannedGroup {
 }
 
 export interface SegmentScan {
-  files: Files
+  files: Pick<Files, 'read'>
   nonce: Buffer
   segment: number
   from: number

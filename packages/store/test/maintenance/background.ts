@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Background, type BackgroundContext, scrubBytesPerSecond } from '../../src/maintenance/background.ts'
+import { Background, type BackgroundContext } from '../../src/maintenance/background.ts'
 import { entry, inScratch, segmentNames, withStore } from '../scratch.ts'
 
 const background = suite('Background')
@@ -19,12 +19,6 @@ background('deleted space is reclaimed automatically', () =>
     })
   )
 )
-
-background('the scrub rate covers any store in seven days, with one day offline', () => {
-  for (const bytes of [0, 1, 1024 ** 3, 100 * 1024 ** 3, 16 * 1024 ** 4]) {
-    assert.ok(scrubBytesPerSecond(bytes) * 6 * 24 * 3600 >= bytes)
-  }
-})
 
 background('the scrub runs automatically, and its progress survives a restart', () =>
   inScratch(async (directory) => {

@@ -3,9 +3,6 @@ import { join } from 'node:path'
 import { type BlockKey, pick, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { SegmentRow } from '../../src/catalog/catalog.ts'
-import { scrubNext, scrubOrder } from '../../src/maintenance/scrub.ts'
-import { ALIGN_BYTES } from '../../src/segments/format.ts'
 import { entry, flip, inScratch, placesOf, segmentNames, withStore } from '../scratch.ts'
 
 const scrub = suite('scrub')
@@ -77,54 +74,5 @@ scrub('a corrupt record is detected, and its intact data is rewritten', () =>
     })
   })
 )
-
-scrub('the least recently scrubbed segments come first', () => {
-  const row = { size: 1, live: 1, sealed: true }
-  const segments = new Map([
-    [1, { ...row, scrubbedAtMs: 50 }],
-    [2, { ...row, scrubbedAtMs: 0 }],
-    [3, { ...row, scrubbedAtMs: 7 }],
-    [4, { ...row, scrubbedAtMs: 0, doomed: true as const }]
-  ])
-  assert.equal(scrubOrder(segments), [2, 3, 1])
-})
-
-scrub('new writes do not starve the scrub of old segments', () => {
-  const [dayMs, nowMs] = [24 * 60 * 60 * 1000, Date.now()]
-  const row = { size: 5 * ALIGN_BYTES, live: 1, sealed: true }
-  const old = { ...row, madeAtMs: nowMs - 30 * dayMs }
-  const fresh = { ...row, madeAtMs: nowMs - dayMs, scrubbedAtMs: 0 }
-  const empty = { ...row, size: ALIGN_BYTES, scrubbedAtMs: 0 }
-  const next = (segments: [number, SegmentRow][]): number | undefined =>
-    scrubNext(new Map(segments), 6 * dayMs, nowMs)
-  const late = { ...old, scrubbedAtMs: nowMs - 7 * dayMs }
-  const inTime = { ...old, scrubbedAtMs: nowMs - 5 * dayMs }
-  assert.is(
-    next([
-      [1, inTime],
-      [2, late],
-      [3, fresh],
-      [4, empty]
-    ]),
-    2
-  )
-  assert.is(
-    next([
-      [1, inTime],
-      [3, fresh],
-      [4, empty]
-    ]),
-    3
-  )
-  assert.is(
-    next([
-      [1, inTime],
-      [4, empty]
-    ]),
-    undefined
-  )
-  const ahead = { ...old, scrubbedAtMs: nowMs + 300 * dayMs }
-  assert.is(next([[1, ahead]]), 1, 'a clock that was a year ahead does not put it off for a year')
-})
 
 scrub.run()

@@ -1,0 +1,82 @@
+/**
+ * Reads a segment from start to end in large steps, each byte once. It uses O_DIRECT if possible, because an
+ * intact cached page would hide corruption on disk.
+ */
+import fs from 'node:fs'
+import { promisify } from 'node:util'
+import { isErrno, storeError } from './disk-errors.ts'
+import { readAround } from './files.ts'
+import { ALIGN_BYTES } from './format.ts'
+
+const openFd = promisify(fs.open)
+const closeFd = promisify(fs.close)
+const readFd = promisify(fs.read)
+
+/** Least bytes per read. If other requests move a disk's head in between, the seek back costs a fifth. */
+const STEP_BYTES = 4 * 1024 * 1024
+const WASM_PAGE_BYTES = 65_536
+
+export class SequentialReader {
+  readonly #fd: number
+  /** The segment's size. Nothing after it is read ahead. */
+  readonly #size: number
+  #memory: Buffer = Buffer.alloc(0)
+  /** The range of the file that is at the start of `#memory`. */
+  #start = 0
+  #end = 0
+
+  private constructor(fd: number, size: number) {
+    this.#fd = fd
+    this.#size = size
+  }
+
+  /** Undefined if the file does not exist. */
+  static async open(path: string, size: number): Promise<SequentialReader | undefined> {
+    const { O_RDONLY, O_DIRECT = 0 } = fs.constants
+    for (const flags of [O_RDONLY | O_DIRECT, O_RDONLY]) {
+      try {
+        return new SequentialReader(await openFd(path, flags), size)
+      } catch (cause) {
+        if (isErrno(cause, 'ENOENT')) return undefined
+        if (!isErrno(cause, 'EINVAL')) throw storeError(cause, `cannot read ${path}`)
+      }
+    }
+    return undefined
+  }
+
+  /**
+   * Up to `length` bytes at a page-aligned offset: fewer at the file's end, and zeros for unreadable pages.
+   * They are valid until the next call.
+   */
+  async read(offset: number, length: number): Promise<Buffer> {
+    if (offset < this.#start || offset + length > this.#end) await this.#advance(offset, length)
+    return this.#memory.subarray(offset - this.#start, Math.min(offset + length, this.#end) - this.#start)
+  }
+
+  close(): Promise<void> {
+    return closeFd(this.#fd)
+  }
+
+  /** Keeps the whole pages from `offset` on, and reads what follows them. */
+  async #advance(offset: number, length: number): Promise<void> {
+    const wholeEnd = this.#end - (this.#end % ALIGN_BYTES)
+    const from = offset >= this.#start ? Math.max(offset, wholeEnd) : offset
+    const to = Math.max(offset + length, Math.min(from + STEP_BYTES, this.#size))
+    const bytes = Math.ceil((to - offset) / ALIGN_BYTES) * ALIGN_BYTES
+    const old = this.#memory
+    if (old.length < bytes) this.#memory = aligned(Math.max(bytes, Math.min(2 * STEP_BYTES, this.#size)))
+    if (from > offset) old.copy(this.#memory, 0, offset - this.#start, from - this.#start)
+    this.#start = offset
+    this.#end = from
+    const got = await readAround(this.#memory.subarray(from - offset, bytes), from, async (part, at) => {
+      const { bytesRead } = await readFd(this.#fd, part, 0, part.length, at)
+      return part.subarray(0, bytesRead)
+    })
+    this.#end += got.length
+  }
+}
+
+/** O_DIRECT needs page-aligned memory. WebAssembly memory is aligned; a Buffer is not. */
+function aligned(bytes: number): Buffer {
+  return Buffer.from(new WebAssembly.Memory({ initial: Math.ceil(bytes / WASM_PAGE_BYTES) }).buffer)
+}
