@@ -20,7 +20,7 @@ import type { Row, RowClaim } from '../catalog/row.ts'
 import { replicasOf } from '../contract/claims.ts'
 import type { BlockHead, BlockStat, HeldBlock, KnownBlock, KnownCopy, KnownHead } from '../contract/store.ts'
 import { isErrno } from '../segments/disk-errors.ts'
-import type { Files } from '../segments/files.ts'
+import type { Files, Lead } from '../segments/files.ts'
 import type { Position } from '../segments/record.ts'
 import { matchesInWorker } from '../segments/verify.ts'
 import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from './operations.ts'
@@ -41,6 +41,15 @@ export interface ReaderContext {
 
 /** Recreates the proof of a claim, if this node can sign it. */
 export type Prove = (key: BlockKey, claim: Omit<HeldClaim, 'proof'>) => Promise<Uint8Array | undefined>
+
+interface ReadOptions {
+  /** A reader is waiting, so hash with priority. */
+  isAwaited?: boolean
+  /** Skip verification. */
+  asTheyAre?: boolean
+  memory?: ReaderContext['memory']
+  lead?: Lead | undefined
+}
 
 export class Reader {
   readonly #context: ReaderContext
@@ -76,11 +85,10 @@ export class Reader {
     return found
   }
 
-  /** `isAwaited`: a reader is waiting, so hash with priority. `asTheyAre`: skip verification. */
   async #read(
     key: BlockKey,
     found: Row | undefined,
-    { isAwaited = true, asTheyAre = false, memory = this.#context.memory } = {}
+    { isAwaited = true, asTheyAre = false, memory = this.#context.memory, lead }: ReadOptions = {}
   ): Promise<Uint8Array | undefined> {
     let row = found
     for (let attempt = 1; ; attempt++) {
@@ -88,7 +96,7 @@ export class Reader {
       await losing?.done // so that the loss is reported before the caller sees the miss
       if (row?.block === undefined || losing !== undefined) return undefined
       const { block } = row
-      const bytes = await this.#bytesAt(block, block.size, memory)
+      const bytes = await this.#bytesAt(block, block.size, memory, attempt === 1 ? lead : undefined)
       if (bytes !== undefined && (asTheyAre || (await matchesInWorker(key, bytes, isAwaited)))) return bytes
       if (attempt === ATTEMPTS) {
         await this.lose(key, block)
@@ -102,10 +110,11 @@ export class Reader {
   async #bytesAt(
     { segment, offset }: Position,
     length: number,
-    memory: ReaderContext['memory']
+    memory: ReaderContext['memory'],
+    lead?: Lead
   ): Promise<Uint8Array | undefined> {
     try {
-      const bytes = await this.#context.files.readInto(memory(length), segment, offset)
+      const bytes = await this.#context.files.readInto(memory(length), segment, offset, lead)
       return bytes.length === length ? new Uint8Array(bytes.buffer, bytes.byteOffset, length) : undefined
     } catch (cause) {
       if (isErrno(cause, 'ENOENT') || isErrno(cause, 'EIO')) return undefined
@@ -214,7 +223,10 @@ export class Reader {
   async read(keys: readonly BlockKey[]): Promise<(HeldBlock | undefined)[]> {
     const proofs = new Map<string, Uint8Array>()
     return this.#inOrderOfDisk(keys, async (key, row) => {
-      const bytes = await this.#read(key, row, { asTheyAre: true })
+      const claim = row && claimBeforeBlock(row)
+      const lead: Lead | undefined = claim && { offset: claim.offset, length: claim.length }
+      const bytes = await this.#read(key, row, { asTheyAre: true, lead })
+      if (claim && lead?.bytes && crc32(lead.bytes) === claim.crc) proofs.set(placeOf(claim), lead.bytes)
       const stat = bytes && (await this.#stat(key, row, proofs))
       return bytes && stat && { bytes, claims: stat.claims }
     })
@@ -308,8 +320,8 @@ export class Reader {
   ): Promise<HeldClaim[] | undefined> {
     const held: HeldClaim[] = []
     for (const claim of claims) {
-      const { claimant, sequence, live, replicas, segment, offset } = claim
-      const place = `${segment}:${offset}`
+      const { claimant, sequence, live, replicas } = claim
+      const place = placeOf(claim)
       const proof = proofs.get(place) ?? (await this.#proof(claim))
       if (proof === undefined) return undefined
       proofs.set(place, proof)
@@ -372,6 +384,17 @@ export class Reader {
 /** Whether the block is held under a mirror's live claim. */
 export function isMirroredBy(row: Row | undefined, mirror: string): boolean {
   return row?.block !== undefined && row.claims.some(({ claimant, live }) => live && claimant === mirror)
+}
+
+/** A claim whose proof precedes the block in its segment. Usually it is in the record of the block's group. */
+function claimBeforeBlock({ block, claims }: Row): RowClaim | undefined {
+  return claims.find(
+    ({ segment, offset, length }) => length > 0 && segment === block?.segment && offset < block.offset
+  )
+}
+
+function placeOf({ segment, offset }: Position): string {
+  return `${segment}:${offset}`
 }
 
 function byPosition(a: Position | undefined, b: Position | undefined): number {
