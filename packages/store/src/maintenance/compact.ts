@@ -10,8 +10,8 @@ import { partsOf, type Row } from '../catalog/row.ts'
 import { DELETION_WEIGHT_BYTES } from '../catalog/space-accounting.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import type { FreeSpace } from '../segments/free-space.ts'
-import type { Position } from '../segments/record.ts'
-import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
+import type { GroupRecord, Position } from '../segments/record.ts'
+import { scanSegment } from '../segments/scan.ts'
 import type { RateLimiter } from './rate-limiter.ts'
 import type { ScrubContext } from './scrub.ts'
 
@@ -29,9 +29,12 @@ const SHORT_MAX = 8
  * million markers.
  */
 const DELETIONS_MAX = 1 / 32
-/** Bytes relocated per write. */
-const MOVE_BYTES_MAX = 2 * 1024 * 1024
-const MOVE_OPS_MAX = 256
+/**
+ * Bytes and operations per write. Each write costs a spinning disk three seeks: to the end of the log, for the
+ * sync, and back. A small store has little space to spare, and moves half a segment at most.
+ */
+const MOVE_BYTES_MAX = 8 * 1024 * 1024
+const MOVE_OPS_MAX = 1024
 
 export interface CompactContext extends ScrubContext {
   room: FreeSpace
@@ -92,53 +95,70 @@ async function sealActive({ segments, writer }: CompactContext): Promise<boolean
   return true
 }
 
-/** Relocates all live data of the segment. Returns false if some remains, after a stop or a failure. */
+/** The operations of one write, and the keys that must have left the segment after it. */
+interface Batch {
+  ops: Op[]
+  keys: Set<BlockKey>
+  bytes: number
+}
+
+const emptyBatch = (): Batch => ({ ops: [], keys: new Set(), bytes: 0 })
+
+/**
+ * Relocates all live data of the segment, reading it from start to end. Returns false if some remains, after a
+ * stop or a failure.
+ */
 async function empty(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
-  const { files, catalog, nonce, segments, writer, pace } = context
+  const { files, catalog, nonce, segments, writer, pace, room } = context
   const { size } = segments.get(victim) as SegmentRow
+  const bytesMax = Math.min(MOVE_BYTES_MAX, room.segmentBytesMax / 2)
+  let batch = emptyBatch()
+  const write = async (): Promise<boolean> => {
+    const { ops, keys, bytes } = batch
+    batch = emptyBatch()
+    if (ops.length > 0) await writer.submit(ops, true)
+    if (!scarce) await pace.spend(bytes)
+    return !pace.stopped && !(await catalog.rows([...keys])).some((row) => isIn(victim, row))
+  }
   let covered = ALIGN_BYTES
   let gaps = false
-  for await (const group of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
-    gaps ||= group.record.offset !== covered
-    covered = group.record.offset + group.record.length
-    for await (const ops of movesOf(context, group, victim)) {
-      await writer.submit(ops, true)
-      if (!scarce) await pace.spend(bytesOf(ops))
-      if (pace.stopped) return false
+  for await (const { record } of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
+    if (pace.stopped) return false
+    gaps ||= record.offset !== covered
+    covered = record.offset + record.length
+    for (const op of markersOf(record, segments)) batch.ops.push(op)
+    for (const [i, row] of (await catalog.rows(record.keys)).entries()) {
+      if (isIn(victim, row)) await addMove(context, batch, { key: record.keys[i] as BlockKey, row, victim })
+      if ((batch.bytes >= bytesMax || batch.ops.length >= MOVE_OPS_MAX) && !(await write())) return false
     }
-    const rows = await catalog.rows(group.record.keys)
-    if (rows.some((row) => isIn(victim, row))) return false
   }
+  if (!(await write())) return false
   return (!gaps && covered === size) || (await emptyByIndex(context, victim))
 }
 
-function isIn(victim: number, row: Row | undefined): boolean {
+function isIn(victim: number, row: Row | undefined): row is Row {
   return row !== undefined && partsOf(row).some(({ segment }) => segment === victim)
 }
 
-async function* movesOf(
-  context: CompactContext,
-  { record }: ScannedGroup,
-  victim: number
-): AsyncGenerator<Op[]> {
-  const { catalog, reader, segments } = context
-  const inVictim = ({ segment }: Position): boolean => segment === victim
-  const rows = await catalog.rows(record.keys)
-  let ops: Op[] = []
-  for (const { key, before } of record.deletions) {
-    if (isNeeded(before, victim, segments))
-      ops.push({ type: 'bury', key: record.keys[key] as BlockKey, before })
-  }
-  for (const [i, row] of rows.entries()) {
-    if (row === undefined || !isIn(victim, row)) continue
-    const op = await reader.moved(record.keys[i] as BlockKey, row, inVictim)
-    if (op !== undefined) ops.push(op)
-    if (bytesOf(ops) >= MOVE_BYTES_MAX || ops.length >= MOVE_OPS_MAX) {
-      yield ops
-      ops = []
-    }
-  }
-  if (ops.length > 0) yield ops
+/** Adds the move of a row. One operation moves all its parts, so later groups skip the key. */
+async function addMove(
+  { reader }: CompactContext,
+  batch: Batch,
+  { key, row, victim }: { key: BlockKey; row: Row; victim: number }
+): Promise<void> {
+  if (batch.keys.has(key)) return
+  batch.keys.add(key)
+  const op = await reader.moved(key, row, ({ segment }) => segment === victim)
+  if (op === undefined) return
+  batch.ops.push(op)
+  batch.bytes += bytesOf(op)
+}
+
+/** The operations that rewrite the deletion markers of a group that are still needed. */
+function markersOf(record: GroupRecord, segments: ReadonlyMap<number, SegmentRow>): Op[] {
+  return record.deletions
+    .filter(({ before }) => isNeeded(before, record.segment, segments))
+    .map(({ key, before }) => ({ type: 'bury', key: record.keys[key] as BlockKey, before }))
 }
 
 /** Whether a deletion marker is still needed, because a segment that may hold the deleted data exists. */
@@ -159,12 +179,7 @@ async function emptyByIndex({ catalog, reader, writer }: CompactContext, victim:
   return true
 }
 
-function bytesOf(ops: readonly Op[]): number {
-  let bytes = 0
-  for (const op of ops) {
-    if (op.type !== 'move') continue
-    bytes += op.bytes?.length ?? 0
-    for (const { proof } of op.proofs) bytes += proof.length
-  }
-  return bytes
+function bytesOf(op: Op): number {
+  if (op.type !== 'move') return 0
+  return op.proofs.reduce((sum, { proof }) => sum + proof.length, op.bytes?.length ?? 0)
 }
