@@ -42,7 +42,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'message':
       return receive(core, event, nowMs, dataMs)
     case 'put':
-      noteServed(fetches.throttle, dataMs)
+      served(core, dataMs)
       cancelDeletion(
         core.gc,
         event.entries.map(({ key }) => key)
@@ -58,7 +58,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       wanted(core, event, dataMs)
       return []
     case 'served':
-      noteServed(fetches.throttle, dataMs)
+      served(core, dataMs)
       return []
     case 'unwant':
       return unread(fetches, event.key, dataMs)
@@ -148,7 +148,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
 
 /** Requests blocks for a reader. Mirrors of the ref are candidates like the holders, by latency. */
 function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
-  noteServed(core.fetches.throttle, nowMs)
+  served(core, nowMs)
   if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
   const told = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
   const living = told.filter((peer) => peer !== core.self && core.holders.standing.get(peer)?.living === true)
@@ -169,4 +169,10 @@ function fetched(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: num
   const { key, reason = '' } = event
   const message = { type: 'bad-copy', key, reason: reason.slice(0, REASON_CHARS_MAX) } as const
   return [...actions, { type: 'send', to: transfer.from, message }]
+}
+
+/** Records a client's read or write: repair yields to it, and audits resume. */
+function served({ fetches, auditing }: Core, nowMs: number): void {
+  noteServed(fetches.throttle, nowMs)
+  auditing.audits.servedMs = nowMs
 }

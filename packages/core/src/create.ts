@@ -48,6 +48,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const hasRoster = !isPublic && options.refs?.shared !== undefined
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
   if (refs.roster !== undefined) updateRoster(refs.roster, placed)
+  const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   return {
     self: id,
     config,
@@ -60,7 +61,15 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     gc: createGc(id, life, config),
     refs,
     auditing: createAuditing(
-      { self: id, network, crypto, random, tokens, intervalMs: config.auditIntervalMs },
+      {
+        self: id,
+        network,
+        crypto,
+        random,
+        tokens,
+        intervalMs: config.auditIntervalMs,
+        idle: rounds === undefined ? idle : undefined
+      },
       nowMs
     ),
     mirrors: createMirrors(),

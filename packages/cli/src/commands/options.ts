@@ -15,6 +15,7 @@ import {
   parseLending,
   parseListen,
   parsePort,
+  parseRate,
   parseReplicas,
   parseSeed,
   parseSize
@@ -114,6 +115,13 @@ export function nodeFlags(command: Command): Command {
       )
     )
     .addOption(
+      settable(
+        '--repair-rate <RATE>',
+        'limit repair downloads, e.g. 20MB/s or 50Mbit/s (default: none)',
+        parseRate
+      )
+    )
+    .addOption(
       new Option('--while-pid <PID>', 'stop when this process exits')
         .argParser((text) => parseCount(text, 'a process id', { least: 1, most: PID_MAX }))
         .hideHelp()
@@ -194,6 +202,7 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   plan.advertise = list(setting(session, command, 'advertise'))
   plan.seeds = list(setting(session, command, 'seed'))
   plan.repairDelayMs = setting(session, command, 'repairDelay')
+  plan.repairBytesPerSecond = setting(session, command, 'repairRate')
   const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
   const notify = given({ url, command: notifyCommand, mail })
   if (Object.keys(notify).length > 0) plan.notify = notify

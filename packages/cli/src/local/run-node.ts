@@ -39,6 +39,7 @@ export interface NodePlan extends Pick<NodeOptions, OfNode>, ServersPlan {
   /** The port for block transfers between nodes, in addition to that of `listen`. */
   bulkPort?: number
   repairDelayMs?: number
+  repairBytesPerSecond?: number
   /** The flags to remember once the node is up. */
   remember?: ServingSettings
   /** Recipients of alerts. */
@@ -134,7 +135,7 @@ function nodeOptions(plan: NodePlan): NodeOptions {
     ...own,
     ...addressing,
     secrets: secretsOf(home),
-    config: { ...plan.config, ...given({ repairDelayMs }) }
+    config: { ...plan.config, ...given({ repairDelayMs, repairBytesPerSecond: plan.repairBytesPerSecond }) }
   }
 }
 

@@ -42,6 +42,19 @@ export function parseSize(text: string, what = 'a size'): number {
   return bytes
 }
 
+/** `20MB/s`, `50 Mbit/s`, `50Mbps` -> bytes per second. `none` and `0` -> 0, which means no limit. */
+export function parseRate(text: string): number {
+  if (/^(?:0|none|off|unlimited)$/i.test(text.trim())) return 0
+  const hint = 'write it as 20MB/s or 50Mbit/s, or none for no limit'
+  const [, amount = '', unit = ''] =
+    /^(.+?)(bits?|b)\s*(?:\/\s*|p|per )s(?:ec|econd)?$/i.exec(text.trim()) ?? []
+  if (!/^\d[\d\s.,'’]*(?:[kmgt]i?)?$/i.test(amount)) throw refuse('a rate', text, hint)
+  const isBits = unit.length > 1 || (unit === 'b' && /ps$/i.test(text.trim()))
+  if (unit === 'b' && !isBits)
+    throw new CairnError('BAD_REQUEST', `"${text}" may mean bits or bytes`, { hint })
+  return Math.ceil(parseSize(amount) / (isBits ? 8 : 1))
+}
+
 /** Upload limits towards other nodes. */
 export interface LendingLimits {
   hourBytes?: number

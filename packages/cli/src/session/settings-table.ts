@@ -71,6 +71,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Time to wait for an offline node before replacing its copies',
     example: '"15s"'
   },
+  repairRate: {
+    type: 'rate',
+    without: 'no limit',
+    about: 'Limit on how fast this node fetches missing copies',
+    example: '"20MB/s"'
+  },
   port: {
     type: 'port',
     without: '7401, or any free port',
@@ -194,7 +200,7 @@ export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', 
 
 /** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE =
-  /^(?:capacity|zone|name|replicas|repair-delay|(?:s3-|bulk-)?port|host|files|node|tls-(?:cert|key)|trust)$/
+  /^(?:capacity|zone|name|replicas|repair-(?:delay|rate)|(?:s3-|bulk-)?port|host|files|node|tls-(?:cert|key)|trust)$/
 
 /** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {

@@ -16,9 +16,11 @@ import {
   parseHostname,
   parseLending,
   parseListen,
+  parseRate,
   parseSeed,
   parseSize
 } from './parse.ts'
+
 import { ifThere, readText } from './text-file.ts'
 
 export interface Settings {
@@ -56,6 +58,8 @@ export interface Settings {
   s3StaleReads?: boolean
   accessLog?: string
   repairDelay?: number
+  /** Bytes per second; 0 for no limit. */
+  repairRate?: number
   /** Recipients of alerts. */
   notifyUrl?: string
   notifyCommand?: string
@@ -145,6 +149,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   accessLog: text,
   s3Port: whole('a port', { least: 0, most: 65_535 }),
   repairDelay: worded('a duration such as "15s"', parseDuration),
+  repairRate: worded('a rate such as "20MB/s"', parseRate),
   notifyUrl: {
     kind: 'an address such as "https://example.org/hook"',
     read: (value) =>

@@ -17,6 +17,7 @@ import {
   parseName,
   parsePort,
   parseRange,
+  parseRate,
   parseReplicas,
   parseSeed,
   parseSize
@@ -216,6 +217,16 @@ parse('the host is an address, and a host name is taken in any usual form', () =
     'xn--bro-hoa.lan'
   ])
   for (const bad of ['', 'a b', 'nas/s3', 'me@nas', 'a,b']) refused(() => parseHostname(bad), bad)
+})
+
+parse('a rate is in bytes or bits per second, and needs a clear unit', () => {
+  for (const text of ['20MB/s', '20 MB / sec', '20MBps', '160Mbit/s', '160 mbps', '0,02 GB per second'])
+    assert.is(parseRate(text), 20e6, text)
+  assert.is(parseRate('1MiB/s'), 2 ** 20)
+  assert.is(parseRate('none'), 0)
+  assert.throws(() => parseRate('20Mb/s'), /bits or bytes/)
+  for (const text of ['20', '20MB', '5GB/hour', '-1MB/s', 'fast', ''])
+    assert.throws(() => parseRate(text), /is not a rate/, text)
 })
 
 parse.run()

@@ -80,8 +80,16 @@ export interface AuditRecord {
   atMs: number
 }
 
-export interface Audits extends Required<AuditOptions> {
+export interface AuditSchedule {
   readonly intervalMs: number
+  /** The interval once no client has been served for `afterMs`. Undefined if idleness makes no difference. */
+  readonly idle?: { afterMs: number; intervalMs: number } | undefined
+}
+
+export interface Audits extends Required<AuditOptions>, AuditSchedule {
+  /** When this member last served a client, and last began an audit. Both begin at its start. */
+  servedMs: number
+  begunMs: number
   /** Members that are still to be audited in this cycle. */
   queue: PeerId[]
   cycle: number
@@ -92,13 +100,13 @@ export interface Audits extends Required<AuditOptions> {
 }
 
 export function createAudits(
-  { tokens = createTokens(), ...options }: AuditOptions & Pick<Audits, 'intervalMs'>,
+  { tokens = createTokens(), ...options }: AuditOptions & AuditSchedule,
   nowMs: number
 ): Audits {
   const none = { queue: [], cycle: 0, round: undefined, challenges: new Map(), records: new Map() }
   // A random delay, so that members that started together do not audit together.
   const nextMs = nowMs + options.intervalMs * (0.5 + options.random())
-  return { ...options, ...none, nextMs, tokens }
+  return { ...options, ...none, nextMs, servedMs: nowMs, begunMs: nowMs, tokens }
 }
 
 /** Starts a round when one is due, and expires unanswered rounds and challenges. */
@@ -116,9 +124,15 @@ export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: 
   }
   if (audits.round === undefined && nowMs >= audits.nextMs) {
     audits.nextMs = nowMs + audits.intervalMs
+    if (isResting(audits, nowMs)) return actions
+    audits.begunMs = nowMs
     actions.push(...beginAudit(audits, held, holders, nowMs))
   }
   return actions
+}
+
+function isResting({ idle, servedMs, begunMs }: Audits, nowMs: number): boolean {
+  return idle !== undefined && nowMs >= servedMs + idle.afterMs && nowMs < begunMs + idle.intervalMs
 }
 
 export function auditsDeadline({ nextMs, round, challenges }: Audits): number {

@@ -9,6 +9,7 @@ import { CairnError } from '../base/errors.ts'
 import { onStoreAnswer } from '../base/store-requests.ts'
 import {
   type Asked,
+  type AuditSchedule,
   type Audits,
   auditsDeadline,
   auditsForget,
@@ -65,7 +66,7 @@ export type AuditEvent =
   /** A member requested a block that it has attested (`isWatched`). */
   | { type: 'requested'; from: PeerId; key: BlockKey }
 
-export function createAuditing(options: AuditOptions & { intervalMs: number }, nowMs: number): Auditing {
+export function createAuditing(options: AuditOptions & AuditSchedule, nowMs: number): Auditing {
   const { self, network, crypto, tokens } = options
   return {
     self,

@@ -31,6 +31,8 @@ export const DATA_DEFAULTS = {
   fetchTimeoutMs: 120_000,
   /** Delay before repair fetches a missing block, which the writer may still be sending. */
   settleMs: 2_000,
+  /** Limit on the rate at which this member fetches missing replicas; 0 for none. Reads are not limited. */
+  repairBytesPerSecond: 0,
   /** Minimum interval between anti-entropy rounds, over all peers. */
   compareIntervalMs: 250,
   /** Anti-entropy interval for a peer that has not seen our latest changes. */
@@ -60,6 +62,12 @@ export const DATA_DEFAULTS = {
   releaseRetryMs: 30_000,
   /** Interval between audits. Each audits the next member that shares slots with this one. */
   auditIntervalMs: 300_000,
+  /**
+   * In a private network, a member that has served no client for this long audits only every
+   * `auditIdleIntervalMs`, so that its disk and those of its peers can sleep.
+   */
+  auditIdleAfterMs: 1_200_000,
+  auditIdleIntervalMs: 86_400_000,
   /**
    * Grace period before an unclaimed block is collected, so that a mistaken `rm` can be undone. Counted from
    * when this process first found it unclaimed.

@@ -18,7 +18,14 @@ import {
 import { createHedge, type Hedge, recordFirstReply, recordHedge, recordPrimary } from './hedge.ts'
 import { forgetLoad, loadOf, raiseLatency, recordLatency } from './peer-load.ts'
 import { adaptWindow } from './read-window.ts'
-import { createRepairThrottle, type RepairThrottle, updateThrottle, windowFor } from './repair-throttle.ts'
+import {
+  chargeLimit,
+  createRepairThrottle,
+  limitedUntilMs,
+  type RepairThrottle,
+  updateThrottle,
+  windowFor
+} from './repair-throttle.ts'
 import { selectReplica } from './replica-selection.ts'
 import { createRtoEstimator, type RtoEstimator, recordGap } from './rto.ts'
 import { count, createMeter, type Meter, restartMeter } from './throughput.ts'
@@ -114,6 +121,7 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
   if (purpose === 'repair') {
     known.repair = true
     known.replicas = replicas
+    if (known.size === SIZE_UNKNOWN_BYTES) known.size = Math.min(request.size ?? known.size, BLOCK_BYTES_MAX)
     // A member that already failed us cannot shorten the backoff by reporting the block again.
     const isNew = source === undefined || !known.asked.has(source)
     if (isNew) known.notBeforeMs = Math.min(known.notBeforeMs, request.notBeforeMs)
@@ -289,6 +297,11 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
   for (const alike of fetches.wants.ready) {
     for (const known of alike) {
       if (fetches.repairing >= LIMITS.repairWindow) return
+      const untilMs = limitedUntilMs(throttle, pass.nowMs)
+      if (untilMs !== undefined) {
+        fetches.wakeMs = Math.min(fetches.wakeMs, untilMs)
+        return
+      }
       const copies = copiesOf(fetches, holders, known, pass.nowMs)
       if (fetches.repairingBytes >= windowFor(throttle, copies, pass.nowMs)) {
         if (pass.nowMs < throttle.restUntilMs) fetches.wakeMs = Math.min(fetches.wakeMs, throttle.restUntilMs)
@@ -436,6 +449,7 @@ function assign(fetches: Fetches, holders: Holders, known: Want, pass: Assignmen
     return // all candidates are busy, so wait for the next reply
   }
   if (read) countAsked(fetches, known)
+  else chargeLimit(fetches.throttle, known.size, fetches.config.repairBytesPerSecond, pass.nowMs)
   asked.add(from)
   unready(fetches.wants, known)
   const purpose = repair ? 'repair' : 'read'

@@ -2,7 +2,7 @@
  * Repair throttle. While the node serves clients, repair runs in small batches and pauses after each in
  * proportion to the time it took. So repair gets a fixed share of whatever disk, link and peers can deliver,
  * without knowing their speed. It is unthrottled when the node is idle or a block is down to its last
- * replica.
+ * replica. An operator's limit in bytes per second applies in addition, and always.
  */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 
@@ -11,7 +11,12 @@ const BUSY_MS = 3_000
 /** Maximum pause, ms. On a slow link a block takes a minute, and a two-minute pause would help nobody. */
 const REST_MS_MAX = 1_000
 
+/** Unused allowance of the rate limit is kept for this long, ms. */
+const BURST_MS = 500
+
 export interface RepairThrottle {
+  /** When the rate limit has allowed for all bytes requested so far. */
+  paidAtMs: number
   /** Until when the node counts as serving clients. -Infinity before the first request. */
   busyUntilMs: number
   /** When the current batch began. */
@@ -23,7 +28,7 @@ export interface RepairThrottle {
 
 export function createRepairThrottle(): RepairThrottle {
   const never = Number.NEGATIVE_INFINITY
-  return { busyUntilMs: never, sinceMs: undefined, copies: 1, restUntilMs: never }
+  return { paidAtMs: never, busyUntilMs: never, sinceMs: undefined, copies: 1, restUntilMs: never }
 }
 
 export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean {
@@ -57,4 +62,20 @@ export function updateThrottle(throttle: RepairThrottle, underWay: boolean, nowM
 export function windowFor(throttle: RepairThrottle, copies: number, nowMs: number): number {
   if (copies <= 1 || !isBusy(throttle, nowMs)) return LIMITS.repairWindowBytes
   return nowMs >= throttle.restUntilMs ? LIMITS.busyWindowBytes : 0
+}
+
+/** Charges a requested block to the rate limit, if there is one (a token bucket). */
+export function chargeLimit(
+  throttle: RepairThrottle,
+  bytes: number,
+  bytesPerSecond: number,
+  nowMs: number
+): void {
+  if (bytesPerSecond === 0) return
+  throttle.paidAtMs = Math.max(throttle.paidAtMs, nowMs - BURST_MS) + (1_000 * bytes) / bytesPerSecond
+}
+
+/** When to continue if the rate limit is used up: once it allows a batch, not just one small block. */
+export function limitedUntilMs({ paidAtMs }: RepairThrottle, nowMs: number): number | undefined {
+  return paidAtMs > nowMs ? Math.ceil(paidAtMs + BURST_MS / 2) : undefined
 }

@@ -199,4 +199,16 @@ auditing('gives a caller the results, or silence on timeout, death or overload',
   assert.equal(ask(999), [{ type: 'challenged', request: 999, to: peer(1), answers: ['silent'] }])
 })
 
+auditing('an idle member audits rarely, and resumes when it serves a client', () => {
+  const { audits: always, held, holders } = scene()
+  const audits = { ...always, idle: { afterMs: 3_500, intervalMs: 20_000 } }
+  const begun: number[] = []
+  for (let s = 2; s <= 40; s++) {
+    if (s === 30) audits.servedMs = 30_000
+    if (auditsTick(audits, held, holders, 1_000 * s).length > 0) begun.push(s)
+    audits.round = undefined
+  }
+  assert.equal(begun, [2, 3, 23, 30, 31, 32, 33])
+})
+
 auditing.run()

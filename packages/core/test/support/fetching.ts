@@ -16,10 +16,10 @@ import { CONFIG, holdersOf, keyIn, peer } from './data.ts'
 
 type Sent = FetchAction & { type: 'fetch-blocks' }
 
-export function script(count = 6) {
+export function script(count = 6, config = CONFIG) {
   const holders = holdersOf(count)
   const self = peer(0)
-  const fetches = createFetches(self, CONFIG)
+  const fetches = createFetches(self, config)
   const sent: Sent[] = []
   const others: FetchAction[] = []
   const take = (actions: readonly FetchAction[]) => {

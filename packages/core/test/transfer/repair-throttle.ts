@@ -1,12 +1,15 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
+import { fetchDeadline } from '../../src/transfer/fetch.ts'
 import {
   createRepairThrottle,
   noteServed,
   updateThrottle,
   windowFor
 } from '../../src/transfer/repair-throttle.ts'
+import { CONFIG } from '../support/data.ts'
+import { keysHeldBy0, script } from '../support/fetching.ts'
 
 const test = suite('repair throttle')
 
@@ -51,6 +54,38 @@ test('time spent unthrottled does not count towards the pause', () => {
   assert.is(one.restUntilMs, 930)
   updateThrottle(one, false, 950)
   assert.is(one.restUntilMs, 930, 'a running pause is not extended')
+})
+
+test('repair from an instant peer proceeds at the rate limit, with large and with small blocks', () => {
+  for (const [size, blocks] of [
+    [1_000_000, 20],
+    [10_000, 2_000]
+  ] as const) {
+    const one = script(6, { ...CONFIG, repairBytesPerSecond: 1_000_000 })
+    for (const key of keysHeldBy0(one.holders, blocks)) one.repair(key, 1, 0, size)
+    let [nowMs, answered] = [0, 0]
+    while (one.fetches.wants.byKey.size > 0) {
+      nowMs = Math.max(nowMs, fetchDeadline(one.fetches))
+      one.tick(nowMs)
+      for (; answered < one.sent.length; answered++)
+        for (const i of one.sent[answered]?.keys.keys() ?? []) one.answer(answered, 'held', nowMs, i)
+    }
+    assert.ok(nowMs > 18_000 && nowMs < 20_000, `20 MB took ${nowMs} ms`)
+    assert.ok(one.sent.length <= 80, `${one.sent.length} requests`)
+  }
+})
+
+test('the rate limit does not delay a reader, even of a block that awaits repair', () => {
+  const one = script(6, { ...CONFIG, repairBytesPerSecond: 1 })
+  const keys = keysHeldBy0(one.holders, 3)
+  for (const key of keys) one.repair(key, 1)
+  one.tick(0)
+  for (const key of keys.slice(2)) one.read(key, 1)
+  one.tick(1)
+  assert.equal(
+    one.sent.map((sent) => sent.keys),
+    [[keys[0]], [keys[2]]]
+  )
 })
 
 test.run()
