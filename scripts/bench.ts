@@ -10,6 +10,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
+  spinning: 'seeks, syncs and repair rate on modelled spinning disks [--mib N] [--only store|repair]',
   scale: 'failure detection and gossip traffic by cluster size, simulated [--nodes 10,100,1000]',
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
