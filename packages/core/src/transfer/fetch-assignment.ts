@@ -1,0 +1,150 @@
+/**
+ * Assignment of wanted blocks to members, in one pass: reads first, then repairs within their window and
+ * rate limit. Blocks for the same member share a request.
+ */
+import { type PeerId, slotOf } from '../base/block.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { type Holders, mayFetch } from '../placement/holders.ts'
+import { backOff, endRead, forget, giveUp } from './fetch-requests.ts'
+import type { FetchAction, Fetches } from './fetch-state.ts'
+import { recordHedge, recordPrimary } from './hedge.ts'
+import { chargeLimit, limitedUntilMs, windowFor } from './repair-throttle.ts'
+import { selectReplica } from './replica-selection.ts'
+import { beginTransfer, type FetchPurpose, reserveWindow } from './transfers.ts'
+import { isUnderWay, unready, type Want, wakeWants } from './want-list.ts'
+
+interface FetchRoute {
+  from: PeerId
+  purpose: FetchPurpose
+  yields: boolean
+}
+
+interface AssignmentPass {
+  batches: Map<string, FetchRoute & { wants: Want[] }>
+  actions: FetchAction[]
+  nowMs: number
+}
+
+/** Requests every block that may start now. */
+export function assignWants(fetches: Fetches, holders: Holders, nowMs: number): FetchAction[] {
+  const actions: FetchAction[] = []
+  const { wants } = fetches
+  wakeWants(wants, nowMs)
+  const pass: AssignmentPass = { batches: new Map(), actions, nowMs }
+  for (const known of [...wants.reads]) {
+    if (nowMs >= known.deadlineMs) actions.push(...giveUp(fetches, known, nowMs))
+    else assign(fetches, holders, known, pass)
+    if (known.read) fetches.wakeMs = Math.min(fetches.wakeMs, known.deadlineMs)
+  }
+  assignRepairs(fetches, holders, pass)
+  for (const { wants: batch, ...how } of pass.batches.values()) {
+    for (let i = 0; i < batch.length; i += LIMITS.fetchKeys) {
+      actions.push(fetchFrom(fetches, how, batch.slice(i, i + LIMITS.fetchKeys), nowMs))
+    }
+  }
+  return actions
+}
+
+/** Starts repairs within the window, blocks with the fewest known replicas first. */
+function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass): void {
+  // Wait for window space for a whole batch, to avoid one request per block.
+  if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
+  if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
+  const { throttle } = fetches
+  let passed = 0
+  for (const alike of fetches.wants.ready) {
+    for (const known of alike) {
+      if (fetches.repairing >= LIMITS.repairWindow) return
+      const untilMs = limitedUntilMs(throttle, pass.nowMs)
+      if (untilMs !== undefined) {
+        fetches.wakeMs = Math.min(fetches.wakeMs, untilMs)
+        return
+      }
+      const copies = copiesOf(fetches, holders, known, pass.nowMs)
+      if (fetches.repairingBytes >= windowFor(throttle, copies, pass.nowMs)) {
+        if (pass.nowMs < throttle.restUntilMs) fetches.wakeMs = Math.min(fetches.wakeMs, throttle.restUntilMs)
+        return
+      }
+      if (fetches.repairing === 0) throttle.copies = copies
+      assign(fetches, holders, known, pass)
+      // All its sources are busy. After too many such blocks, wait for the next reply.
+      if (known.rank !== undefined && ++passed === LIMITS.repairsPassed) return
+    }
+  }
+}
+
+/**
+ * The number of known replicas. A block reported by one member counts as a last replica if no other holder is
+ * alive, or if anti-entropy has had time to find others; otherwise it counts as 2.
+ */
+function copiesOf({ config, self }: Fetches, holders: Holders, known: Want, nowMs: number): number {
+  const { sources, sinceMs, key, replicas } = known
+  if (sources.size !== 1) return Math.max(2, sources.size)
+  const isLiving = (id: PeerId) => id !== self && holders.standing.get(id)?.living === true
+  const others = holders.placement.order(slotOf(key), replicas).filter(isLiving).length
+  return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2
+}
+
+function assign(fetches: Fetches, holders: Holders, known: Want, pass: AssignmentPass): void {
+  const { key, read, repair, replicas, pending, asked } = known
+  if (pending.size > 0 && (read ? !allSilent(known) : isUnderWay(known))) return
+  if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
+    pass.actions.push(...forget(fetches, known, false)) // another holder came back, or this member is full
+    return
+  }
+  const { from, busyUntilMs, isNobodyLeft } = selectReplica(fetches, holders, known, pass.nowMs)
+  if (from === undefined) {
+    if (busyUntilMs !== undefined) fetches.wakeMs = Math.min(fetches.wakeMs, busyUntilMs)
+    if (isNobodyLeft) {
+      if (pending.size === 0) exhausted(fetches, known, pass)
+      else unready(fetches.wants, known) // wait for a member that is late
+    }
+    return // all candidates are busy, so wait for the next reply
+  }
+  if (read) countAsked(fetches, known)
+  else chargeLimit(fetches.throttle, known.size, fetches.config.repairBytesPerSecond, pass.nowMs)
+  asked.add(from)
+  unready(fetches.wants, known)
+  const purpose = repair ? 'repair' : 'read'
+  reserveWindow(fetches, { from, purpose, bytes: known.size }, pass.nowMs)
+  const yields = repair && !read && copiesOf(fetches, holders, known, pass.nowMs) > 1
+  const id = `${purpose} ${yields} ${from}`
+  const batch = pass.batches.get(id)
+  if (batch === undefined) pass.batches.set(id, { from, purpose, yields, wants: [known] })
+  else batch.wants.push(known)
+}
+
+function countAsked({ hedge, asked }: Fetches, { pending }: Want): void {
+  const [first] = pending.values()
+  if (first === undefined) {
+    asked.first++
+    recordPrimary(hedge, 1)
+  } else if (first.hedged) {
+    asked.hedged++
+    recordHedge(hedge, 1)
+  } else asked.again++
+}
+
+function allSilent({ pending }: Want): boolean {
+  for (const { silent } of pending.values()) if (!silent) return false
+  return true
+}
+
+/** Handles running out of candidates: a read fails, and a repair retries with backoff up to a limit. */
+function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: AssignmentPass): void {
+  if (known.read) actions.push(...endRead(fetches, known, false, nowMs))
+  else if (known.attempts >= LIMITS.repairAttempts) actions.push(...forget(fetches, known, false))
+  else backOff(fetches, known, nowMs)
+}
+
+function fetchFrom(
+  fetches: Fetches,
+  { from, purpose, yields }: FetchRoute,
+  wants: readonly Want[],
+  nowMs: number
+): FetchAction {
+  const keys = new Map(wants.map(({ key, size }) => [key, size]))
+  const transfer = beginTransfer(fetches, { from, purpose, keys }, nowMs)
+  for (const known of wants) known.pending.set(from, transfer)
+  return { type: 'fetch-blocks', transfer: transfer.id, from, keys: [...keys.keys()], purpose, yields }
+}

@@ -1,0 +1,139 @@
+/**
+ * Life cycle of a wanted block: callers add and cancel reads and repairs, and the scheduler ends or postpones
+ * them. A read and a repair of the same block share one entry.
+ */
+import { BLOCK_BYTES_MAX, type BlockKey, type PeerId } from '../base/block.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { FetchAction, Fetches } from './fetch-state.ts'
+import { loadOf } from './peer-load.ts'
+import { dropTransfer, type FetchPurpose, type Transfer } from './transfers.ts'
+import { dropWant, queueWant, type Want } from './want-list.ts'
+
+/** Window space charged for a block of unknown size, bytes. */
+const SIZE_UNKNOWN_BYTES = BLOCK_BYTES_MAX / 2
+
+export interface WantRequest {
+  key: BlockKey
+  purpose: FetchPurpose
+  replicas: number
+  /** A member that reported the block, and the size that it reported. */
+  source?: PeerId
+  size?: number
+  notBeforeMs: number
+}
+
+/** Adds a block to the want list, or merges the request into its existing entry. */
+export function want(fetches: Fetches, request: WantRequest, nowMs: number): void {
+  const { key, purpose, source, replicas } = request
+  const known = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
+  if (known === undefined) return
+  if (source !== undefined && known.sources.size < LIMITS.readBreadth) known.sources.add(source)
+  if (purpose === 'repair') {
+    known.repair = true
+    known.replicas = replicas
+    if (known.size === SIZE_UNKNOWN_BYTES) known.size = Math.min(request.size ?? known.size, BLOCK_BYTES_MAX)
+    // A member that already failed us cannot shorten the backoff by reporting the block again.
+    const isNew = source === undefined || !known.asked.has(source)
+    if (isNew) known.notBeforeMs = Math.min(known.notBeforeMs, request.notBeforeMs)
+  } else if (!known.read) {
+    known.read = true
+    known.notBeforeMs = nowMs
+    known.deadlineMs = nowMs + fetches.config.readTimeoutMs
+    known.asked = new Set(known.pending.keys())
+    known.resting = false
+    known.tried = []
+  }
+  queueWant(fetches.wants, known, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, known.notBeforeMs)
+}
+
+function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | undefined {
+  const { key, purpose, replicas, source, size = SIZE_UNKNOWN_BYTES } = request
+  if (purpose === 'repair' && !hasRepairRoom(fetches, source)) return undefined // anti-entropy finds it again
+  const none = { asked: new Set<PeerId>(), pending: new Map<PeerId, Transfer>(), tried: [] }
+  const never = { notBeforeMs: Number.POSITIVE_INFINITY, deadlineMs: Number.POSITIVE_INFINITY }
+  const flags = { read: false, repair: false, resting: false, attempts: 0 }
+  const places = { rank: undefined, dueMs: undefined }
+  const about = { key, replicas, size: Math.min(size, BLOCK_BYTES_MAX), sources: new Set<PeerId>() }
+  const known: Want = { ...about, sinceMs: nowMs, toldBy: source, ...none, ...never, ...flags, ...places }
+  fetches.wants.byKey.set(key, known)
+  if (source !== undefined) loadOf(fetches.loads, source).told++
+  return known
+}
+
+/** Whether the repair queue accepts more blocks reported by this member. */
+export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefined, blocks = 1): boolean {
+  if (wants.byKey.size + blocks > LIMITS.repairQueue) return false
+  return source === undefined || (loads.get(source)?.told ?? 0) + blocks <= LIMITS.repairQueuePerSource
+}
+
+/** Removes the want for a block that is now stored. */
+export function unwant(fetches: Fetches, key: BlockKey): FetchAction[] {
+  const known = fetches.wants.byKey.get(key)
+  return known === undefined ? [] : forget(fetches, known, true)
+}
+
+/** Cancels the read of a block. A repair of it continues. */
+export function unread(fetches: Fetches, key: BlockKey, nowMs: number): FetchAction[] {
+  const known = fetches.wants.byKey.get(key)
+  if (known === undefined || !known.read) return []
+  known.read = false
+  known.deadlineMs = Number.POSITIVE_INFINITY
+  if (!known.repair) return forget(fetches, known, false)
+  queueWant(fetches.wants, known, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, known.notBeforeMs)
+  return []
+}
+
+/** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
+export function forget(fetches: Fetches, known: Want, found: boolean): FetchAction[] {
+  const { key, pending, toldBy, read, tried } = known
+  dropWant(fetches.wants, known)
+  if (toldBy !== undefined) loadOf(fetches.loads, toldBy).told--
+  const actions: FetchAction[] = []
+  for (const transfer of pending.values()) {
+    if (isNeeded(fetches, transfer)) continue
+    dropTransfer(fetches, transfer)
+    fetches.wakeMs = 0 // window space is free, so schedule at once
+    actions.push({ type: 'cancel-fetch', transfer: transfer.id })
+  }
+  if (read) actions.push({ type: 'read-over', key, found, tried })
+  return actions
+}
+
+/** Whether some want waits for this transfer. */
+function isNeeded({ wants }: Fetches, transfer: Transfer): boolean {
+  for (const key of transfer.keys.keys()) {
+    if (wants.byKey.get(key)?.pending.get(transfer.from) === transfer) return true
+  }
+  return false
+}
+
+/** Ends a read. A repair of the same block continues, after a backoff if the read failed. */
+export function endRead(fetches: Fetches, known: Want, found: boolean, nowMs: number): FetchAction[] {
+  if (!known.repair) return forget(fetches, known, found)
+  const { key, tried } = known
+  known.read = false
+  known.deadlineMs = Number.POSITIVE_INFINITY
+  known.tried = []
+  if (found) {
+    known.asked = new Set(known.pending.keys())
+    fetches.wakeMs = nowMs
+  } else if (known.pending.size === 0) backOff(fetches, known, nowMs)
+  queueWant(fetches.wants, known, nowMs)
+  return [{ type: 'read-over', key, found, tried }]
+}
+
+export function giveUp(fetches: Fetches, known: Want, nowMs: number): FetchAction[] {
+  for (const peer of known.pending.keys())
+    known.tried.push({ peer, outcome: 'silent', reason: 'no answer in time' })
+  return endRead(fetches, known, false, nowMs)
+}
+
+export function backOff(fetches: Fetches, known: Want, nowMs: number): void {
+  const { retryMs, retryMaxMs } = fetches.config
+  known.notBeforeMs = nowMs + Math.min(retryMs * 2 ** known.attempts++, retryMaxMs)
+  known.resting = true
+  known.tried = []
+  queueWant(fetches.wants, known, nowMs)
+}

@@ -1,0 +1,54 @@
+/** State of the fetch scheduler, and the actions that it emits. */
+import type { BlockKey, PeerId } from '../base/block.ts'
+import type { DataConfig } from '../base/config.ts'
+import { createHedge, type Hedge } from './hedge.ts'
+import { createRepairThrottle, type RepairThrottle } from './repair-throttle.ts'
+import { createRtoEstimator, type RtoEstimator } from './rto.ts'
+import { createMeter, type Meter } from './throughput.ts'
+import { createTransfers, type FetchPurpose, type Transfers } from './transfers.ts'
+import { createWants, type Tried, type Wants } from './want-list.ts'
+
+export type FetchAction =
+  /**
+   * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-ended`. `yields`:
+   * the source may give its clients priority.
+   */
+  | {
+      type: 'fetch-blocks'
+      transfer: number
+      from: PeerId
+      keys: BlockKey[]
+      purpose: FetchPurpose
+      yields: boolean
+    }
+  | { type: 'cancel-fetch'; transfer: number }
+  /** A read has ended: the reader got the bytes, or no member delivered them. */
+  | { type: 'read-over'; key: BlockKey; found: boolean; tried: Tried[] }
+
+export interface Fetches extends Transfers {
+  readonly config: DataConfig
+  readonly self: PeerId
+  readonly wants: Wants
+  /** Repair throughput. */
+  readonly repaired: Meter
+  readonly pace: RtoEstimator
+  readonly hedge: Hedge
+  /** Estimator of the gap between replies to reads. */
+  readonly readPace: RtoEstimator
+  /** Counts of blocks requested for reads in this run. */
+  readonly asked: { first: number; hedged: number; again: number }
+  readonly throttle: RepairThrottle
+  /** No want may start before this. */
+  wakeMs: number
+}
+
+export function createFetches(self: PeerId, config: DataConfig): Fetches {
+  const rates = { repaired: createMeter(), pace: createRtoEstimator(), throttle: createRepairThrottle() }
+  const late = {
+    hedge: createHedge(),
+    readPace: createRtoEstimator(),
+    asked: { first: 0, hedged: 0, again: 0 }
+  }
+  const wakeMs = Number.POSITIVE_INFINITY
+  return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...late, wakeMs }
+}
