@@ -1,7 +1,7 @@
 /**
  * Cost model of a spinning disk with one head and a page cache. Files are contiguous. Moving forward within a
- * file takes the time of the skipped bytes, up to one seek; any other move is a seek. A sync writes the file's
- * dirty ranges and then seeks to the file system's journal. Requests are served in order of arrival.
+ * file takes the time of the skipped bytes, up to one seek; any other move is a seek. A sync writes the
+ * file's dirty ranges and then seeks to the file system's journal. Requests are served in order of arrival.
  */
 import { createLru } from '@cairn/core'
 

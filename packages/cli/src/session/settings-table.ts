@@ -200,7 +200,7 @@ export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', 
 
 /** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE =
-  /^(?:capacity|zone|name|replicas|repair-(?:delay|rate)|(?:s3-|bulk-)?port|host|files|node|tls-(?:cert|key)|trust)$/
+  /^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|node|tls-(cert|key)|trust)$/
 
 /** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {

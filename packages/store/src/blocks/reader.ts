@@ -386,7 +386,9 @@ export function isMirroredBy(row: Row | undefined, mirror: string): boolean {
   return row?.block !== undefined && row.claims.some(({ claimant, live }) => live && claimant === mirror)
 }
 
-/** A claim whose proof precedes the block in its segment. Usually it is in the record of the block's group. */
+/**
+ * A claim whose proof precedes the block in its segment. Usually it is in the record of the block's group.
+ */
 function claimBeforeBlock({ block, claims }: Row): RowClaim | undefined {
   return claims.find(
     ({ segment, offset, length }) => length > 0 && segment === block?.segment && offset < block.offset

@@ -30,8 +30,8 @@ const SHORT_MAX = 8
  */
 const DELETIONS_MAX = 1 / 32
 /**
- * Bytes and operations per write. Each write costs a spinning disk three seeks: to the end of the log, for the
- * sync, and back. A small store has little space to spare, and moves half a segment at most.
+ * Bytes and operations per write. Each write costs a spinning disk three seeks: to the end of the log, for
+ * the sync, and back. A small store has little space to spare, and moves half a segment at most.
  */
 const MOVE_BYTES_MAX = 8 * 1024 * 1024
 const MOVE_OPS_MAX = 1024
@@ -105,8 +105,8 @@ interface Batch {
 const emptyBatch = (): Batch => ({ ops: [], keys: new Set(), bytes: 0 })
 
 /**
- * Relocates all live data of the segment, reading it from start to end. Returns false if some remains, after a
- * stop or a failure.
+ * Relocates all live data of the segment, reading it from start to end. Returns false if some remains, after
+ * a stop or a failure.
  */
 async function empty(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
   const { files, catalog, nonce, segments, writer, pace, room } = context

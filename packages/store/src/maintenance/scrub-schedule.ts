@@ -1,6 +1,7 @@
 /**
- * The scrub's schedule. Every segment is read within six days, oldest first, and as late as the rate of a busy
- * store allows. An idle store reads much faster and works a day ahead, so that its disk can sleep in between.
+ * The scrub's schedule. Every segment is read within six days, oldest first, and as late as the rate of a
+ * busy store allows. An idle store reads much faster and works a day ahead, so that its disk can sleep in
+ * between.
  */
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'

@@ -6,8 +6,11 @@ import type { Files } from './files.ts'
 import { ALIGN_BYTES } from './format.ts'
 import { type GroupRecord, readRecord, recordSectionBytes } from './record.ts'
 
-/** Read size: enough for the record of a group of large blocks, or to probe 16 pages for the next record. */
-const WINDOW_BYTES = 64 * 1024
+/**
+ * Read size: enough for the record of a group of large blocks, or to probe 20 pages for the next record. It
+ * is above that of a small read, whose read-ahead would make a second scan go to the disk again.
+ */
+const WINDOW_BYTES = 80 * 1024
 
 export interface ScannedGroup {
   record: GroupRecord

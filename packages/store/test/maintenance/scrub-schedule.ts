@@ -59,7 +59,9 @@ schedule('new writes do not starve the scrub of old segments', () => {
   assert.is(next([[1, ahead]]), 1, 'a clock that was a year ahead does not put it off for a year')
 })
 
-/** Follows the schedule for 30 days, on segments of evenly spread ages. Ages are taken when a scrub begins. */
+/**
+ * Follows the schedule for 30 days, on segments of evenly spread ages. Ages are taken when a scrub begins.
+ */
 function month(bytes: number, isIdleOn: (day: number) => boolean) {
   const [fromMs, size] = [100 * DAY_MS, bytes / SEGMENTS]
   const segments = new Map<number, SegmentRow>()
