@@ -302,7 +302,9 @@ export class Catalog {
     const iterator = this.#level.iterator({ gte: first, lte: last, highWaterMarkBytes: SCAN_BYTES })
     try {
       let next = 0
-      let atOnce = SEEK_ROWS_MIN
+      // Adjacent slots are read through anyway, and each read is a round trip to the thread pool.
+      const isDense = (slots.at(-1) as number) - (slots[0] as number) < 2 * slots.length
+      let atOnce = isDense ? Math.min(SCAN_ROWS_MAX, SEEK_ROWS_MIN * slots.length) : SEEK_ROWS_MIN
       for (;;) {
         const entries = await reading(iterator.nextv(atOnce))
         const first = entries[0]?.[0].readUInt16BE(SLOT_AT) ?? SLOTS
