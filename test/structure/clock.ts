@@ -60,6 +60,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/local/alert-monitor.ts',
     'cli/local/backup-scheduler.ts',
     'node/home/upload-journal.ts',
+    'node/names/lease-renewal.ts',
     'store/catalog/catalog.ts',
     'store/disk.ts',
     'store/open.ts'

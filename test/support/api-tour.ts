@@ -202,5 +202,6 @@ async function health(client: Client): Promise<void> {
     true
   )
   same(await codeOf(client.forget(id)), 'BAD_REQUEST')
+  same(await codeOf(client.renewLeases()), 'BAD_REQUEST')
   same(await codeOf(client.leave()), 'LAST_COPY')
 }

@@ -114,6 +114,33 @@ export interface Forecast {
   atMs: number
 }
 
+/** The owner of some names and pins, and their numbers. */
+export interface RenewedOwner {
+  id: PeerId
+  name: string
+  names: number
+  pins: number
+}
+
+/** The result of renewing leases in a public network. */
+export interface LeaseRenewal {
+  /** The names and pins that now last for as long as this node's lease, by owner. */
+  owners: RenewedOwner[]
+  /** Those that do not. `name` is in the form that nodes see. */
+  failed: { owner: PeerId; name: string; reason: string }[]
+  /** Other owners of names that this node can decrypt. Anyone can forge these. */
+  orphans: RenewedOwner[]
+}
+
+export interface LeaseRenewalRequest {
+  /** Signing keys whose names are renewed too. */
+  keys?: readonly string[] | undefined
+  /** Skips the nodes that are online, as the node does by itself, and looks for no orphans. */
+  offlineOnly?: boolean | undefined
+  /** Renews nothing, and instead copies the names and pins of this node, whose key is lost. */
+  adopt?: string | undefined
+}
+
 /** A node's reachability, as seen by other nodes. */
 export interface Outlook {
   /** The ports on which it listens for other nodes. */

@@ -142,6 +142,7 @@ const CALLS: Calls<Client> = {
   usage: [0, SIGNAL],
   lending: [0, SIGNAL],
   outlook: [0, SIGNAL],
+  renewLeases: [0, { ...SIGNAL, keys: true, offlineOnly: true, adopt: true }],
   refused: { list: [0, SIGNAL], add: [1, SIGNAL], rm: [1, SIGNAL] },
   gc: [0, { ...SIGNAL, now: true }],
   leave: [0, { ...WATCHED, force: true }]

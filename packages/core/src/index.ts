@@ -186,6 +186,7 @@ export {
   type RefStep,
   type RefWriter
 } from './refs/rules/writer.ts'
+export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export { checkRefState, isStoredBy, joinStates, livingSlotCarriers, recordsInState } from './refs/table.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'

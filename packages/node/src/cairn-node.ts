@@ -1,6 +1,6 @@
 /** The implementation of the public `CairnNode` interface on top of the node's subsystems. */
 
-import { keyOf, parseCid, type ScrubStatus } from '@cairn/blocks'
+import { keyOf, type LeaseRenewal, type LeaseRenewalRequest, parseCid, type ScrubStatus } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import {
   CairnError,
@@ -36,13 +36,17 @@ import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claim-signer.ts'
+import { isPeerId } from './home/identity.ts'
 import { formatInvite } from './home/network.ts'
 import { sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
 import { nameBrought } from './names/inline-create.ts'
+import type { LeaseRenewer } from './names/lease-renewal.ts'
+import { adoptOrphans, findOrphans } from './names/orphans.ts'
 import { createPins, type Pins } from './names/pins.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
+import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
 import { knownPeers } from './shell/known-peers.ts'
 import type { Shell } from './shell/shell.ts'
@@ -55,11 +59,15 @@ export interface Lifecycle {
   stop(): Promise<void>
   /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
+  readonly siblings: Siblings
+  readonly renewer: LeaseRenewer
 }
 
-export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secrets }: Lifecycle): CairnNode {
+export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
+  const { notes, closed, disk, stop, secrets, siblings } = lifecycle
   const { id, network, home, core, transport, store } = shell
-  const pins = createPins(shell)
+  const pins = createPins(shell, siblings.signers)
+  const ownNames = withSiblingNames(shell, siblings)
   pins.start()
   serveDeleteReserve(shell)
   serveDownloadHolds(shell)
@@ -75,15 +83,7 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
       return shell.nameOf(id)
     },
     version: VERSION,
-    network: {
-      id: network.id,
-      open: network.open,
-      get replicas() {
-        return network.replicas // it can be changed while the node runs
-      },
-      ...(shell.claimer.shared ? { owner: shell.claimer.id } : {}),
-      ...(network.genesis && { rules: network.genesis.rules })
-    },
+    network: networkInfo(shell, siblings),
     home: home.path,
     token: home.token,
     access: home.access,
@@ -113,8 +113,9 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
         sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
       ),
     ...pinsApi(shell, pins),
-    refs: refsApi(shell),
-    buckets: createBuckets(shell),
+    refs: refsApi(shell, ownNames, siblings),
+    buckets: createBuckets({ ...shell, refs: ownNames }),
+    renewLeases: (asked = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, asked),
     mirrors: {
       add: shell.mirrors.add,
       list: async () => shell.mirrors.list(),
@@ -148,6 +149,49 @@ export function createCairnNode(shell: Shell, { notes, closed, disk, stop, secre
     notes
   }
   return face
+}
+
+function networkInfo({ network, claimer }: Shell, siblings: Siblings): CairnNode['network'] {
+  const info = {
+    id: network.id,
+    open: network.open,
+    get replicas() {
+      return network.replicas // it can be changed while the node runs
+    },
+    ...(claimer.shared ? { owner: claimer.id } : {}),
+    ...(network.genesis && { rules: network.genesis.rules })
+  }
+  if (network.genesis === undefined) return info
+  const get = () => siblings.signers().map(({ id }) => id)
+  return Object.defineProperty(info, 'siblings', { enumerable: true, get })
+}
+
+/** @throws CairnError BAD_REQUEST */
+async function renewLeases(
+  shell: Shell,
+  { renewer, siblings, pins }: Pick<Lifecycle, 'renewer' | 'siblings'> & { pins: Pins },
+  { keys = [], offlineOnly = false, adopt }: LeaseRenewalRequest
+): Promise<LeaseRenewal> {
+  shell.usable()
+  if (shell.network.genesis === undefined) {
+    throw new CairnError('BAD_REQUEST', 'only public networks have leases', {
+      hint: 'in this network data is kept until it is removed'
+    })
+  }
+  const isOwn = (id: PeerId) => id === shell.id || siblings.signers().some((one) => one.id === id)
+  if (adopt !== undefined && !isOwn(ownerIn(adopt))) {
+    return { ...(await adoptOrphans(shell, pins, ownerIn(adopt))), orphans: [] }
+  }
+  const renewed = await renewer.renew({ keys: keys.map(ownerIn), offlineOnly })
+  const known = renewed.owners.map(({ id }) => id)
+  return { ...renewed, orphans: offlineOnly ? [] : await findOrphans(shell, known) }
+}
+
+function ownerIn(text: string): PeerId {
+  if (isPeerId(text)) return text
+  throw new CairnError('BAD_REQUEST', `"${text}" is not the id of a node or key`, {
+    hint: 'give the whole id, which begins with 12D3KooW; cairn ls --json shows the owner of each name'
+  })
 }
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
@@ -188,16 +232,16 @@ function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
   })
 }
 
-function refsApi(shell: Shell): CairnNode['refs'] {
+function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): CairnNode['refs'] {
   const { refs } = shell
   return {
     get: (ref, options) => readConfirmingAbsence(shell, ref, options),
     async set(name, asked, owner = shell.id, { onProgress, brought } = {}) {
       refuseCid(name, asked)
-      const by = signerOf(shell, owner)
+      const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
       if (brought !== undefined) return await nameBrought(shell, name, { asked, by, brought })
       // Any node may update the network's names, so a split vote is resolved automatically.
-      return await refs.set(name, by === shell ? asked : { settle: true, ...asked }, by, { onProgress })
+      return await ownNames.set(name, by === shell ? asked : { settle: true, ...asked }, by, { onProgress })
     },
     async draft({ owner, name, ...asked }) {
       refuseCid(name, asked)

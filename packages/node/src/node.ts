@@ -58,7 +58,9 @@ import {
   stableListen
 } from './home/startup-settings.ts'
 import { awaitHandover } from './names/join-handover.ts'
+import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
+import { openSiblings } from './names/siblings.ts'
 import { isPublic } from './net/admission.ts'
 import type { BulkServer } from './net/bulk-server.ts'
 import {
@@ -242,7 +244,24 @@ async function start(
   const unfinished = joins ? await awaitHandover(shell) : undefined
   if (unfinished !== undefined) notes.push(unfinished)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
-  return createCairnNode(shell, { notes, closed: ending.closed, disk, stop: ending.end, secrets })
+  const recovery = await startSiblings(shell, ending, created === undefined)
+  return createCairnNode(shell, {
+    notes,
+    closed: ending.closed,
+    disk,
+    stop: ending.end,
+    secrets,
+    ...recovery
+  })
+}
+
+/** Loads the keys of the user's other nodes, and starts the upkeep of their names. */
+async function startSiblings(shell: Shell, ending: Shutdown, hasJoined: boolean) {
+  const siblings = await openSiblings(shell)
+  const renewer = createLeaseRenewer(shell, siblings)
+  ending.add(async () => renewer.stop())
+  await renewer.start(hasJoined)
+  return { siblings, renewer }
 }
 
 interface LendingParts extends Pick<Shell, 'home' | 'log'> {

@@ -7,6 +7,7 @@ import { keyNames, readSeed } from '../session/keys.ts'
 import { ownSecret, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { readText } from '../session/text-file.ts'
+import { depositKey, renewAfterRecovery } from './key-leases.ts'
 
 const WORDS = 24
 /** Words per printed line. */
@@ -19,17 +20,22 @@ export function addPhrase(key: Command, program: Program): void {
     .description(
       'Print the recovery phrase of this data directory. On a new machine, cairn key recover uses it to ' +
         'restore the encryption key and, through it, the keys of cairn key new. Anyone with the phrase ' +
-        'can read your encrypted data. If you lose both the phrase and this data directory, nobody can.'
+        'can read your encrypted data and, in a public network, change your names. If you lose both the phrase and this data directory, nobody can.'
     )
     .action(act(program, showPhrase))
   key
     .command('recover')
     .argument('[FILE]', 'file with the 24 words, or - for stdin', '-')
     .summary('restore the encryption key from its recovery phrase')
+    .description(
+      'Restore the encryption key. In a public network this node can then also update and remove the names ' +
+        'and pins of your other nodes, lost or not, and it renews their leases.'
+    )
     .action(act(program, recover))
 }
 
-async function showPhrase({ home, out }: Session): Promise<void> {
+async function showPhrase(session: Session): Promise<void> {
+  const { home, out } = session
   const { phraseOf } = await import('@cairn/client')
   const { secret } = await ownSecret(home)
   const phrase = phraseOf(secret)
@@ -39,6 +45,7 @@ async function showPhrase({ home, out }: Session): Promise<void> {
   )
   out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => lines.join('\n'))
   out.note('Write these words down in order. Anyone who has them can read your encrypted data.')
+  await depositKey(session)
   const others = await keysBeside(home, secret)
   if (others.length > 0) {
     out.warn(
@@ -57,11 +64,13 @@ async function keysBeside(home: string, secret: Uint8Array): Promise<string[]> {
   return names.filter((_, i) => isOther[i])
 }
 
-async function recover({ home, out }: Session, from: string): Promise<void> {
+async function recover(session: Session, from: string): Promise<number> {
+  const { home, out } = session
   const { secretOf } = await import('@cairn/client')
   await writeSecret(home, secretOf(from === '-' ? await typed(out) : await readText(from)))
   out.result({ recovered: true }, () => 'Key restored.')
   out.note('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
+  return await renewAfterRecovery(session)
 }
 
 /** Reads a phrase. At a terminal it stops after 24 words, so the user need not send end-of-file. */

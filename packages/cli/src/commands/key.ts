@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { keyNames, readSeed, writeSeed } from '../session/keys.ts'
 import { ownSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { addLeases, renewKey } from './key-leases.ts'
 import { addPhrase } from './key-phrase.ts'
 
 export function addKey(root: Command, program: Program): void {
@@ -24,6 +25,7 @@ export function addKey(root: Command, program: Program): void {
     .summary('import a signing key')
     .action(act(program, importOne))
   addPhrase(key, program)
+  addLeases(key, program)
 }
 
 async function idOf(seed: Uint8Array): Promise<string> {
@@ -31,7 +33,8 @@ async function idOf(seed: Uint8Array): Promise<string> {
   return (await refKey(seed)).id
 }
 
-async function newKey({ home, out }: Session, name: string): Promise<void> {
+async function newKey(session: Session, name: string): Promise<void> {
+  const { home, out } = session
   const { seedOf } = await import('@cairn/client')
   const { secret } = await ownSecret(home)
   const seed = seedOf(secret, name)
@@ -39,6 +42,7 @@ async function newKey({ home, out }: Session, name: string): Promise<void> {
   const id = await idOf(seed)
   out.result({ name, id }, () => id)
   out.note(`Use it with --key ${name}. The recovery phrase restores it: cairn key phrase`)
+  await renewKey(session, id)
 }
 
 async function listKeys({ home, out }: Session): Promise<void> {
@@ -56,11 +60,13 @@ async function exportOne({ home, out }: Session, name: string): Promise<void> {
   out.result({ name, secret }, () => secret)
 }
 
-async function importOne({ home, out }: Session, name: string, from: string): Promise<void> {
+async function importOne(session: Session, name: string, from: string): Promise<void> {
+  const { home, out } = session
   const text = from === '-' ? await buffer(out.streams.stdin) : await readFile(from)
   const { importKey } = await import('@cairn/client')
   const seed = await importKey(new Uint8Array(Buffer.from(decodeText(text, { what: from }).trim(), 'base64')))
   await writeSeed(home, name, seed)
   const id = await idOf(seed)
   out.result({ name, id }, () => id)
+  await renewKey(session, id)
 }

@@ -30,9 +30,10 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   const owners = await client.refs.owners(signal)
   const refs = (await client.refs.list({ all: true, signal })).filter(({ root }) => root !== undefined)
   const isMeant = meaning(refs, owners)
+  const shared = (await client.node()).network.owner
   const sizes = await bucketSizes(
     client,
-    refs.filter(({ owner }) => owner === owners.at(-1)),
+    refs.filter((ref) => (shared ? ref.owner === shared : owners.includes(ref.owner) && isMeant(ref))),
     signal
   )
   for (const ref of refs) {

@@ -67,7 +67,7 @@ export async function withPlainNames<T extends Safety>(status: T, shown: Shown):
 
 /** Wraps the refs API so that it also finds encrypted names. */
 export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[]): BringingRefs {
-  const { bring: _, ...refs } = all
+  const { bring: _, creator, ...refs } = all
   const [first] = secrets
   if (first === undefined) return all
   const shown = shownWith(secrets)
@@ -75,7 +75,7 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
   const find = async (typed: string, options: RefOptions & { latest?: boolean } = {}) => {
     const name = await hideName(first, toRefName(typed))
     if (name === undefined) return undefined
-    const owner = options.owner ?? (await refs.owners(options.signal)).at(-1)
+    const owner = options.owner ?? (await creator?.(options.signal))
     const ref = await undefinedIfNotFound(
       refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
     ).catch((error: unknown) => {

@@ -1,7 +1,8 @@
 /**
  * Resolution of a name's owner when none is given. In a private network new names belong to the shared key,
  * so any node reads and updates them. Older names of a single node still work: the first node's own takes
- * precedence, and one that only another node has is found too.
+ * precedence, and one that only another node has is found too. In a public network the names of the first
+ * node's siblings take the place of the network's.
  */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
@@ -13,12 +14,12 @@ interface ReadOptions {
   signal?: AbortSignal | undefined
 }
 
-/** The candidate owners in order of precedence: the first node's key, then the network's. */
+/** The candidate owners in order of precedence: the first node's key, then the network's or its siblings'. */
 export async function ownersByName(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId[]> {
   const { owner } = await networkFacts(scene, signal)
   try {
     const own = await firstId(scene, signal)
-    return owner === undefined ? [own] : [own, owner]
+    return owner === undefined ? [own, ...(scene.siblings ?? [])] : [own, owner]
   } catch (error) {
     // An offline node's own names are skipped; any other node serves those of the network.
     if (owner === undefined || !CairnError.is(error, 'UNREACHABLE')) throw error
@@ -46,13 +47,15 @@ export async function readByName(scene: Scene, name: string, options: ReadOption
   return removed // the record shows the removal
 }
 
-/** Reads a name of a given owner, and falls back to the network's name. */
+/** Reads a name of a given owner, and falls back to the network's name or to a sibling's. */
 export async function readOf(
   scene: Scene,
   { owner, name }: { owner: PeerId; name: string },
   options: ReadOptions
 ): Promise<RefState> {
   const { owner: shared } = await networkFacts(scene, options.signal)
+  const found = shared === undefined ? await readAmongSiblings(scene, { owner, name }, options) : undefined
+  if (found !== undefined) return found
   try {
     return await read(scene, { owner, name }, options)
   } catch (error) {
@@ -61,6 +64,21 @@ export async function readOf(
       throw CairnError.is(second, 'NOT_FOUND') ? error : second
     })
   }
+}
+
+/** The name that the first node would update, if `owner` is that node and it has siblings. */
+async function readAmongSiblings(
+  scene: Scene,
+  { owner, name }: { owner: PeerId; name: string },
+  options: ReadOptions
+): Promise<RefState | undefined> {
+  // Whoever passes the first node's id has asked for it, and reads of other owners must not need that node.
+  if (!scene.siblings?.length || owner !== (await firstId(scene, options.signal))) return undefined
+  for (const one of [owner, ...scene.siblings]) {
+    const found = await undefinedIfNotFound(read(scene, { owner: one, name }, options))
+    if (found?.root !== undefined) return found
+  }
+  return undefined
 }
 
 /** The signer of an update. `self` is the first node. */

@@ -22,7 +22,7 @@ import {
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
-import type { Signalled } from '../nodes/types.ts'
+import type { NodeInfo, Signalled } from '../nodes/types.ts'
 import { type NetworkName, type RefKey, type RefRank, verifies } from './keys.ts'
 import type { Ref, RefReceiptInfo, RefState } from './ref-types.ts'
 
@@ -42,6 +42,8 @@ export interface Scene {
   seen: Map<string, RefRank>
   /** The id that the first node reports. */
   firstId: Promise<PeerId> | undefined
+  /** The siblings that the first node reports, whose names it can update. Set with `firstId`. */
+  siblings?: readonly PeerId[] | undefined
   /** Network metadata from the first node that answered. */
   network: NetworkFacts | undefined
   /** Nodes that cannot create a name with inlined content. */
@@ -58,7 +60,11 @@ export interface NetworkFacts {
 export async function firstId(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId> {
   scene.firstId ??= scene.nodes
     .json(scene.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
-    .then((json) => (json as { id: PeerId }).id)
+    .then((json) => {
+      const { id, network } = json as NodeInfo
+      scene.siblings = network.siblings
+      return id
+    })
   try {
     return await scene.firstId
   } catch (error) {

@@ -76,6 +76,8 @@ export interface Brought {
 
 /** The refs API, plus creation of a name with inlined content. */
 export interface BringingRefs extends Refs {
+  /** The owner of a new name. */
+  creator?(signal: AbortSignal | undefined): Promise<PeerId>
   /**
    * Creates a name and stores its inlined tree in one request. Undefined after any failure; the ordinary path
    * then reports the cause.

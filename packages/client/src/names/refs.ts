@@ -50,6 +50,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
       const { owner } = key === undefined ? await networkFacts(scene, options.signal) : {}
       return owner && createInline(scene, owner, { name: toRefName(typed), options, brought })
     },
+    creator: async (signal) => key?.id ?? (await networkFacts(scene, signal)).owner ?? firstId(scene, signal),
     list: ({ all = false, name, owner: given, signal } = {}) =>
       listOfAll(async () => {
         const named = name === undefined ? {} : { name: toRefName(name) }

@@ -105,7 +105,7 @@ export async function retainReplaced(
  * still retains its previous root, so it costs nothing for a new name.
  */
 export function retainingRefs(means: RetentionDependencies & { refs: BringingRefs }): Refs {
-  const { bring: _, ...refs } = means.refs
+  const { bring: _, creator: __, ...refs } = means.refs
   return {
     ...refs,
     async set(name, root, options = {}) {

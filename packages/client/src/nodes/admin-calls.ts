@@ -1,5 +1,11 @@
 /** Administrative calls for a node's operator: resource usage, reachability and the deny list. */
-import { type LendingStatus, type Outlook, parseCid } from '@cairn/blocks'
+import {
+  type LeaseRenewal,
+  type LeaseRenewalRequest,
+  type LendingStatus,
+  type Outlook,
+  parseCid
+} from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { NodeAt, Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
@@ -9,6 +15,11 @@ export interface AdminCalls {
   lending(options?: Signalled): Promise<LendingStatus>
   /** The first node's reachability, as seen by other nodes. */
   outlook(options?: Signalled): Promise<Outlook>
+  /**
+   * In a public network: has the first node renew the leases of the other nodes with its encryption key now.
+   * @throws BAD_REQUEST in other networks
+   */
+  renewLeases(options?: LeaseRenewalRequest & Signalled): Promise<LeaseRenewal>
   /** The first node's deny list: content that it does not serve. */
   refused: {
     list(options?: Signalled): Promise<CID[]>
@@ -26,6 +37,10 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
     lending: async ({ signal } = {}) =>
       (await nodes.json(node, { path: '/v1/lending', signal })) as LendingStatus,
     outlook: async ({ signal } = {}) => (await nodes.json(node, { path: '/v1/outlook', signal })) as Outlook,
+    async renewLeases({ signal, ...asked } = {}) {
+      const call = { method: 'POST', path: '/v1/leases', type: 'application/json', signal } as const
+      return (await nodes.json(node, { ...call, body: JSON.stringify(asked) })) as LeaseRenewal
+    },
     refused: {
       async list({ signal } = {}) {
         const { cids } = (await nodes.json(node, { path: '/v1/refused', signal })) as { cids: string[] }

@@ -57,6 +57,8 @@ export interface NodeInfo {
     owner?: PeerId
     /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules
+    /** In a public network: the other nodes with this node's encryption key. It can update their names. */
+    siblings?: readonly PeerId[]
   }
   addresses: string[]
   home: string

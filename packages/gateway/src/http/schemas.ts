@@ -28,6 +28,12 @@ const BLOCKS = cidList(BLOCKS_CIDS_MAX).extend({
     .exactOptional()
 })
 const REFUSE = KEEP.extend({ undo: z.boolean().exactOptional() })
+const OWNER = z.string().max(CID_CHARS_MAX)
+const LEASES = z.strictObject({
+  keys: z.array(OWNER).exactOptional(),
+  offlineOnly: z.boolean().exactOptional(),
+  adopt: OWNER.exactOptional()
+})
 const COUNT = z.number().int().nonnegative()
 const FINISH = z.strictObject({
   root: z.string().max(CID_CHARS_MAX),
@@ -204,6 +210,7 @@ export const SCHEMAS = {
   replicas: z.object({ replicas: PUT.shape.replicas }),
   keep: KEEP,
   refuse: REFUSE,
+  leases: LEASES,
   blocks: BLOCKS,
   blocksQuery: BLOCKS_QUERY,
   finish: FINISH,

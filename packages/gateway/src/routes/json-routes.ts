@@ -130,6 +130,7 @@ function nodeRoutes(node: CairnNode) {
     },
     lending: () => node.lending(),
     outlook: () => node.outlook(),
+    'renew-leases': async (asked) => node.renewLeases(check(SCHEMAS.leases, await asked.json())),
     refused: () => ({ cids: node.refused.list() }),
     refuse: async (asked) => {
       const { cids, undo } = check(SCHEMAS.refuse, await asked.json(KEEP_BODY_BYTES_MAX))

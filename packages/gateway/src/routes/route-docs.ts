@@ -54,7 +54,8 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
       ...{ id: peer, name: text, version: text, api: number, addresses: z.array(text), home: text },
       network: z.object({
         ...{ id: text, open: flag, replicas: number, owner: peer.optional() },
-        rules: z.record(z.string(), number).optional()
+        rules: z.record(z.string(), number).optional(),
+        siblings: z.array(peer).optional()
       }),
       usage: shapes.usage
     })
@@ -178,6 +179,11 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   'forget-peer': { about: 'Removes a dead node from the list.', answer: done },
   lending: { about: 'Disk space and bandwidth provided to other nodes.', answer: { json: shapes.lending } },
   outlook: { about: 'Checks whether other nodes can reach this one.', answer: { json: shapes.outlook } },
+  'renew-leases': {
+    about: "Renews the leases of the other nodes that have this node's encryption key, in a public network.",
+    body: SCHEMAS.leases,
+    answer: { json: shapes.leaseRenewal }
+  },
   refused: {
     about: 'Lists the blocks that this node refuses to serve.',
     answer: json({ cids: z.array(cid) })

@@ -6,6 +6,7 @@ import type {
   DagStatus,
   DiskStatus,
   GcResult,
+  LeaseRenewal,
   LendingStatus,
   Mirror,
   NetworkScrub,
@@ -176,6 +177,15 @@ export const lending = shapeOf<LendingStatus>()(
     ...{ hourBytes: number.optional(), dayBytes: number.optional() }
   }),
   'Lending'
+)
+const renewedOwners = z.array(z.object({ id: peer, name: text, names: number, pins: number }))
+export const leaseRenewal = shapeOf<LeaseRenewal>()(
+  z.object({
+    owners: renewedOwners,
+    failed: z.array(z.object({ owner: peer, name: text, reason: text })),
+    orphans: renewedOwners
+  }),
+  'LeaseRenewal'
 )
 export const outlook = shapeOf<Outlook>()(
   z.object({

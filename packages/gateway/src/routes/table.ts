@@ -56,6 +56,7 @@ const TABLE = [
   { kind: 'json', name: 'forget-peer', path: '/v1/peers/:id', ...end, may: [] },
   { kind: 'json', name: 'lending', path: '/v1/lending', ...read },
   { kind: 'json', name: 'outlook', path: '/v1/outlook', ...open, access: 'token', may: [] },
+  { kind: 'json', name: 'renew-leases', path: '/v1/leases', ...act, may: [], body: 'json' },
   { kind: 'json', name: 'refused', path: '/v1/refused', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'refuse', path: '/v1/refused', ...act, may: [], body: 'json' },
   { kind: 'json', name: 'pins', path: '/v1/pins', ...read },

@@ -149,6 +149,7 @@ export function loneNode({
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
     nodeUsages: async () => [],
     refused: { list: () => [], add: async () => {}, remove: async () => {} },
+    renewLeases: async () => ({ owners: [], failed: [], orphans: [] }),
     outlook: async () => ({ ports: [], told: [], seen: [], isPublic: false }),
     upload,
     files: filesIn(blocks),

@@ -4,6 +4,8 @@ import type {
   Block,
   DagStatus,
   GcResult,
+  LeaseRenewal,
+  LeaseRenewalRequest,
   LendingStatus,
   Mirror,
   NetworkScrub,
@@ -137,6 +139,8 @@ export interface NetworkInfo {
   owner?: PeerId
   /** The admission rules of a permissionless network. Absent otherwise. */
   rules?: SeatRules
+  /** In a public network: the other nodes with this node's encryption key. It can update their names. */
+  readonly siblings?: readonly PeerId[]
 }
 
 export interface GetBlockOptions {
@@ -273,6 +277,11 @@ export interface CairnNode {
   }
   /** Tests this node's reachability by having some peers dial it, and reads clocks and open files. */
   outlook(): Promise<Outlook>
+  /**
+   * In a public network: finds the other nodes with this node's encryption key, and renews the leases of their
+   * names and pins now. The node does so by itself once they are offline. @throws BAD_REQUEST
+   */
+  renewLeases(asked?: LeaseRenewalRequest): Promise<LeaseRenewal>
   /**
    * Verifies every block on this disk. Corrupt replicas are quarantined, and the call waits for replacements
    * as long as they keep arriving.

@@ -79,6 +79,7 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'DELETE peers/:': (node, { params: [id] }) => node.forget(id as PeerId),
   'GET lending': (node) => node.lending(),
   'GET outlook': (node) => node.outlook(),
+  'POST leases': (node, { body }) => node.renewLeases(body),
   'GET refused': (node) => ({ cids: node.refused.list() }),
   'POST refused': (node, { body: { cids, undo } }) =>
     node.refused[undo === true ? 'remove' : 'add']((cids as string[]).map(parseCid)),

@@ -1,7 +1,7 @@
 /**
  * Pins: content retained without a name. A pin is a ref that is named by its CID and points to it, one per
  * label. In a private network the shared key owns it, so any node can remove it; in an open network the node
- * that made it does.
+ * that made it does, and its siblings can change and remove it.
  */
 import { contentSize, stat, walk } from '@cairn/blocks'
 import {
@@ -21,6 +21,7 @@ import type { RefAsked, RefRecordView } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
+import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts'
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
@@ -70,8 +71,13 @@ interface Next {
   claims: Record<string, string>
 }
 
-export function createPins(shell: PinsDeps): Pins {
+export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
   const state: State = { shell, places: pinPlaces(shell), serial: serialQueueByKey() }
+  const ofSiblings = (): State[] =>
+    siblings().map((claimer) => {
+      const signing = { ...shell, claimer }
+      return { ...state, shell: signing, places: pinPlaces(signing) }
+    })
   let timer: NodeJS.Timeout | undefined
   return {
     list: async () => (await shell.refs.list()).flatMap((ref) => pinOf(ref) ?? []),
@@ -81,8 +87,11 @@ export function createPins(shell: PinsDeps): Pins {
     },
     add: (pin) => state.serial(`${pin.root}`, () => add(state, pin)),
     keep: (root, asked, onProgress) =>
-      state.serial(`${root}`, () => keep(state, root, { asked, onProgress })),
-    remove: (root, which = {}, onProgress) => remove(state, root, { which, onProgress }),
+      state.serial(`${root}`, async () => {
+        const holder = await stateWithPin(ofSiblings(), root, asked.name)
+        return await keep(holder ?? state, root, { asked, onProgress })
+      }),
+    remove: (root, which = {}, onProgress) => remove([state, ...ofSiblings()], root, { which, onProgress }),
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(LOOK_MS, uploadIdleMs, uploadIdleFullMs)
@@ -246,28 +255,49 @@ async function keep(
   })
 }
 
+/** The first of these owners that has the pin with this label or, without one, a default pin. */
+async function stateWithPin(
+  states: readonly State[],
+  root: CID,
+  label: string | undefined
+): Promise<State | undefined> {
+  for (const state of states) {
+    const name = short(label ?? (await labelOf(state, root)))
+    if ((await state.places.of(root)).some(({ pin }) => pin.name === name)) return state
+  }
+  return undefined
+}
+
+/** @param states this node's, then its siblings'. A pin that several of them have is removed from all. */
 async function remove(
-  { shell, places }: State,
+  states: readonly [State, ...State[]],
   root: CID,
   { which, onProgress }: { which: PinMeant; onProgress: OnWork | undefined }
 ): Promise<void> {
-  const known = meantIn(root, await places.of(root), which)
-  const meant = known.length > 0 ? known : meantIn(root, await places.all(root), which)
-  if (meant.length === 0) throw noPin(root, shell.claimer.shared)
-  for (const { name } of meant) await setRef(shell, name, { root: undefined }, onProgress)
+  const find = async (how: 'of' | 'all') => {
+    const lists = states.map(async ({ shell, places }) =>
+      (await places[how](root)).map((placed) => ({ ...placed, shell }))
+    )
+    return meantIn(root, (await Promise.all(lists)).flat(), which)
+  }
+  const known = await find('of')
+  const meant = known.length > 0 ? known : await find('all')
+  if (meant.length === 0) throw noPin(root, states[0].shell.claimer.shared)
+  for (const { name, shell } of meant) await setRef(shell, name, { root: undefined }, onProgress)
 }
 
-/** @throws CairnError BAD_REQUEST if there are several pins and no label is given */
-function meantIn(
+/** @throws CairnError BAD_REQUEST if there are several labels and none is given */
+function meantIn<T extends PlacedPin>(
   root: CID,
-  pins: readonly PlacedPin[],
+  pins: readonly T[],
   { name, all = false }: PinMeant
-): readonly PlacedPin[] {
+): readonly T[] {
   if (all) return pins
   if (name !== undefined) return pins.filter(({ pin }) => pin.name === short(name))
-  const one = meantOf(pins)
-  if (one === undefined && pins.length > 1) throw severalPins(root, pins)
-  return one === undefined ? [] : [one]
+  const distinct = [...new Map(pins.map((one) => [one.pin.name, one])).values()]
+  const one = meantOf(distinct)
+  if (one === undefined && distinct.length > 1) throw severalPins(root, distinct)
+  return pins.filter(({ pin }) => pin.name === one?.pin.name)
 }
 
 /** Builds a new pin for content that is already stored. */

@@ -48,6 +48,10 @@ export interface RefClaims {
     added?: Added,
     inline?: (claims: Holding) => boolean
   ): Promise<void>
+  /** Claims all that a committed record retains, unless this node has done so. @throws like `hold` */
+  renew(record: RefRecord): Promise<void>
+  /** Ids of all refs with logged claims of this node. */
+  claimed(): Promise<string[]>
   /**
    * Ends the local claims on blocks that the committed record and its forks do not retain.
    * @param past further roots to release, so that they share the walk of what is retained
@@ -96,6 +100,18 @@ export function createRefClaims(
         if (added !== undefined) await putter(shell(), holding, added)(added.blocks)
         await claimTrees(shell(), holding)
       }),
+    renew: (record) =>
+      serial(record.id, async () => {
+        const noted = await notes.of(record.id)
+        const holding = toHold(nameClaimer(shell()), record, undefined, noted)
+        const known = new Set(noted.map(({ root }) => toHex(root)))
+        if (holding === undefined || holding.roots.every((root) => known.has(toHex(root)))) return
+        await claimTrees(shell(), holding)
+        // Logged last, so that an interrupted renewal is repeated.
+        await notes.keep(record.id, holding.noted)
+        due.add(record.id)
+      }),
+    claimed: notes.names,
     isUrgent: notes.isFilling,
     async check(best, forks, past = []) {
       const { id } = best

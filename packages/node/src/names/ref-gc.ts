@@ -1,5 +1,5 @@
 /** Garbage collection of refs. Blocks are released only for a final record. */
-import { CairnError, isFinal, type RefRecord } from '@cairn/core'
+import { CairnError, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
 import { readLatest } from './ref-reads.ts'
 import { type ActionOf, ask, type State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
@@ -44,9 +44,18 @@ function isDue({ ending, claims }: State, id: string): boolean {
 export async function checkClaims(state: State): Promise<void> {
   const { claims } = state
   for (const id of (await claims.due()).filter((one) => isDue(state, one))) {
-    const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
-    const forks = entry.forks.map(({ record }) => record)
-    const final = entry.best && (await finalRecord(state, entry.best.record))
-    if (final !== undefined) await claims.check(final, forks)
+    const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
+    const forked = forks.map(({ record }) => record)
+    if (best !== undefined) await claims.check(best.record, forked)
   }
+}
+
+/** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */
+export async function finalEntry(state: State, id: string): Promise<RefEntry | undefined> {
+  const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
+  const { best, forks } = entry
+  const record = best && (await finalRecord(state, best.record))
+  if (best === undefined || record === undefined) return undefined
+  // The receipts of an earlier record say nothing about a later one.
+  return { ...entry, forks, best: record.hash === best.record.hash ? best : { record, receipts: new Map() } }
 }

@@ -79,7 +79,9 @@ async function update(
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
       let draft = await draftOf(state, next.want)
-      if (draft.type === 'draft' && want.owner === state.shell().claimer.id)
+      const { claimer } = state.shell()
+      // Without a shared key, the buckets are this node's and its siblings'.
+      if (draft.type === 'draft' && (want.owner === claimer.id || !claimer.shared))
         draft = {
           ...draft,
           body: guardRefUpdate(draft.chain.at(-1)?.record, draft.body, means.bucket === true)

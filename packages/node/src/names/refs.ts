@@ -12,7 +12,7 @@ import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, tidy } from './ref-gc.ts'
+import { checkClaims, finalEntry, tidy } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type RefsDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
@@ -77,6 +77,8 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       const best = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
       for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best)) await ending.end(one)
     },
+    claims,
+    finalEntry: (id) => finalEntry(state, id),
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)

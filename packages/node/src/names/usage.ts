@@ -10,6 +10,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
+import { isEscrow } from './key-escrow.ts'
 import { pinOf } from './pin-record.ts'
 import { blocksBelow, rootsOfView } from './trees.ts'
 
@@ -24,7 +25,7 @@ export async function usageOf(
   shell: UsageDeps,
   { onProgress, signal }: WorkOptions = {}
 ): Promise<UsageReport> {
-  const refs = await shell.refs.list()
+  const refs = (await shell.refs.list()).filter((ref) => !isEscrow(ref))
   const names = refs.map((ref) => newUsage(ref))
   const blocks = cidSet()
   /** Indexed by block number. */

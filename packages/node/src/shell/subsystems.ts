@@ -10,6 +10,8 @@ import type {
   MirrorAction,
   PeerId,
   RefAction,
+  RefEntry,
+  RefRecord,
   RefWant,
   ScrubMessage
 } from '@cairn/core'
@@ -138,6 +140,13 @@ export interface NodeRefs {
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
   tidyPast(ref: { owner: PeerId; name: string }): Promise<void>
+  readonly claims: {
+    renew(record: RefRecord): Promise<void>
+    claimed(): Promise<string[]>
+    check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
+  }
+  /** The entry of a ref whose best record is final. Undefined if it is unknown or has no quorum. */
+  finalEntry(id: string): Promise<RefEntry | undefined>
   /** Resumes the work of an earlier run. */
   start(): void
   close(error: CairnError): void

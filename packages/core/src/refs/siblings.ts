@@ -1,0 +1,58 @@
+/**
+ * Upkeep of names among siblings: nodes of a public network that have the same encryption key, and through it
+ * each other's node keys. A name keeps its owner. A lease belongs to the node that signed the claims, so a
+ * sibling renews it by claiming the name's blocks as well. That needs nothing new of the holders, and the
+ * blocks count against the quota of the node that renews.
+ */
+import type { PeerId } from '../base/block.ts'
+import type { Holders } from '../placement/holders.ts'
+import { checkIntervalMs } from '../seats/leases.ts'
+import type { SeatRules } from '../seats/rules.ts'
+import type { KnownRef } from './rules/entry.ts'
+import { standsAlone } from './rules/promotion.ts'
+import type { RefRecord } from './rules/record.ts'
+import { mayHaveMoreVoters } from './table.ts'
+
+/** Bounds of the interval between two rounds of upkeep, ms. Each round asks every online node. */
+const ROUND_LEAST_MS = 5_000
+const ROUND_MOST_MS = 3_600_000
+
+export interface SiblingScene {
+  readonly self: PeerId
+  readonly siblings: readonly PeerId[]
+  readonly holders: Holders
+}
+
+/** Many rounds fit into the shortest lease, so that some may fail. */
+export function siblingRoundMs(rules: SeatRules): number {
+  return Math.min(ROUND_MOST_MS, Math.max(ROUND_LEAST_MS, checkIntervalMs({ rules })))
+}
+
+const isOffline = ({ standing }: Holders, peer: PeerId): boolean => standing.get(peer)?.living !== true
+
+/**
+ * Whether this node must claim the blocks of a name. While its owner is online, they are charged to the owner
+ * alone. This node's own names count too, because an offline sibling may have written their latest state.
+ */
+export function needsRenewal({ self, siblings, holders }: SiblingScene, owner: PeerId): boolean {
+  if (owner === self) return siblings.some((peer) => isOffline(holders, peer))
+  return siblings.includes(owner) && isOffline(holders, owner)
+}
+
+/** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */
+export function needsVotersFromSibling({ siblings, holders }: SiblingScene, record: RefRecord): boolean {
+  if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
+  // A reconfiguration would restart a lifetime.
+  if (record.lifetimeMs > 0 || standsAlone(record) !== undefined) return false
+  return mayHaveMoreVoters(holders, record, true)
+}
+
+/**
+ * Whether a lifetime is over, for a node that does not carry the name. Such a node must also see that no
+ * carrier lists the name any more, so that one wrong clock releases nothing.
+ */
+export function hasOutlived({ record, receipts }: KnownRef, wallMs: number): boolean {
+  const times = [...receipts.values()].map(({ timeMs }) => timeMs).sort((a, b) => a - b)
+  const committedMs = times[Math.floor(times.length / 2)]
+  return record.lifetimeMs > 0 && committedMs !== undefined && wallMs >= committedMs + record.lifetimeMs
+}

@@ -1,0 +1,89 @@
+/**
+ * Escrow of node keys in a public network, so that the recovery phrase restores them. Each node stores its key
+ * in the metadata of a ref, encrypted. The ref's owner and the encryption key both derive from the user's
+ * encryption key, so nobody else can add, change or read an entry. Records have no lease, so an entry outlives its node.
+ */
+import { hkdfSync } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { cidOf } from '@cairn/blocks'
+import { CairnError, PIN_MARK, toUtf8 } from '@cairn/core'
+import { privateKeyToProtobuf } from '@libp2p/crypto/keys'
+import type { RefRecordView } from '../api/refs.ts'
+import { errnoOf, makeDirectory, writeAtomically } from '../base/files.ts'
+import { cryptoOf, type Identity, identityFromSeed, readIdentity } from '../home/identity.ts'
+import { sealerOf } from '../home/seal.ts'
+import type { Shell } from '../shell/shell.ts'
+
+type EscrowDeps = Pick<Shell, 'home' | 'network' | 'refs' | 'log'>
+
+const SEED_BYTES = 32
+/** HKDF info strings, for domain separation from other uses of the encryption key. */
+const OWNER_USE = 'cairn escrow owner 1'
+const SEALING_USE = 'cairn escrow sealing 1'
+/** The metadata key of the encrypted seed. */
+const ESCROW_KEY = 'node-key'
+/** The folder in the data directory that has the siblings' keys, as `ID.key`. */
+const FOLDER = 'siblings'
+
+/**
+ * An entry is marked as a pin but not named by a CID, so clients of every version list it neither as a name
+ * nor as a pin.
+ */
+export function isEscrow({ metadata }: Pick<RefRecordView, 'metadata'>): boolean {
+  return metadata[PIN_MARK] === '1' && ESCROW_KEY in metadata
+}
+
+export interface Escrow {
+  /** The keys of all nodes that have made a deposit, as far as the online nodes know. */
+  keys(): Promise<Identity[]>
+  /** Stores this node's key. @throws TOO_FEW_REPLICAS */
+  deposit(): Promise<void>
+}
+
+export function escrowOf({ home, network, refs, log }: EscrowDeps, secret: Uint8Array): Escrow {
+  const derive = (use: string) =>
+    Buffer.from(hkdfSync('sha256', secret, Buffer.from(network.id, 'hex'), use, SEED_BYTES))
+  const owner = identityFromSeed(derive(OWNER_USE))
+  const sealer = sealerOf({ id: network.id, secret: derive(SEALING_USE).toString('base64url') }, owner)
+  const open = ({ name, metadata }: RefRecordView): Identity[] => {
+    try {
+      return [identityFromSeed(sealer.unseal(Buffer.from(metadata[ESCROW_KEY] ?? '', 'base64url')))]
+    } catch (error) {
+      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
+      log('warn', `cannot read the stored key of node ${name}: a newer version may have written it`)
+      return []
+    }
+  }
+  return {
+    keys: async () => (await refs.list(owner.id)).flatMap(open),
+    async deposit() {
+      const { id, privateKey } = home.identity
+      const sealed = Buffer.from(sealer.seal(privateKey.raw.subarray(0, SEED_BYTES))).toString('base64url')
+      const metadata = { [PIN_MARK]: '1', [ESCROW_KEY]: sealed }
+      // Only refs with a root are listed. Nobody reads this block, so it may expire.
+      const bytes = toUtf8(id)
+      const root = cidOf(bytes)
+      const added = { root, blocks: [{ cid: root, bytes }], ack: 'one' as const }
+      // All records of an entry have the same key, so a second first record does no harm.
+      const asked = { root, metadata, anew: true, settle: true }
+      await refs.set(id, asked, { id: owner.id, crypto: cryptoOf(owner) }, { added })
+    }
+  }
+}
+
+/** The keys that `saveSibling` has stored. @throws CairnError BAD_CONFIG */
+export async function readSiblings(home: string): Promise<Identity[]> {
+  const names = await readdir(join(home, FOLDER)).catch((error: unknown) => {
+    if (errnoOf(error) === 'ENOENT') return []
+    throw error
+  })
+  const files = names.filter((name) => name.endsWith('.key'))
+  const keys = await Promise.all(files.map((name) => readIdentity(join(home, FOLDER, name))))
+  return keys.filter((key) => key !== undefined)
+}
+
+export async function saveSibling(home: string, { id, privateKey }: Identity): Promise<void> {
+  await makeDirectory(join(home, FOLDER))
+  await writeAtomically(join(home, FOLDER, `${id}.key`), privateKeyToProtobuf(privateKey))
+}

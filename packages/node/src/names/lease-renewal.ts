@@ -1,0 +1,175 @@
+/**
+ * Periodic upkeep of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their offline
+ * voters, and ends the claims of what has since been replaced, removed or has expired. This node does not carry
+ * those names and hears of no update, so each round lists them.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { LeaseRenewal, RenewedOwner } from '@cairn/blocks'
+import {
+  CairnError,
+  counted,
+  hasOutlived,
+  KEYS_BUCKET,
+  needsRenewal,
+  needsVotersFromSibling,
+  type PeerId,
+  type RefRecord,
+  readRef,
+  type SiblingScene,
+  siblingRoundMs
+} from '@cairn/core'
+import type { RefRecordView } from '../api/refs.ts'
+import { asCairnError } from '../base/errors.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
+import type { Shell } from '../shell/shell.ts'
+import { pinOf } from './pin-record.ts'
+import type { Siblings } from './siblings.ts'
+
+type RenewalDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'core' | 'refs' | 'secrets' | 'during' | 'usable' | 'nameOf' | 'log'
+>
+
+/** The first wait between rounds, ms. It doubles up to the round's length, because a new node knows few peers. */
+const FIRST_WAIT_MS = 1_000
+/** Interval between checks for an encryption key, which the first put creates, ms. */
+const SECRET_POLL_MS = 2_000
+/** The longest that a start waits for the siblings' keys, ms. The search continues in the background. */
+const START_MS = 10_000
+const START_POLL_MS = 50
+
+interface Round {
+  /** Signing keys whose names are renewed too. */
+  keys: readonly PeerId[]
+  /** False if a user does not want to wait until a lost node counts as offline. */
+  offlineOnly: boolean
+}
+
+export interface LeaseRenewer {
+  /** Runs a round now. */
+  renew(round: Round): Promise<Pick<LeaseRenewal, 'owners' | 'failed'>>
+  /** Resolves when a new node has looked for its siblings, or has waited long enough for that. */
+  start(isNew: boolean): Promise<void>
+  stop(): void
+}
+
+interface State {
+  shell: RenewalDeps
+  siblings: Siblings
+  /** The hashes of the records in the last round, by ref id. */
+  listed: Map<string, string>
+}
+
+export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): LeaseRenewer {
+  const state: State = { shell, siblings, listed: new Map() }
+  const serial = serialQueueByKey()
+  const over = new AbortController()
+  const rules = shell.network.genesis?.rules
+  const pause = (ms: number) => delay(ms, undefined, { signal: over.signal, ref: false })
+  const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
+  const round = async (asked: Round) => {
+    await exchangeKeys()
+    return await shell.during(serial('names', () => keepUp(state, asked)))
+  }
+  const repeat = async (roundMs: number): Promise<void> => {
+    let reported: string | undefined
+    for (let waitMs = FIRST_WAIT_MS; ; waitMs = Math.min(roundMs, 2 * waitMs)) {
+      await pause(waitMs)
+      const problem = await awaitSecret(shell, pause)
+        .then(() => round({ keys: [], offlineOnly: true }))
+        .then(problemOf, (error: unknown) => `could not renew leases: ${asCairnError(error).message}`)
+      over.signal.throwIfAborted()
+      if (problem !== undefined && problem !== reported) shell.log('warn', problem)
+      reported = problem
+    }
+  }
+  return {
+    renew: round,
+    async start(isNew) {
+      if (rules === undefined) return
+      repeat(siblingRoundMs(rules)).catch(() => undefined) // it ends only by `stop`
+      if (!isNew || (await shell.secrets()).length === 0) return
+      const untilMs = performance.now() + START_MS
+      while (!hasPeers(shell) && performance.now() < untilMs) await delay(START_POLL_MS)
+      await exchangeKeys().catch(() => undefined) // the first round tries again, and reports a failure
+    },
+    stop: () => over.abort()
+  }
+}
+
+async function awaitSecret({ secrets }: RenewalDeps, pause: (ms: number) => Promise<void>): Promise<void> {
+  while ((await secrets()).length === 0) await pause(SECRET_POLL_MS)
+}
+
+function hasPeers({ id, core }: RenewalDeps): boolean {
+  return [...core.holders.standing].some(([peer, { living }]) => peer !== id && living)
+}
+
+function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined {
+  const [first] = failed
+  return first && `could not keep ${counted(failed.length, 'name')} of this key: ${first.reason}`
+}
+
+async function keepUp(state: State, { keys, offlineOnly }: Round) {
+  const { shell } = state
+  const siblings = state.siblings.signers().map(({ id }) => id)
+  const scene: SiblingScene = { self: shell.id, siblings, holders: shell.core.holders }
+  const owners: RenewedOwner[] = []
+  const failed: LeaseRenewal['failed'] = []
+  const listed = new Map<string, string>()
+  for (const owner of new Set([...siblings, ...keys, ...(siblings.length > 0 ? [shell.id] : [])])) {
+    const renewed = { id: owner, name: shell.nameOf(owner), names: 0, pins: 0 }
+    for (const ref of await shell.refs.list(owner)) {
+      if (ref.name === KEYS_BUCKET) continue
+      const record = recordOf(shell, ref)
+      if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
+      try {
+        await keepOne(state, scene, record, !offlineOnly || keys.includes(owner))
+        renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
+      } catch (error) {
+        if (!CairnError.is(error)) throw error
+        shell.usable()
+        failed.push({ owner, name: ref.name, reason: error.message })
+      }
+    }
+    if (owner !== shell.id) owners.push(renewed)
+  }
+  if (siblings.length > 0) await release(state, listed, siblings)
+  return { owners, failed }
+}
+
+function recordOf({ network, crypto }: RenewalDeps, { record }: RefRecordView): RefRecord {
+  return readRef(record, network.id, { ...crypto, verify: () => true }) // listed records are verified
+}
+
+async function keepOne(
+  { shell, siblings }: State,
+  scene: SiblingScene,
+  record: RefRecord,
+  isAsked: boolean
+): Promise<void> {
+  if (isAsked || needsRenewal(scene, record.owner)) await shell.refs.claims.renew(record)
+  if (!needsVotersFromSibling(scene, record)) return
+  const by = siblings.signers().find(({ id }) => id === record.owner)
+  await shell.refs.set(record.name, { root: 'same', settle: true }, by)
+}
+
+/** Ends this node's claims on what another sibling has replaced or removed, and on what has expired. */
+async function release(
+  state: State,
+  listed: Map<string, string>,
+  siblings: readonly PeerId[]
+): Promise<void> {
+  const { refs } = state.shell
+  for (const id of await refs.claims.claimed()) {
+    if (listed.has(id) && listed.get(id) === state.listed.get(id)) continue
+    const entry = await refs.finalEntry(id)
+    if (entry?.best === undefined) listed.delete(id) // so that the next round tries again
+    if (entry?.best === undefined || !siblings.includes(entry.best.record.owner)) continue
+    const { record } = entry.best
+    const isExpired = !listed.has(id) && hasOutlived(entry.best, Date.now())
+    const forks = entry.forks.map((fork) => fork.record)
+    await refs.claims.check(isExpired ? { ...record, root: undefined } : record, forks)
+  }
+  state.listed = listed
+}

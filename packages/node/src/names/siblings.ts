@@ -1,0 +1,90 @@
+/**
+ * Siblings: the other nodes of a public network that have this node's encryption key, whether they still run
+ * or were lost. This node finds their keys in the escrow, and then treats their names as its own. Its own name
+ * takes precedence over a sibling's, and siblings rank by id.
+ */
+import { KEYS_BUCKET, type PeerId } from '@cairn/core'
+import type { RefView } from '../api/refs.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import { cryptoOf, type Identity } from '../home/identity.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { NodeRefs } from '../shell/subsystems.ts'
+import { escrowOf, readSiblings, saveSibling } from './key-escrow.ts'
+
+type SiblingsDeps = Pick<Shell, 'id' | 'home' | 'network' | 'refs' | 'secrets' | 'nameOf' | 'log'>
+
+/** Each sibling costs one more read for a name that this node does not own. */
+const SIBLINGS_MAX = 32
+
+export interface Siblings {
+  /** Their keys, in order of precedence. */
+  signers(): readonly Claimer[]
+  /**
+   * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
+   * key, or outside a public network. @throws TOO_FEW_REPLICAS
+   */
+  exchangeKeys(): Promise<void>
+}
+
+const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })
+const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
+
+export async function openSiblings(shell: SiblingsDeps): Promise<Siblings> {
+  const isPublic = shell.network.genesis !== undefined
+  let signers = isPublic ? sorted((await readSiblings(shell.home.path)).map(signerOf)) : []
+  return {
+    signers: () => signers,
+    async exchangeKeys() {
+      const [secret] = await shell.secrets()
+      if (!isPublic || secret === undefined) return
+      const escrow = escrowOf(shell, secret)
+      const keys = await escrow.keys()
+      const found = keys.filter(({ id }) => id !== shell.id && !signers.some((known) => known.id === id))
+      for (const key of found) {
+        if (signers.length >= SIBLINGS_MAX) {
+          shell.log('warn', `${key.id} is ignored: ${SIBLINGS_MAX} other nodes have the same encryption key`)
+          continue
+        }
+        await saveSibling(shell.home.path, key)
+        signers = sorted([...signers, signerOf(key)])
+        shell.log('info', `${shell.nameOf(key.id)} has the same encryption key: its names can be used here`)
+      }
+      if (!keys.some(({ id }) => id === shell.id)) await escrow.deposit()
+    }
+  }
+}
+
+/** The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's. */
+export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, siblings: Siblings): NodeRefs {
+  // S3 keys are encrypted with the key of their node, and serve only that node.
+  const isShared = (owner: PeerId | undefined, name = ''): boolean =>
+    owner === id && name !== KEYS_BUCKET && siblings.signers().length > 0
+  const find = async (name: string, options?: { latest?: boolean }): Promise<RefView | undefined> => {
+    const own = await refs.get({ owner: id, name }, options)
+    if (own?.root !== undefined) return own
+    for (const { id: owner } of siblings.signers()) {
+      const found = await refs.get({ owner, name }, options)
+      if (found?.root !== undefined) return found
+    }
+    return own
+  }
+  return {
+    ...refs,
+    get: (ref, options) => (isShared(ref.owner, ref.name) ? find(ref.name, options) : refs.get(ref, options)),
+    async set(name, asked, by, means) {
+      if (!isShared(by?.id ?? id, name)) return await refs.set(name, asked, by, means)
+      const owner = (await find(name))?.owner
+      return await refs.set(name, asked, siblings.signers().find((one) => one.id === owner) ?? by, means)
+    },
+    async list(owner, options) {
+      if (!isShared(owner)) return await refs.list(owner, options)
+      const theirs = await Promise.all(siblings.signers().map((one) => refs.list(one.id, options)))
+      const all = [
+        ...(await refs.list(id, options)),
+        ...theirs.flat().filter(({ name }) => name !== KEYS_BUCKET)
+      ]
+      const byName = new Map(all.toReversed().map((ref) => [ref.name, ref]))
+      return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+    }
+  }
+}
