@@ -1,4 +1,5 @@
 /** Recovery of a user's names in a public network, after the node that made them is lost. */
+// limit: 240 s
 // beside others
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -91,8 +92,9 @@ async function namesOn({ cairn }: Machine): Promise<string[]> {
 }
 
 async function blocksOf({ node }: Machine, put: Ended): Promise<CID[]> {
-  const blocks = await Array.fromAsync(dagBlocks(CID.parse(put.stdout.trim()), (cid) => node.get(cid)))
-  return blocks.map(({ cid }) => cid)
+  const cids: CID[] = []
+  for await (const { cid } of dagBlocks(CID.parse(put.stdout.trim()), (one) => node.get(one))) cids.push(cid)
+  return cids
 }
 
 /** Stops the founder. Returns for each list whether all, or none, of its blocks have a live claim of `owner`. */
@@ -120,7 +122,7 @@ siblings('after key recover, names, pins and buckets are read, updated, removed 
     const put = async (...args: string[]) => blocksOf(lost, await lost.cairn('put', '-Q', ...args))
     await file('album/a.txt', 'a')
     const album = join(await file('album/b.txt', 'b'), '..')
-    await put(album, '--name', 'album')
+    await put(album, '--name', 'album', '--no-encrypt')
     await put(await file('five', 'five'), '--name', 'five')
     await put(await file('site', 'site'), '--name', 'site', '--no-encrypt')
     const untouched = await put(await file('untouched', 'u'.repeat(1_500_000)), '--name', 'untouched')

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { isDetached } from '../local/background.ts'
-import { findNetwork, placesOf } from '../local/find-network.ts'
+import { findJoining, placesOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
@@ -16,13 +16,14 @@ export function addJoin(root: Command, program: Program): void {
     .command('join')
     .argument(
       '[INVITE|ADDRESS|FILE|NAME]',
-      'the output of `cairn invite`, an address, a peers file or a DNS name; - reads the invite from ' +
+      'the output of `cairn invite`, an address, a peers file, a DNS name or testnet; - reads the invite from ' +
         'stdin, which keeps it out of the shell history'
     )
     .summary('start a node that joins a network')
     .description(
       'Start a node that joins a network, in the foreground unless -d is given. Identify the network by an ' +
         "invite, a node's address (open networks), a peers file (see cairn network peers) or a DNS name. " +
+        'The name testnet joins the network that cairn testnet runs on this machine. ' +
         'With no argument, search the local network (mDNS).'
     )
   nodeFlags(command).action(
@@ -38,8 +39,7 @@ export function addJoin(root: Command, program: Program): void {
       }
       const text = given === '-' ? parseJoin(await readInvite(session)) : given
       need(text === '' ? undefined : text, 'no invite on stdin', 'cairn invite | ssh HOST cairn join -')
-      const join = await findNetwork(text, placesOf(session))
-      return runNode({ ...plan, join }, session)
+      return runNode({ ...plan, ...(await findJoining(text, placesOf(session))) }, session)
     })
   )
 }

@@ -3,7 +3,7 @@
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { bootstrap } from '../local/bootstrap.ts'
-import { findNetwork, inviteIn, placesOf } from '../local/find-network.ts'
+import { findRejoining, inviteIn } from '../local/find-network.ts'
 import { type NodePlan, runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
 import { rulesOf } from '../session/seat-rules.ts'
@@ -70,7 +70,7 @@ async function networkPlan(
   { home, name, seeds = [] }: NodePlan
 ): Promise<Pick<NodePlan, 'create' | 'join'>> {
   const { join, inviteFile, founder } = command.opts<StartOptions>()
-  if (join !== undefined) return { join: await findNetwork(join, placesOf(session)) }
+  if (join !== undefined) return await findRejoining(join, session, session.out.warn)
   if (inviteFile === undefined) return creation(session, command)
   const { out, signal } = session
   const isFounder = founder !== undefined && founder === name

@@ -14,6 +14,7 @@ import {
   TESTNET_NODES_MAX,
   type Testnet
 } from '../local/testnet.ts'
+import { announceTestnet, testnetName } from '../local/testnet-beacon.ts'
 import { runWorker } from '../local/testnet-worker.ts'
 import { duration, plural, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
@@ -44,6 +45,8 @@ export function addTestnet(root: Command, program: Program): void {
     .description(
       'Run N nodes until Ctrl-C or --for ends, each with its own address in 127.0.0.0/8 (Linux only). ' +
         'A tenth of them repeatedly stop and restart. Other commands connect to the first node. ' +
+        'Add a node of your own with cairn join testnet. To run several testnets, give each a name in ' +
+        'CAIRN_TESTNET, for both commands. ' +
         'Data is stored in HOME/cluster; delete it with cairn cluster stop --wipe.'
     )
     .helpCommand(false)
@@ -79,6 +82,7 @@ async function run(session: Session, text: string, command: Command): Promise<nu
       }
     )
   }
+  const name = testnetName()
   const running = await runningNodes(home)
   if (running.length > 0)
     throw new CairnError('LOCKED', `nodes are already running in ${home}`, { hint: 'cairn cluster stop' })
@@ -92,21 +96,29 @@ async function run(session: Session, text: string, command: Command): Promise<nu
   const first = runNode(plan, { out, signal: over.signal })
   first.catch(() => {}) // awaited below
   let testnet: Testnet | undefined
+  let withdraw: (() => void) | undefined
   try {
     const early = first.then(() => {
       throw noCluster(home)
     })
     early.catch(() => {}) // only matters until the invite is available
     const invite = await Promise.race([inviteOf(session), early])
+    withdraw = await announceTestnet(name, invite)
     testnet = openTestnet({ home, count, invite, capacity, ...progressCallbacks(session, count) })
     const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
     await Promise.race([startAll(session, testnet, others), first])
+    if (withdraw === undefined)
+      out.warn(
+        `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite}`
+      )
+    else out.note('Add a node of your own: cairn join testnet --home DIR')
     const late = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
     const tellCost = measureCost(session, testnet, count)
     const onAway = (away: number) => reportChurn(session, away)
     await Promise.race([churn(testnet, { everyMs, signal: late, onAway }), first])
     await tellCost()
   } finally {
+    withdraw?.()
     await testnet?.close()
     over.abort()
   }

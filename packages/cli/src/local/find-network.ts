@@ -1,6 +1,6 @@
 /**
- * Resolves the argument of `cairn join` to invites: an invite, an address, a peers file, a built-in network
- * or a DNS name. All sources are used, and they must agree on the network.
+ * Resolves the argument of `cairn join` to invites: an invite, an address, a peers file, a DNS name or the
+ * testnet on this machine. All sources are used, and they must agree on the network.
  */
 import { Resolver } from 'node:dns/promises'
 import { join } from 'node:path'
@@ -8,9 +8,10 @@ import { CairnError } from '@cairn/core'
 import { parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
 import { ifThere, readText } from '../session/text-file.ts'
+import { findTestnet, testnetName } from './testnet-beacon.ts'
 
-/** Built-in peers files by network name. There is no permanent public network yet. */
-const SHIPPED: Readonly<Record<string, string>> = {}
+/** Stands for the network of `cairn testnet`, unless there is a peers file of that name. */
+const TESTNET = 'testnet'
 
 /** DNS timeout, ms. */
 const DNS_MS = 3_000
@@ -44,6 +45,40 @@ export interface Places {
 
 /** Peers files are searched in the current directory and the data directory. */
 export const placesOf = ({ home }: { home: string }): Places => ({ folders: ['.', home] })
+
+export interface Joining {
+  join: string | string[]
+  /** The network is on loopback addresses. */
+  local?: true
+}
+
+/** Like `findNetwork`, but also finds the testnet on this machine. */
+export async function findJoining(given: string, places: Places): Promise<Joining> {
+  const isTestnet = given.trim() === TESTNET && (await fileOf(TESTNET, places.folders)) === undefined
+  const invite = isTestnet ? await findTestnet(testnetName()) : undefined
+  return invite === undefined ? { join: await findNetwork(given, places) } : { join: invite, local: true }
+}
+
+/**
+ * For `start --join`, which services repeat at every start. A node that has joined before knows its peers, so a
+ * DNS outage or a stopped testnet must not keep it from starting.
+ */
+export async function findRejoining(
+  given: string,
+  { home }: { home: string },
+  warn: (text: string) => void
+): Promise<Partial<Joining>> {
+  try {
+    return await findJoining(given, placesOf({ home }))
+  } catch (error) {
+    const name = given.trim()
+    const isLookup =
+      CairnError.is(error, 'BAD_INVITE') && (name === TESTNET || (isDomain(name) && !isPath(name)))
+    if (!isLookup || (await ifThere(readText(join(home, 'network.json')))) === undefined) throw error
+    warn(`${error.message}; starting with the nodes that this one remembers`)
+    return {}
+  }
+}
 
 /** @throws CairnError BAD_INVITE if nothing matches, WRONG_NETWORK if sources disagree, BAD_CONFIG */
 export async function findNetwork(given: string, places: Places): Promise<string | string[]> {
@@ -99,18 +134,17 @@ async function sourcesOf(name: string, { folders, dns = resolver() }: Places): P
 }
 
 async function fileOf(name: string, folders: readonly string[]): Promise<Named | undefined> {
-  const isPath = /[\\/]|\.toml$/.test(name)
-  const paths = isPath ? [name] : folders.map((folder) => join(folder, `${name}.toml`))
+  const paths = isPath(name) ? [name] : folders.map((folder) => join(folder, `${name}.toml`))
   for (const path of paths) {
     const text = await ifThere(readText(path))
     if (text !== undefined) return { by: path, peers: parsePeers(text, path) }
   }
-  if (isPath) throw new CairnError('BAD_INVITE', `there is no file ${name}`, { hint: 'cairn join --help' })
-  const shipped = Object.hasOwn(SHIPPED, name) ? SHIPPED[name] : undefined
-  return shipped === undefined
-    ? undefined
-    : { by: `the ${name} of this version`, peers: parsePeers(shipped, name) }
+  if (isPath(name))
+    throw new CairnError('BAD_INVITE', `there is no file ${name}`, { hint: 'cairn join --help' })
+  return undefined
 }
+
+const isPath = (name: string): boolean => /[\\/]|\.toml$/.test(name)
 
 const isDomain = (name: string): boolean =>
   /^(?=.{1,253}$)([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}\.?$/i.test(name)
@@ -141,9 +175,13 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
 }
 
 function nowhere(name: string): CairnError {
-  if (name === 'testnet') {
-    return new CairnError('BAD_INVITE', 'there is no permanent public testnet yet', {
-      hint: 'create one: cairn start --public --testnet · or join one by peers file, DNS or invite'
+  if (name === TESTNET) {
+    return new CairnError('BAD_INVITE', 'no testnet is running on this machine', {
+      hint: [
+        'start one in another terminal (Linux), and join again: cairn testnet 10',
+        'or ask the operator of one for its DNS name, peers file or invite: cairn join net.example.org',
+        'or found one that others can join: cairn start --public --testnet'
+      ].join('\n')
     })
   }
   return new CairnError('BAD_INVITE', `unknown network "${name}"`, {

@@ -1,10 +1,12 @@
+import { randomUUID } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError, SEAT_RULES, TESTNET_RULES } from '@cairn/core'
 import { inviteText, parseInvite } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { dnsRecords, findNetwork } from '../../src/local/find-network.ts'
+import { dnsRecords, findNetwork, findRejoining } from '../../src/local/find-network.ts'
+import { announceTestnet, findTestnet } from '../../src/local/testnet-beacon.ts'
 import { formatPeers, parsePeers } from '../../src/session/peers-file.ts'
 import { rulesOf, showRules } from '../../src/session/seat-rules.ts'
 import { withDns } from '../support/dns.ts'
@@ -103,12 +105,56 @@ find('an unknown network is reported with the accepted forms', async () => {
     const places = { folders: [], dns }
     const none = await failureOf(findNetwork('testnet', places))
     assert.is(none.code, 'BAD_INVITE')
-    assert.match(none.message, 'no permanent public testnet yet')
-    assert.match(none.shellHint ?? '', 'cairn start --public --testnet')
+    assert.match(none.message, 'no testnet is running on this machine')
+    assert.match(none.shellHint ?? '', /cairn testnet 10\n.*DNS name.*\n.*cairn start --public --testnet/)
     for (const name of ['nowhere', 'nowhere.example', './gone.toml', 'constructor', '', '8.8.8.8:4001'])
       assert.is((await failureOf(findNetwork(name, places))).code, 'BAD_INVITE', name)
     assert.equal(asked, ['_dnsaddr.nowhere.example'], 'only a name is asked for')
   })
+})
+
+find(
+  'the testnet on this machine is found while it runs, and only if it is public and on loopback',
+  async () => {
+    if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has abstract sockets')
+    const name = randomUUID()
+    const here = [at(1).replace(/^\/ip4\/[^/]+/, '/ip4/127.1.2.1')]
+    const announced = async <T>(invite: Parameters<typeof inviteText>[0], use: () => Promise<T>) => {
+      const withdraw = await announceTestnet(name, inviteText(invite))
+      return await use().finally(withdraw)
+    }
+    const good = { addresses: here, network: A, isPublic: true } as const
+    await announced(good, async () => {
+      assert.is(await announceTestnet(name, 'a second testnet'), undefined)
+      assert.is(await findTestnet(name), inviteText(good))
+    })
+    assert.is(await findTestnet(name), undefined)
+    const remote = [at(1).replace(/^\/ip4\/[^/]+/, '/ip4/192.0.2.1')]
+    for (const invite of [
+      { addresses: here, network: A },
+      { ...good, addresses: remote }
+    ]) {
+      const { message } = await announced(invite, () => failureOf(findTestnet(name)))
+      assert.match(message, 'not a public network on loopback')
+    }
+  }
+)
+
+find('a node that has joined before starts although its network cannot be looked up', async () => {
+  process.env.CAIRN_TESTNET = randomUUID()
+  try {
+    await inTempFolder(async (home) => {
+      const warnings: string[] = []
+      const rejoin = (name: string) => findRejoining(name, { home }, (text) => warnings.push(text))
+      assert.is((await failureOf(rejoin('testnet'))).code, 'BAD_INVITE')
+      await writeFile(join(home, 'network.json'), '{}')
+      assert.equal(await rejoin('testnet'), {})
+      assert.match(warnings.join(), 'starting with the nodes that this one remembers')
+      assert.match((await failureOf(rejoin('gone.toml'))).message, 'there is no file')
+    })
+  } finally {
+    delete process.env.CAIRN_TESTNET
+  }
 })
 
 find('an invalid peers file is refused with the reason', () => {

@@ -1,5 +1,6 @@
 // limit: 120 s
 import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { configure } from '@cairn/core'
@@ -14,6 +15,26 @@ interface Said {
   event?: string
   seconds?: number
   each?: { cpuS: number; bytes: number }
+}
+
+/** Joins from an unrelated data directory, and stops again. Returns the id of the network. */
+async function joinTestnet(env: NodeJS.ProcessEnv): Promise<string | undefined> {
+  let id: string | undefined
+  await inTempFolder(async (home) => {
+    const args = ['join', 'testnet', '--port', '0', '--capacity', '64MiB', '--json', '--home', home]
+    const child = spawn(process.execPath, [COMMAND, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] })
+    const ended = once(child, 'exit')
+    try {
+      for await (const line of createInterface({ input: child.stdout })) {
+        id = (JSON.parse(line) as { network?: { id: string } }).network?.id
+        if (id !== undefined) break
+      }
+    } finally {
+      child.kill('SIGTERM')
+      await ended
+    }
+  })
+  return id
 }
 
 testnet('each node has an address of its own, in a range of its own', () => {
@@ -40,34 +61,40 @@ testnet('intervals are stretched only when many nodes share a CPU', () => {
   }
 })
 
-testnet('nodes connect, one stops and restarts, and all shut down together', async () => {
-  if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')
-  await inTempFolder(async (folder) => {
-    const args = ['testnet', '4', '--churn', '1s', '--capacity', '64MiB', '--json', '--home', folder]
-    const child = spawn(process.execPath, [COMMAND, ...args], {
-      env: cleanEnv(),
-      stdio: ['ignore', 'pipe', 'ignore']
-    })
-    const ended = once(child, 'exit')
-    try {
-      const away: number[] = []
-      for await (const line of createInterface({ input: child.stdout })) {
-        const said = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
-        if (said.event === 'ready' && said.nodes !== undefined)
-          assert.equal([said.nodes, said.met], [4, true])
-        if (said.event === 'churn') away.push(said.away ?? -1)
-        if (away.length === 2) break
+testnet(
+  'nodes connect, one stops and restarts, another joins by name, and all shut down together',
+  async () => {
+    if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')
+    await inTempFolder(async (folder) => {
+      const args = ['testnet', '4', '--churn', '1s', '--capacity', '64MiB', '--json', '--home', folder]
+      const env = { ...cleanEnv(), CAIRN_TESTNET: randomUUID() }
+      const child = spawn(process.execPath, [COMMAND, ...args], {
+        env,
+        stdio: ['ignore', 'pipe', 'ignore']
+      })
+      const ended = once(child, 'exit')
+      try {
+        const away: number[] = []
+        for await (const line of createInterface({ input: child.stdout })) {
+          const said = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
+          if (said.event === 'ready' && said.nodes !== undefined)
+            assert.equal([said.nodes, said.met], [4, true])
+          if (said.event === 'churn') away.push(said.away ?? -1)
+          if (away.length === 2) break
+        }
+        assert.equal(away, [1, 0])
+        const peers = await cairn(['peers', '--home', folder, '--json'])
+        assert.is(peers.stdout.trim().split('\n').length, 4, peers.stderr)
+        const { stdout } = await cairn(['network', '--home', folder, '--json'])
+        assert.is(await joinTestnet(env), (JSON.parse(stdout) as { id: string }).id)
+      } finally {
+        child.kill('SIGTERM')
+        await ended
       }
-      assert.equal(away, [1, 0])
-      const peers = await cairn(['peers', '--home', folder, '--json'])
-      assert.is(peers.stdout.trim().split('\n').length, 4, peers.stderr)
-    } finally {
-      child.kill('SIGTERM')
-      await ended
-    }
-    assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')
-  })
-})
+      assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')
+    })
+  }
+)
 
 testnet('--for ends the testnet and reports the cost per node', async () => {
   if (process.platform !== 'linux') return console.log('SKIPPED: only Linux has all of 127.0.0.0/8')

@@ -51,8 +51,8 @@ export async function checkClaims(state: State): Promise<void> {
 }
 
 /** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */
-export async function finalEntry(state: State, id: string): Promise<RefEntry | undefined> {
-  const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest: false })
+export async function finalEntry(state: State, id: string, latest = false): Promise<RefEntry | undefined> {
+  const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest })
   const { best, forks } = entry
   const record = best && (await finalRecord(state, best.record))
   if (best === undefined || record === undefined) return undefined

@@ -78,7 +78,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best)) await ending.end(one)
     },
     claims,
-    finalEntry: (id) => finalEntry(state, id),
+    finalEntry: (id) => finalEntry(state, id, true),
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)

@@ -145,7 +145,7 @@ export interface NodeRefs {
     claimed(): Promise<string[]>
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
   }
-  /** The entry of a ref whose best record is final. Undefined if it is unknown or has no quorum. */
+  /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */
   finalEntry(id: string): Promise<RefEntry | undefined>
   /** Resumes the work of an earlier run. */
   start(): void
