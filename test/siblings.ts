@@ -1,7 +1,8 @@
 /** Recovery of a user's names in a public network, after the node that made them is lost. */
 // limit: 240 s
 // beside others
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -13,11 +14,21 @@ import { openStore } from '@cairn/store'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { secretsOf } from '../packages/cli/src/session/secret.ts'
 import { type Ended, jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
 
 const CAPACITY = 512 * 1024 * 1024
+/** All nodes share an address range, so only the founder gets a seat. */
+const RULES = { ...TESTNET_RULES, rangeMembers: 1 }
+
+/** Like a node of `cairn start`, which finds the key once a command has created it. */
+function secretsOf(home: string): () => Promise<Uint8Array[]> {
+  const path = join(home, 'keys', 'secret')
+  return async () => {
+    const text = existsSync(path) ? await readFile(path, 'utf8') : ''
+    return text.endsWith('\n') ? [Buffer.from(text.trim(), 'hex')] : []
+  }
+}
 
 interface Machine {
   node: CairnNode
@@ -66,7 +77,7 @@ async function inWorld(use: (world: World) => Promise<void>): Promise<void> {
     return join(folder, 'files', name)
   }
   try {
-    const founder = await start('founder', { create: { open: true, replicas: 1, rules: TESTNET_RULES } })
+    const founder = await start('founder', { create: { open: true, replicas: 1, rules: RULES } })
     await use({
       founder,
       home,
@@ -97,7 +108,9 @@ async function blocksOf({ node }: Machine, put: Ended): Promise<CID[]> {
   return cids
 }
 
-/** Stops the founder. Returns for each list whether all, or none, of its blocks have a live claim of `owner`. */
+/**
+ * Stops the founder. Returns for each list whether all, or none, of its blocks have a live claim of `owner`.
+ */
 async function claimedBy(world: World, owner: string, lists: readonly CID[][]): Promise<string[]> {
   await world.founder.stop()
   const store = await openStore({ directory: join(world.home('founder'), 'store'), capacity: CAPACITY })
@@ -216,7 +229,7 @@ siblings('the names of a node that left no key are reported, and can be adopted'
     for (const _ of ['once', 'again']) {
       const adopted = await heir.attempt('key', 'adopt', old.node.id)
       assert.is(adopted.stdout, `adopted 1 name and 1 pin of ${old.node.id}\n`)
-      assert.match(adopted.stderr, 'could not keep taken: this node already has other content')
+      assert.match(adopted.stderr, 'taken: this node already has other content')
       assert.is(adopted.exit, 1)
     }
     assert.is((await heir.cairn('cat', 'five')).stdout, 'five')

@@ -16,8 +16,8 @@ export function addJoin(root: Command, program: Program): void {
     .command('join')
     .argument(
       '[INVITE|ADDRESS|FILE|NAME]',
-      'the output of `cairn invite`, an address, a peers file, a DNS name or testnet; - reads the invite from ' +
-        'stdin, which keeps it out of the shell history'
+      'the output of `cairn invite`, an address, a peers file, a DNS name or testnet; - reads the ' +
+        'invite from stdin, which keeps it out of the shell history'
     )
     .summary('start a node that joins a network')
     .description(

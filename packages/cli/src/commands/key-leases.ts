@@ -60,7 +60,7 @@ export async function renewAfterRecovery(session: Session): Promise<number> {
   const renewal = await renewIfPublic(
     session,
     { keys: await keyIds(session.home) },
-    'leases were not renewed'
+    'the recovery is not complete'
   )
   if (renewal === 'failed') return EXIT.failure
   if (renewal === undefined) return EXIT.ok
@@ -148,8 +148,9 @@ async function warnOfFailures(session: Session, { failed }: Pick<LeaseRenewal, '
   const refs = await (await session.client()).refs.list({ all: true, signal })
   const plainNames = new Map(refs.map(({ hiddenAs, name }) => [hiddenAs, name]))
   for (const { name, reason } of failed.slice(0, FAILURES_MAX)) {
-    out.warn(`could not keep ${safe(plainNames.get(name) ?? fromRefName(name))}: ${safe(reason)}`)
+    out.warn(`${safe(plainNames.get(name) ?? fromRefName(name))}: ${safe(reason)}`)
   }
-  if (failed.length > FAILURES_MAX) out.warn(`could not keep ${failed.length - FAILURES_MAX} more`)
+  if (failed.length > FAILURES_MAX)
+    out.warn(`and ${failed.length - FAILURES_MAX} more: cairn key renew --json`)
   return EXIT.failure
 }

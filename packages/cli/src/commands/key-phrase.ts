@@ -20,7 +20,8 @@ export function addPhrase(key: Command, program: Program): void {
     .description(
       'Print the recovery phrase of this data directory. On a new machine, cairn key recover uses it to ' +
         'restore the encryption key and, through it, the keys of cairn key new. Anyone with the phrase ' +
-        'can read your encrypted data and, in a public network, change your names. If you lose both the phrase and this data directory, nobody can.'
+        'can read your encrypted data and, in a public network, change your names. ' +
+        'If you lose both the phrase and this data directory, nobody can.'
     )
     .action(act(program, showPhrase))
   key

@@ -60,8 +60,8 @@ export async function findJoining(given: string, places: Places): Promise<Joinin
 }
 
 /**
- * For `start --join`, which services repeat at every start. A node that has joined before knows its peers, so a
- * DNS outage or a stopped testnet must not keep it from starting.
+ * For `start --join`, which services repeat at every start. A node that has joined before knows its peers, so
+ * a DNS outage or a stopped testnet must not keep it from starting.
  */
 export async function findRejoining(
   given: string,

@@ -1,7 +1,7 @@
 /**
- * Discovery of a running `cairn testnet`, whatever its data directory. It serves its invite on an abstract Unix
- * socket. Such a socket is visible exactly where the testnet's loopback addresses are, and disappears with its
- * process, so no stale record remains after a crash.
+ * Discovery of a running `cairn testnet`, whatever its data directory. It serves its invite on an abstract
+ * Unix socket. Such a socket is visible exactly where the testnet's loopback addresses are, and disappears
+ * with its process, so no stale record remains after a crash.
  */
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
@@ -39,7 +39,10 @@ export async function announceTestnet(name: string, invite: string): Promise<(()
   return () => void server.close()
 }
 
-/** The invite of the testnet on this machine. Undefined if none runs. @throws CairnError UNREACHABLE, BAD_INVITE */
+/**
+ * The invite of the testnet on this machine. Undefined if none runs. @throws CairnError UNREACHABLE,
+ * BAD_INVITE
+ */
 export async function findTestnet(name: string): Promise<string | undefined> {
   if (process.platform !== 'linux') return undefined
   let invite = ''

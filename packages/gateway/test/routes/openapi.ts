@@ -101,7 +101,7 @@ const SAMPLES: Samples = (told) => ({
   origins: {},
   'remove-origin': { path: { origin: 'https://app.example' } },
   ...{ lending: {}, outlook: {}, refuse: { body: { cids: [OTHER_TEXT] } }, refused: {} },
-  'renew-leases': { body: {} },
+  'renew-leases': { body: {}, status: 400 },
   'forget-peer': { path: { id: 'unknown' }, status: 404 },
   'add-sign-in': {},
   'sign-in': { body: { code: String(told['add-sign-in']?.path).split('=')[1] } },

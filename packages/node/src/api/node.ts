@@ -278,8 +278,8 @@ export interface CairnNode {
   /** Tests this node's reachability by having some peers dial it, and reads clocks and open files. */
   outlook(): Promise<Outlook>
   /**
-   * In a public network: finds the other nodes with this node's encryption key, and renews the leases of their
-   * names and pins now. The node does so by itself once they are offline. @throws BAD_REQUEST
+   * In a public network: finds the other nodes with this node's encryption key, and renews the leases of
+   * their names and pins now. The node does so by itself once they are offline. @throws BAD_REQUEST
    */
   renewLeases(asked?: LeaseRenewalRequest): Promise<LeaseRenewal>
   /**

@@ -7,7 +7,6 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
 import { CairnError, counted, type Departure, handOverVotes, mayLeave, members } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
-import { isEscrow } from '../names/key-escrow.ts'
 import { inquire } from '../shell/core-requests.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
@@ -163,7 +162,7 @@ function copiesText(copies: number): string {
 
 /** Names and pins whose replication factor exceeds `copies`. */
 async function namesAbove(shell: DecommissionDeps, copies: number): Promise<string> {
-  const refs = (await shell.refs.list()).filter((ref) => !isEscrow(ref))
+  const refs = await shell.refs.list()
   const short = refs.filter(({ root, replicas }) => root !== undefined && replicas > copies)
   if (short.length === 0) return ''
   const named = short.slice(0, NAMED_MAX).map(({ name, metadata }) => metadata.title ?? name)

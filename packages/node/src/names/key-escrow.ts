@@ -1,7 +1,8 @@
 /**
- * Escrow of node keys in a public network, so that the recovery phrase restores them. Each node stores its key
- * in the metadata of a ref, encrypted. The ref's owner and the encryption key both derive from the user's
- * encryption key, so nobody else can add, change or read an entry. Records have no lease, so an entry outlives its node.
+ * Escrow of node keys in a public network, so that the recovery phrase restores them. Each node stores its
+ * key in the metadata of a ref, encrypted. The ref's owner and the encryption key both derive from the user's
+ * encryption key, so nobody else can add, change or read an entry. Records have no lease, so an entry
+ * outlives its node.
  */
 import { hkdfSync } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
@@ -67,7 +68,13 @@ export function escrowOf({ home, network, refs, log }: EscrowDeps, secret: Uint8
       const added = { root, blocks: [{ cid: root, bytes }], ack: 'one' as const }
       // All records of an entry have the same key, so a second first record does no harm.
       const asked = { root, metadata, anew: true, settle: true }
-      await refs.set(id, asked, { id: owner.id, crypto: cryptoOf(owner) }, { added })
+      const by = { id: owner.id, crypto: cryptoOf(owner) }
+      try {
+        await refs.set(id, asked, by, { added })
+      } catch (error) {
+        if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+        await refs.set(id, { ...asked, recover: true }, by, { added })
+      }
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Periodic upkeep of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their offline
- * voters, and ends the claims of what has since been replaced, removed or has expired. This node does not carry
- * those names and hears of no update, so each round lists them.
+ * Periodic upkeep of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their
+ * offline voters, and ends the claims of what has since been replaced, removed or has expired. This node does
+ * not carry those names and hears of no update, so each round lists them.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LeaseRenewal, RenewedOwner } from '@cairn/blocks'
@@ -30,7 +30,9 @@ type RenewalDeps = Pick<
   'id' | 'network' | 'crypto' | 'core' | 'refs' | 'secrets' | 'during' | 'usable' | 'nameOf' | 'log'
 >
 
-/** The first wait between rounds, ms. It doubles up to the round's length, because a new node knows few peers. */
+/**
+ * The first wait between rounds, ms. It doubles up to the round's length, because a new node knows few peers.
+ */
 const FIRST_WAIT_MS = 1_000
 /** Interval between checks for an encryption key, which the first put creates, ms. */
 const SECRET_POLL_MS = 2_000
@@ -68,8 +70,12 @@ export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): Leas
   const pause = (ms: number) => delay(ms, undefined, { signal: over.signal, ref: false })
   const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
   const round = async (asked: Round) => {
-    await exchangeKeys()
-    return await shell.during(serial('names', () => keepUp(state, asked)))
+    // The leases of others must not wait for this node's deposit. Its failure is thrown afterwards.
+    const exchanged = exchangeKeys()
+    await Promise.allSettled([exchanged])
+    const renewal = await shell.during(serial('names', () => keepUp(state, asked)))
+    await exchanged
+    return renewal
   }
   const repeat = async (roundMs: number): Promise<void> => {
     let reported: string | undefined
@@ -107,7 +113,7 @@ function hasPeers({ id, core }: RenewalDeps): boolean {
 
 function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined {
   const [first] = failed
-  return first && `could not keep ${counted(failed.length, 'name')} of this key: ${first.reason}`
+  return first && `upkeep failed for ${counted(failed.length, 'name')}: ${first.reason}`
 }
 
 async function keepUp(state: State, { keys, offlineOnly }: Round) {
@@ -151,7 +157,11 @@ async function keepOne(
   if (isAsked || needsRenewal(scene, record.owner)) await shell.refs.claims.renew(record)
   if (!needsVotersFromSibling(scene, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
-  await shell.refs.set(record.name, { root: 'same', settle: true }, by)
+  await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
+    if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
+    const remedy = 'if its offline voters are lost for good, run cairn recover'
+    throw new CairnError(cause.code, `its lease is renewed, but it has no quorum; ${remedy}`, { cause })
+  })
 }
 
 /** Ends this node's claims on what another sibling has replaced or removed, and on what has expired. */

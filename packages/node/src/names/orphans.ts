@@ -1,7 +1,7 @@
 /**
- * Orphans: names and pins whose node was lost before it deposited its key, as nodes of version 0.1.0 never do.
- * Nobody can update them, so they are copied to this node. Only the user can say which node was theirs: anyone
- * can repeat an encrypted name under another key, and point it at other content.
+ * Orphans: names and pins whose node was lost before it deposited its key, as nodes of version 0.1.0 never
+ * do. Nobody can update them, so they are copied to this node. Only the user can say which node was theirs:
+ * anyone can repeat an encrypted name under another key, and point it at other content.
  */
 import { type LeaseRenewal, openLabel, openName, type RenewedOwner } from '@cairn/blocks'
 import { CairnError, KEYS_BUCKET, type PeerId } from '@cairn/core'

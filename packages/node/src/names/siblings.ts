@@ -1,7 +1,7 @@
 /**
  * Siblings: the other nodes of a public network that have this node's encryption key, whether they still run
- * or were lost. This node finds their keys in the escrow, and then treats their names as its own. Its own name
- * takes precedence over a sibling's, and siblings rank by id.
+ * or were lost. This node finds their keys in the escrow, and then treats their names as its own. Its own
+ * name takes precedence over a sibling's, and siblings rank by id.
  */
 import { KEYS_BUCKET, type PeerId } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
@@ -54,7 +54,9 @@ export async function openSiblings(shell: SiblingsDeps): Promise<Siblings> {
   }
 }
 
-/** The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's. */
+/**
+ * The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's.
+ */
 export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, siblings: Siblings): NodeRefs {
   // S3 keys are encrypted with the key of their node, and serve only that node.
   const isShared = (owner: PeerId | undefined, name = ''): boolean =>
