@@ -85,8 +85,9 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       ...ports,
       prepare: (ref, requests: readonly Request[]) => io(prepare(shell, parts.trees, ref, requests))
     }),
-    // The wire format has no place for a file's key.
-    isLocal: (changes) => changes.some(({ object }) => object !== undefined && isEncrypted(object.cid))
+    // Without a shared key each node has its own buckets. The wire format has no place for a file's key.
+    isLocal: (changes) =>
+      !shell.claimer.shared || changes.some(({ object }) => object !== undefined && isEncrypted(object.cid))
   })
   const newMetadata = () => ({ [BUCKET_CREATED]: `${Date.now()}`, by: shell.id })
   return {

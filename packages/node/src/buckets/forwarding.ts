@@ -7,7 +7,10 @@ import type { Shell } from '../shell/shell.ts'
 import type { Reply, Request } from './batch.ts'
 import { decodeBatch, decodeReply, encodeBatch, encodeReply } from './codec.ts'
 
-export type ForwardingDeps = Pick<Shell, 'transport' | 'rpcHandlers' | 'usable' | 'nameOf' | 'log'>
+export type ForwardingDeps = Pick<
+  Shell,
+  'claimer' | 'transport' | 'rpcHandlers' | 'usable' | 'nameOf' | 'log'
+>
 
 /**
  * RPC subject. Older nodes use others: their batches can be replayed, and their commits skip the rules of
@@ -20,7 +23,7 @@ export function createBatchTransport(
   shell: ForwardingDeps,
   serve: (message: ForwardedBatch<Request>) => Promise<Reply>
 ): BatchTransport<Request> {
-  shell.rpcHandlers.set(SUBJECT, async (_, content) => {
+  const onBatch = async (_: PeerId, content: Uint8Array) => {
     if (content.length === PING.length) return PING
     const message = decodeBatch(content)
     try {
@@ -29,7 +32,9 @@ export function createBatchTransport(
     } catch (error) {
       return encodeReply({ type: 'failed', error: asCairnError(error) })
     }
-  })
+  }
+  // Without a shared key, the batch would change this node's own bucket of that name.
+  if (shell.claimer.shared) shell.rpcHandlers.set(SUBJECT, onBatch)
   const ask = (peer: PeerId, content: Uint8Array) =>
     shell.transport.ask(peer, SUBJECT, content).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', `${shell.nameOf(peer)}: ${error}`)
