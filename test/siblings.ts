@@ -32,6 +32,7 @@ function secretsOf(home: string): () => Promise<Uint8Array[]> {
 
 interface Machine {
   node: CairnNode
+  url: string
   attempt(...args: string[]): Promise<Ended>
   /** Runs a command that must succeed. */
   cairn(...args: string[]): Promise<Ended>
@@ -58,6 +59,7 @@ async function inWorld(use: (world: World) => Promise<void>): Promise<void> {
     const server = await serveNode(node, { onStop: () => {} })
     const machine: Machine = {
       node,
+      url: server.url,
       attempt: (...args) => inProcess([...args, '--home', home(name), '--node', server.url], node.token),
       async cairn(...args) {
         const ended = await machine.attempt(...args)
@@ -162,6 +164,11 @@ siblings('after key recover, names, pins and buckets are read, updated, removed 
     await heir.cairn('rm', 'album/a.txt')
     assert.is((await heir.attempt('cat', 'album/a.txt')).exit, 4)
     assert.is((await heir.cairn('cat', 'album/b.txt')).stdout, 'b')
+    const headers = { authorization: `Bearer ${heir.node.token}`, 'content-type': 'text/plain' }
+    const added = await fetch(`${heir.url}/name/album/c.txt`, { method: 'PUT', headers, body: 'c' })
+    assert.is(added.status, 200, await added.text())
+    assert.is((await heir.cairn('cat', 'album/c.txt')).stdout, 'c')
+    assert.equal(await world.founder.node.buckets.list(), [], 'no other node has taken the write')
     await heir.cairn('rm', 'removed')
     await heir.cairn('rm', 'diary.txt')
     assert.is((await heir.attempt('cat', 'removed')).exit, 4)

@@ -11,17 +11,17 @@ import type { Site } from './request.ts'
  */
 export async function rootOf(
   { refs, network, id }: Pick<Site, 'refs' | 'network' | 'id'>,
-  { name, owner = network.owner ?? id }: { name: string; owner: PeerId | undefined }
+  { name, owner }: { name: string; owner: PeerId | undefined }
 ): Promise<CID> {
-  const ref = { owner, name }
-  const found = isHidden(name)
-    ? undefined
-    : await refs.get(ref, { latest: true }).catch((error: unknown) => {
-        if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return refs.get(ref)
-        throw error
-      })
-  if (found?.root === undefined) throw new HttpError(404, `there is no name ${fromRefName(name)}`)
-  return found.root
+  const owners = owner === undefined ? [network.owner ?? id, ...(network.siblings ?? [])] : [owner]
+  for (const ref of isHidden(name) ? [] : owners.map((one) => ({ owner: one, name }))) {
+    const found = await refs.get(ref, { latest: true }).catch((error: unknown) => {
+      if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return refs.get(ref)
+      throw error
+    })
+    if (found?.root !== undefined) return found.root
+  }
+  throw new HttpError(404, `there is no name ${fromRefName(name)}`)
 }
 
 /** @throws CairnError FORBIDDEN */
