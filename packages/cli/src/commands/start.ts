@@ -68,7 +68,7 @@ async function networkPlan(
   session: Session,
   command: Command,
   { home, name, seeds = [] }: NodePlan
-): Promise<Pick<NodePlan, 'create' | 'join'>> {
+): Promise<Pick<NodePlan, 'create' | 'join' | 'local'>> {
   const { join, inviteFile, founder } = command.opts<StartOptions>()
   if (join !== undefined) return await findRejoining(join, session, session.out.warn)
   if (inviteFile === undefined) return creation(session, command)
