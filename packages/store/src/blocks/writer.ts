@@ -71,6 +71,8 @@ export class Writer {
   #durable: number
   #running: Promise<void> | undefined
   #syncing: Promise<void> | undefined
+  /** Another sync must follow the running one. Otherwise the written groups wait for more to share theirs. */
+  #isSyncDue = false
   #closing = false
 
   constructor(context: IndexUpdaterContext) {
@@ -329,12 +331,14 @@ export class Writer {
 
   /** Starts to sync the written groups. Resolves when none is left. */
   #syncWritten(): Promise<void> | undefined {
-    if (this.#written.length > 0) this.#syncing ??= this.#sync()
+    this.#isSyncDue = this.#written.length > 0
+    if (this.#isSyncDue) this.#syncing ??= this.#sync()
     return this.#syncing
   }
 
   async #sync(): Promise<void> {
-    while (this.#written.length > 0) {
+    while (this.#isSyncDue) {
+      this.#isSyncDue = false
       const batch = this.#written.splice(0)
       const end = batch.at(-1)?.end as Position
       try {
