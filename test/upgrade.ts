@@ -40,6 +40,10 @@ upgrade(
     await putAndRead([a, d], d, `${world.folder}/by-new`, 1)
     await putAndRead([b, d], a, `${world.folder}/by-old`, 2)
 
+    const refused = await cairn(['expel', b.name, '--home', d.home])
+    assert.is(refused.exit, 1, refused.stderr)
+    assert.match(refused.stderr, /nothing was changed: an older release runs on/)
+
     await stop([c])
     const upgraded = await world.restart(c, { flags: FLAGS })
     await met([a, b, d, upgraded])
@@ -56,6 +60,9 @@ upgrade(
       const { root } = await treeOf(join(world.folder, name))
       for (const node of nodes) assert.ok((await readAll(clientOf([node]), root)) > 0)
     }
+    // The lost node still has the old release, which is no obstacle to expelling it.
+    const expelled = await cairn(['expel', b.id, '--home', d.home])
+    assert.match(expelled.stdout, /^Expelled .* and replaced the network secret/, expelled.stderr)
     const scrub = await cairn(['scrub', '--home', last.home])
     assert.is(scrub.exit, 0, scrub.stderr)
   })

@@ -28,6 +28,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/cairn-node.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',
+    'node/home/gatekeeper.ts',
     'node/home/genesis.ts',
     'node/in-process/routes.ts',
     'node/names/pins.ts'
@@ -48,6 +49,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'expiry dates of tokens, links and certificates': [
     'blocks/encryption/decrypt-tree.ts',
+    'node/names/invites.ts',
+    'node/net/private-handshake.ts',
     'cli/local/certificate.ts',
     'cli/local/self-signed.ts',
     'client/upload/share.ts',

@@ -35,6 +35,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'anti-entropy',
     'mirrors',
     'refs',
+    'admission',
     'buckets',
     'audits',
     'gc',

@@ -203,5 +203,11 @@ async function health(client: Client): Promise<void> {
   )
   same(await codeOf(client.forget(id)), 'BAD_REQUEST')
   same(await codeOf(client.renewLeases()), 'BAD_REQUEST')
+  same(await codeOf(client.expel(id)), 'BAD_REQUEST')
+  same((await client.invite({ lifetimeMs: 1_000 })) === (await client.invite()), false)
+  same(
+    (await client.revokeInvites()).nodes.some((node) => node.id === id && node.confirmed),
+    true
+  )
   same(await codeOf(client.leave()), 'LAST_COPY')
 }

@@ -60,6 +60,7 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
     whatif: async () => (await import('./commands/whatif.ts')).addWhatif,
     leave: async () => (await import('./commands/leave.ts')).addLeave,
     forget: async () => (await import('./commands/forget.ts')).addForget,
+    expel: async () => (await import('./commands/expel.ts')).addExpel,
     recover: async () => (await import('./commands/recover.ts')).addRecover,
     stop: async () => (await import('./commands/stop.ts')).addStop,
     cluster: async () => (await import('./commands/cluster.ts')).addCluster,

@@ -15,6 +15,7 @@ import type { S3Keys } from './names/s3.ts'
 import type { WhatIfOptions } from './names/what-if.ts'
 import type { Origins, Tokens } from './nodes/access.ts'
 import type { AdminCalls } from './nodes/admin-calls.ts'
+import type { AdmissionCalls } from './nodes/admission.ts'
 import type { List } from './nodes/list.ts'
 import type { EventOptions } from './nodes/ndjson-calls.ts'
 import type { Fetch, OnWork } from './nodes/nodes.ts'
@@ -98,7 +99,7 @@ export interface ClientOptions {
   onProgress?: OnWork
 }
 
-export interface Client extends AdminCalls {
+export interface Client extends AdminCalls, AdmissionCalls {
   /**
    * Puts one file.
    *
@@ -234,7 +235,7 @@ export interface Client extends AdminCalls {
     /** Imports a CAR (version 1 or 2) that has a single root. */
     import: (source: Source, options?: Omit<PutOptions, 'hash' | 'digests' | 'expect' | 'encrypt'>) => Put
   }
-  /** Removes a dead node from the first node's list. It reappears if it comes back online. */
+  /** Removes a dead node from the node list. It reappears if it comes back online. */
   forget(id: string, options?: Signalled): Promise<void>
   /** A one-time sign-in URL for the first node's web UI, valid for an hour. */
   page(): Promise<string>
@@ -243,8 +244,6 @@ export interface Client extends AdminCalls {
    * entries are available below it.
    */
   link(cid: CID | string, options?: Signalled): Promise<{ url: string; untilMs: number }>
-  /** An invite string with which another machine can join the network. */
-  invite(): Promise<string>
   /** Challenges every holder of every block of the DAG to prove that it stores it. */
   prove(
     cid: CID | string,

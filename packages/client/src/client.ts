@@ -26,6 +26,7 @@ import { keptBelow } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
 import { adminCalls } from './nodes/admin-calls.ts'
+import { admissionCalls } from './nodes/admission.ts'
 import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toText, toUsage } from './nodes/json.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
 import { createNodes, type Fetch, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
@@ -288,7 +289,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
     safetyWithout: async (lose, { signal } = {}) =>
       withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), shown),
     ...adminCalls(nodes, first),
-    invite: async () => toText(await nodes.anyJson({ path: '/v1/invite' }), 'invite'),
+    ...admissionCalls(nodes, first),
     prove: async (cid, options = {}) =>
       (await import('./lazy-calls.ts')).proveDag(nodes, parseCid(cid), options),
     scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),

@@ -3,6 +3,7 @@
  * follow-up work run afterwards, in `coreStep`.
  */
 
+import { restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
 import { invalidateCoverage, onRepaired, onSummaries, reconcileRestart } from './anti-entropy/reconciler.ts'
 import { onAuditListed } from './audits/auditor.ts'
@@ -109,6 +110,9 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
         { ...event, members: restorePersisted(core, event, dataMs) },
         nowMs
       )
+    case 'admit-only':
+      if (core.refs.roster !== undefined) restrictRoster(core.refs.roster, event)
+      return membershipStep(core.membership, event, nowMs)
     case 'disconnected':
       reconcileRestart(reconciler, event.peer)
       return membershipStep(core.membership, event, nowMs)

@@ -2,6 +2,20 @@
  * Cairn's distributed algorithms as a pure state machine, without clock or I/O. Start reading at `core.ts`.
  */
 
+export {
+  type Admission,
+  admissionOf,
+  EMPTY_LEDGER,
+  isAdmitted,
+  LEDGER_LIMITS,
+  type Ledger,
+  type LedgerContext,
+  ledgerCodec,
+  NETWORK_SECRET_BYTES
+} from './admission/ledger.ts'
+export { mergeLedger } from './admission/merge.ts'
+export { isStillLost, planRevocation, type RevocationPlan } from './admission/roster.ts'
+export { recordJoin, revoke } from './admission/rotate.ts'
 export type { KnownClaims, TakeOutcome } from './anti-entropy/claim-sync.ts'
 export type { Listed } from './anti-entropy/messages.ts'
 export type { Asked, AuditRecord } from './audits/auditor.ts'
@@ -176,7 +190,7 @@ export {
   wantsNothingSpared
 } from './refs/rules/replaced-versions.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
-export { DIRECTORY_NAME, KEYS_BUCKET } from './refs/rules/system-names.ts'
+export { DIRECTORY_NAME, INVITE_NAME_PREFIX, KEYS_BUCKET } from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
 export {
   newRefWriter,

@@ -28,6 +28,7 @@ import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
 import { checkup } from './health/checkup.ts'
 import { depart } from './health/decommission.ts'
+import { expelNode, revokeInvites } from './health/expel.ts'
 import { forgetNode, listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { selectNodes } from './health/node-selectors.ts'
@@ -36,11 +37,12 @@ import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claim-signer.ts'
-import { isPeerId } from './home/identity.ts'
-import { formatInvite } from './home/network.ts'
-import { sealerOf } from './home/seal.ts'
+import { sealingSecrets } from './home/gatekeeper.ts'
+import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
 import { nameBrought } from './names/inline-create.ts'
+import { createInvite } from './names/invites.ts'
+import { isPeerId } from './home/identity.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
 import { adoptOrphans, findOrphans } from './names/orphans.ts'
 import { createPins, type Pins } from './names/pins.ts'
@@ -48,7 +50,6 @@ import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
-import { knownPeers } from './shell/known-peers.ts'
 import type { Shell } from './shell/shell.ts'
 
 export interface Lifecycle {
@@ -89,17 +90,9 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     access: home.access,
     links: home.links,
     addresses: () => transport.addresses(),
-    invite() {
-      const addresses = knownPeers(shell)
-      if (addresses.length > 0) return formatInvite(addresses, network)
-      throw new CairnError(
-        'UNREACHABLE',
-        'this network has no public address yet, so nobody could join with an invite',
-        {
-          hint: 'cairn doctor shows whether this node is reachable · for a network on a LAN: --local'
-        }
-      )
-    },
+    invite: (limits) => createInvite(shell, limits),
+    revokeInvites: () => revokeInvites(shell),
+    expel: (node) => expelNode(shell, node),
     announceHttp(http) {
       if (transport.isAmongStrangers()) return
       // validate here, so that the caller gets the error; in the event loop it would stop the node
@@ -107,7 +100,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       shell.dispatch({ type: 'describe', facts: { http } })
     },
     files: createFiles(shell),
-    ...sealerOf(network, home.identity),
+    ...networkSealer(shell),
     ownerSealers: async () =>
       (await shell.secrets()).map((key) =>
         sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
@@ -192,6 +185,12 @@ function ownerIn(text: string): PeerId {
   throw new CairnError('BAD_REQUEST', `"${text}" is not the id of a node or key`, {
     hint: 'give the whole id, which begins with 12D3KooW; cairn ls --json shows the owner of each name'
   })
+}
+
+function networkSealer({ network, privateNetwork, home }: Shell): Sealer {
+  const { id, secret } = network
+  if (privateNetwork === undefined || secret === undefined) return sealerOf(network, home.identity)
+  return rotatingSealer(id, () => sealingSecrets(privateNetwork.gatekeeper, secret), home.identity)
 }
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>

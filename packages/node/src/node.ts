@@ -35,7 +35,7 @@ import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
-import { serveForget } from './health/forget.ts'
+import { serveForget, shareForgotten } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { answerOutlook } from './health/reachability.ts'
@@ -70,12 +70,14 @@ import {
   joinNetwork,
   otherSeeds
 } from './net/joining.ts'
+import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport, type Transport } from './net/transport.ts'
 import { perform } from './perform.ts'
+import { followLedger, openPrivateAdmission } from './private-network.ts'
 import { runningShell } from './running.ts'
 import { monotonicMs } from './shell/loop.ts'
-import type { Shell } from './shell/shell.ts'
+import type { PrivateNetwork, Shell } from './shell/shell.ts'
 
 /** Limit on events buffered before the core exists, from connections made while joining. */
 const EARLY_EVENTS_MAX = 1_000
@@ -171,21 +173,34 @@ async function start(
   ending.add(async () => shell && withinLimit(shell.drained()))
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const crypto = cryptoOf(home.identity)
+  const privateAdmission = await openPrivateAdmission(credentials, { home, log, there })
+  const on = transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell })
+  let privateNetwork: PrivateNetwork | undefined
   const transport = await openTransport({
     privateKey: home.identity.privateKey,
     listen: settings.listen,
     advertise: settings.advertise,
     admission: credentials,
+    privateAdmission,
     local: settings.local,
     mdns: options.mdns ?? false,
     patience: timeoutsOf(options.config),
     bulkPort: options.bulkPort,
-    on: transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell }),
+    on: {
+      ...on,
+      connected(peer, at) {
+        on.connected(peer, at)
+        privateNetwork?.sync.connected(peer)
+        if (shell !== undefined) shareForgotten(shell, peer)
+      }
+    },
     answererOf: (subject) => rpcHandlers.get(subject),
     bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
     ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
   })
   ending.add(() => withinLimit(transport.close()))
+  const gatekeeper = privateAdmission?.gatekeeper
+  privateNetwork = gatekeeper && { gatekeeper, sync: syncLedgers(gatekeeper, transport, rpcHandlers) }
   notes.push(...transport.notes)
   // Without a network id, whichever network answers at a seed would be joined.
   const contacts = [...given, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
@@ -216,6 +231,7 @@ async function start(
     core,
     home,
     network,
+    privateNetwork,
     claimer,
     store: withBacklog(store, backlog),
     damage,
@@ -235,10 +251,11 @@ async function start(
   serveNameStatus(shell)
   serveNodeUsage(shell)
   serveForget(shell)
+  followLedger(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
-  shell.dispatch({ type: 'remember', members })
+  shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
   shell.dispatch({ type: 'join', addresses })
   await startParticipating(shell, ending)
   const unfinished = joins ? await awaitHandover(shell) : undefined

@@ -1,4 +1,5 @@
 /** Dispatch of the core's actions to the subsystems that perform them. */
+
 import { cidOfKey } from '@cairn/blocks'
 import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
@@ -7,6 +8,7 @@ import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
 import { collect, forgetClaims, listTombstoned, lookUpClaims, takeClaims } from './blocks/gc.ts'
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
+import { updateForgotten } from './health/forget.ts'
 import { aloneText } from './health/status-text.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
@@ -41,16 +43,14 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
     const address = (await transport.reach(peer, addresses)) ?? transport.hostOf(peer)
     dispatch({ type: 'reached', peer, address })
   },
-  member({ transport, events, nameOf, home, during, log }, { member, was }) {
+  member(shell, { member, was }) {
+    const { transport, events, nameOf } = shell
     const { id: peer, state } = member
     transport.setAddresses(peer, member.addresses, member.zone === BEHIND_ROUTER)
     if (state === was) return
     if (state === 'dead') transport.disconnect(peer)
-    if (state === 'alive') {
-      during(home.forgotten.remove(peer)).catch((error: unknown) =>
-        log('warn', `could not save the list of forgotten nodes: ${asCairnError(error).message}`)
-      )
-    }
+    if (state === 'alive') updateForgotten(shell, peer, member.incarnation)
+    else if (shell.home.forgotten.has(member)) shell.dispatch({ type: 'ref-forget-nodes', ids: [peer] })
     events.emit({ type: 'member', peer, name: nameOf(peer), state, was, atMs: Date.now() })
   },
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),

@@ -36,6 +36,7 @@ export interface ShellParts
     | 'home'
     | 'lending'
     | 'network'
+    | 'privateNetwork'
     | 'store'
     | 'transport'
     | 'events'
@@ -114,7 +115,11 @@ export function runningShell({
     usable() {
       if (ending.begun()) throw stopped()
     },
-    nameOf: (peer) => core.membership.table.known.get(peer)?.member.name ?? nameOf(peer),
+    nameOf: (peer) =>
+      core.membership.table.known.get(peer)?.member.name ??
+      parts.privateNetwork?.gatekeeper.admission().ledger.rotations.find(({ body }) => body.target === peer)
+        ?.body.name ??
+      nameOf(peer),
     fail: ending.fail
   }
 }

@@ -10,8 +10,9 @@ export function addForget(root: Command, program: Program): void {
     .argument('<NAME|ID>', 'a node that `cairn peers` shows as dead')
     .summary('remove a dead node from the list')
     .description(
-      'Removes the node from the lists of all online nodes (in a public network, of this node only) until ' +
-        'it comes back. No data moves: repair replaced its copies when it died.'
+      'Removes the node from the lists of all nodes, also those that are offline now (in a public network, ' +
+        'of this node only), until it comes back. No data moves: repair replaced its copies when it died. ' +
+        'To keep a node out for good, use cairn expel.'
     )
     .action(act(program, forget))
 }

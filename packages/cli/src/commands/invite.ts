@@ -1,26 +1,57 @@
-/** `cairn invite`: print the string with which another machine joins. */
-import type { Command } from 'commander'
+/** `cairn invite`: print the string with which another machine joins, or revoke all earlier ones. */
+import { given, LIFETIME_MAX_MS } from '@cairn/core'
+import { type Command, Option } from 'commander'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
-import { act, type Program } from '../session/session.ts'
+import { parseDuration } from '../session/parse.ts'
+import { act, type Program, type Session } from '../session/session.ts'
+import { remainingText, warnOfUnconfirmed } from './expel.ts'
 
 export function addInvite(root: Command, program: Program): void {
   root
     .command('invite')
     .summary('print an invite for another machine')
-    .description('Print an invite for another machine. It contains the network secret: keep it private.')
-    .action(
-      act(program, async (session) => {
-        const client = await session.client()
-        const invite = await client.invite()
-        session.out.result({ invite }, () => invite)
-        if (isLoopbackOnly((await client.node()).addresses)) {
-          session.out.warn(
-            'only nodes on this machine can use this invite: the node listens on loopback only\n' +
-              `  For other machines, restart it and invite again: cairn stop; cairn start ${LISTEN_HINT}`
-          )
-          return
-        }
-        session.out.note(`On the other machine: cairn join ${session.out.prose('dim', '(the line above)')}`)
-      })
+    .description(
+      'Print an invite for another machine. It names up to three nodes, and works while one of them is ' +
+        'online. Whoever has it can join and read all unencrypted data: keep it private.'
     )
+    .option('--expires <TIME>', 'lifetime, e.g. 1h (default: until revoked)', (text) =>
+      parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
+    )
+    .option('--once', 'admit one node only; joining then needs a quorum')
+    .addOption(
+      new Option('--revoke', 'replace the network secret, so that no earlier invite works').conflicts([
+        'expires',
+        'once'
+      ])
+    )
+    .action(
+      act(program, (session, command: Command) =>
+        command.opts().revoke === true ? revoke(session) : invite(session, command)
+      )
+    )
+}
+
+async function invite(session: Session, command: Command): Promise<void> {
+  const { out, signal } = session
+  const { expires, once } = command.opts<{ expires?: number; once?: boolean }>()
+  const client = await session.client()
+  const invite = await client.invite({ ...given({ lifetimeMs: expires, once }), signal })
+  out.result({ invite }, () => invite)
+  if (isLoopbackOnly((await client.node()).addresses)) {
+    out.warn(
+      'only nodes on this machine can use this invite: the node listens on loopback only\n' +
+        `  For other machines, restart it and invite again: cairn stop; cairn start ${LISTEN_HINT}`
+    )
+    return
+  }
+  out.note(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
+}
+
+async function revoke(session: Session): Promise<void> {
+  const done = await (await session.firstClient()).revokeInvites({ signal: session.signal })
+  session.out.result(
+    { ...done, revoked: true },
+    () => `Replaced the network secret: no earlier invite works.\n${remainingText(done)}`
+  )
+  warnOfUnconfirmed(session, done, 'old invites')
 }

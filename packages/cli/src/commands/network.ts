@@ -53,8 +53,8 @@ async function show(session: Session): Promise<void> {
 /** @throws CairnError FORBIDDEN in a private network, whose invite is a secret */
 async function peers({ client, out }: Session, command: Command): Promise<void> {
   const { parseInvite } = await import('@cairn/node')
-  const { secret, addresses, ...known } = parseInvite(await (await client()).invite())
-  if (secret !== undefined) {
+  const { secret, key, addresses, ...known } = parseInvite(await (await client()).invite())
+  if (secret !== undefined || key !== undefined) {
     throw new CairnError('FORBIDDEN', 'this network is private: addresses alone are not enough to join', {
       hint: 'give people you trust the output of cairn invite'
     })

@@ -19,7 +19,7 @@ const DNS_MS = 3_000
 const ADDRESSES_MAX = 8
 /** The marker before an invite's last component, and that component's maximum length (private networks). */
 const END_MARK = '/cairn/'
-const END_CHARS_MAX = 71
+const END_CHARS_MAX = 94
 const ADDRESS = 'dnsaddr='
 const NETWORK = 'cairn='
 

@@ -14,6 +14,8 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn start', 'createNode({ home })'],
   ['cairn stop', 'stop()'],
   ['cairn leave --force', 'leave({ force: true })'],
+  ['cairn leave', 'leave()'],
+  ['cairn forget NODE', 'client.forget(ID)'],
   ['cairn invite', 'client.invite()'],
   ['cairn peers', 'client.peers()'],
   ['cairn doctor', 'client.outlook()'],

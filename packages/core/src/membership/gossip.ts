@@ -24,7 +24,15 @@ import {
 import { isNeighbour, isSmall } from './neighbours.ts'
 import { dropRumoursAbout, type Rumour, retransmitLimit, spread, take } from './rumour.ts'
 import { isAuthentic, signFacts } from './signed-facts.ts'
-import { addToProbeRing, livingCount, type Membership, ownMember, probeSoon, send } from './state.ts'
+import {
+  addToProbeRing,
+  isExcluded,
+  livingCount,
+  type Membership,
+  ownMember,
+  probeSoon,
+  send
+} from './state.ts'
 import { confirm, suspect } from './suspicion.ts'
 import { excludeFromSync, put, remove } from './table.ts'
 
@@ -251,8 +259,12 @@ function clearSuspicion(state: Membership, id: PeerId): void {
   state.suspicions.delete(id)
 }
 
-/** Ensures space for one more member, if necessary by evicting the one that has been dead longest. */
+/**
+ * Ensures space for one more member, if necessary by evicting the one that has been dead longest. There is
+ * none for an excluded node.
+ */
 export function ensureCapacity(state: Membership, id: PeerId): boolean {
+  if (isExcluded(state, id)) return false
   const { known, dead } = state.table
   if (known.has(id) || known.size < MEMBER_LIMITS.members) return true
   let oldest: PeerId | undefined

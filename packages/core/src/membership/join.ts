@@ -7,7 +7,14 @@
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
 import { isLiving } from './member.ts'
-import { type Candidate, type Joining, type KeptMember, livingCount, type Membership } from './state.ts'
+import {
+  type Candidate,
+  isExcluded,
+  type Joining,
+  type KeptMember,
+  livingCount,
+  type Membership
+} from './state.ts'
 
 export function createJoining(lookDueMs: number): Joining {
   return {
@@ -83,7 +90,8 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
   for (const { id, addresses } of found) {
     const known = state.table.known.get(id)
     const living = known !== undefined && isLiving(known.member.state)
-    if (id !== state.self && !living) consider(state, id, { peer: id, addresses }, nowMs)
+    if (id !== state.self && !living && !isExcluded(state, id))
+      consider(state, id, { peer: id, addresses }, nowMs)
   }
 }
 

@@ -88,6 +88,7 @@ function plain(chars: number): Codec<string> {
   }
 }
 
+export const nodeNameCodec = plain(LIMITS.nameChars)
 export const peerIdCodec = plain(LIMITS.peerIdChars) as Codec<PeerId>
 
 export const incarnationCodec: Codec<number> = {
@@ -103,7 +104,7 @@ const FACTS = {
   addresses: list(plain(LIMITS.addressChars), LIMITS.addresses),
   capacity: varint,
   zone: optional(plain(LIMITS.zoneChars)),
-  name: optional(plain(LIMITS.nameChars)),
+  name: optional(nodeNameCodec),
   full: bool,
   http: optional(plain(LIMITS.httpChars)),
   version: plain(LIMITS.versionChars)

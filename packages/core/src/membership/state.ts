@@ -53,6 +53,8 @@ export interface Membership {
   readonly isPublic: boolean
   /** Whether a public network's witnesses vouch for a member, which then need not introduce itself. */
   readonly isVouched: (id: PeerId) => boolean
+  /** The only possible members, once a private network has replaced its secret. */
+  admitted: ReadonlySet<PeerId> | undefined
   readonly table: Table
   readonly rumours: Rumours
   readonly suspicions: Map<PeerId, Suspicion>
@@ -86,6 +88,10 @@ export interface Membership {
 
 export function ownMember(state: Membership): Member {
   return (state.table.known.get(state.self) as { member: Member }).member
+}
+
+export function isExcluded({ admitted, self }: Membership, id: PeerId): boolean {
+  return admitted !== undefined && id !== self && !admitted.has(id)
 }
 
 /** The number of live members, including this one. */

@@ -9,6 +9,7 @@ import type { Config } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Random } from '../base/random.ts'
+import { admitOnly } from './exclusion.ts'
 import { aboutPeer, applyRumour, declareDead, lowerLocalHealth, piggyback } from './gossip.ts'
 import {
   createJoining,
@@ -76,6 +77,8 @@ export type MembershipEvent =
   | { type: 'vouched' }
   /** Peers found on the local network. */
   | { type: 'found'; members: readonly KeptMember[] }
+  /** The admission ledger of a private network has changed. */
+  | { type: 'admit-only'; members: ReadonlySet<PeerId>; expelled: ReadonlySet<PeerId> }
   /** This member's metadata changed. */
   | { type: 'describe'; facts: Partial<Facts> }
   /** This member begins to leave, and hands over its blocks first. */
@@ -113,6 +116,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     crypto,
     isPublic,
     isVouched,
+    admitted: undefined,
     table: createTable(),
     rumours: createRumours(),
     suspicions: new Map(),
@@ -226,6 +230,9 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       return
     case 'found':
       tryFound(state, event.members, nowMs)
+      return
+    case 'admit-only':
+      admitOnly(state, event.members, nowMs)
       return
     case 'describe':
       describe(state, event.facts, nowMs)

@@ -11,6 +11,7 @@ const FEATURES = {
   'bucket-deltas': 'd',
   'bucket-rules': 'r',
   'name-directory': 'n',
+  expulsion: 'x',
   'inline-commits': 'i'
 } as const
 export type Feature = keyof typeof FEATURES

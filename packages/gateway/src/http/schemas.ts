@@ -211,6 +211,11 @@ export const SCHEMAS = {
   keep: KEEP,
   refuse: REFUSE,
   leases: LEASES,
+  invite: z.strictObject({
+    lifetimeMs: z.int().positive().exactOptional(),
+    once: z.boolean().exactOptional()
+  }),
+  expel: z.strictObject({ node: z.string().min(1).max(256) }),
   blocks: BLOCKS,
   blocksQuery: BLOCKS_QUERY,
   finish: FINISH,

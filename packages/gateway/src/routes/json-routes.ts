@@ -137,7 +137,12 @@ function nodeRoutes(node: CairnNode) {
       await node.refused[undo === true ? 'remove' : 'add'](cids.map(parseCid))
       return {}
     },
-    invite: () => ({ invite: node.invite() })
+    invite: () => ({ invite: node.invite() }),
+    'limited-invite': async (asked) => ({
+      invite: node.invite(check(SCHEMAS.invite, await asked.json()))
+    }),
+    'revoke-invites': () => node.revokeInvites(),
+    expel: async (asked) => node.expel(check(SCHEMAS.expel, await asked.json()).node)
   } satisfies Partial<JsonAnswers>
 }
 

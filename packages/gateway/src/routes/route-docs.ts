@@ -194,6 +194,20 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     answer: done
   },
   invite: { about: 'Returns an invite with which another node can join.', answer: json({ invite: text }) },
+  'limited-invite': {
+    about: 'Returns an invite that expires, or admits one node only.',
+    body: SCHEMAS.invite,
+    answer: json({ invite: text })
+  },
+  'revoke-invites': {
+    about: 'Replaces the network secret, so that no earlier invite works.',
+    answer: json({ nodes: shapes.remainingNodes })
+  },
+  expel: {
+    about: 'Removes a node for good, and replaces the network secret.',
+    body: SCHEMAS.expel,
+    answer: json({ id: text, name: text, earlierMs: z.number().optional(), nodes: shapes.remainingNodes })
+  },
   pins: {
     about: 'Lists pins. `all` is true if no other node has more.',
     answer: json({ pins: z.array(shapes.pin), all: flag })

@@ -162,6 +162,7 @@ export const status = shapeOf<NodeStatus>()(
   }),
   'NodeStatus'
 )
+export const remainingNodes = z.array(z.object({ id: text, name: text, confirmed: flag }))
 export const dagStatus = shapeOf<DagStatus>()(
   z.object({
     ...safety,

@@ -117,6 +117,9 @@ const TABLE = [
   // a read in spite of its method: the list of CIDs does not fit a URL
   { kind: 'stream', name: 'blocks', path: '/v1/blocks', ...read, method: 'POST', body: 'json' },
   { kind: 'json', name: 'invite', path: '/v1/invite', ...open, access: 'token', may: [] },
+  { kind: 'json', name: 'limited-invite', path: '/v1/invites', ...act, may: [] },
+  { kind: 'json', name: 'revoke-invites', path: '/v1/invites', ...end, may: [] },
+  { kind: 'json', name: 'expel', path: '/v1/expulsions', ...act, may: [] },
   { kind: 'json', name: 'pin', path: '/v1/pins/:cid', ...act, may: ['put'] },
   { kind: 'json', name: 'unpin', path: '/v1/pins/:cid', ...end, may: [] },
   { kind: 'stream', name: 'put-files', path: '/v1/files', ...act, may: ['put'], body: 'file' },

@@ -238,6 +238,8 @@ export function loneNode({
         self: true
       }
     ],
+    expel: async () => Promise.reject(new CairnError('NOT_FOUND', 'there is no other member')),
+    revokeInvites: async () => ({ nodes: [] }),
     forget: async () => Promise.reject(new CairnError('NOT_FOUND', 'there is no other member')),
     stored: usage,
     flow: () => ({

@@ -5,7 +5,7 @@ import type { Shell } from '../shell/shell.ts'
 /** Time for all answers, ms: as long as the three tries of the block survey together. */
 const TIMEOUT_MS = 3_000
 /** Requests in flight. Each may need a new connection, and the membership table can be huge. */
-export const REQUESTS_MAX = 32
+const REQUESTS_MAX = 32
 
 export function onlineNodes({ core }: Pick<Shell, 'core'>): PeerId[] {
   return members(core.membership).flatMap(({ id, state }) => (isLiving(state) ? [id] : []))
@@ -14,10 +14,11 @@ export function onlineNodes({ core }: Pick<Shell, 'core'>): PeerId[] {
 /** The result lacks the peers whose request failed or was too slow. */
 export async function askNodes<T extends object>(
   peers: readonly PeerId[],
-  ask: (peer: PeerId) => Promise<T>
+  ask: (peer: PeerId) => Promise<T>,
+  timeoutMs = TIMEOUT_MS
 ): Promise<Map<PeerId, T>> {
   const timeout = Promise.withResolvers<'late'>()
-  const timer = setTimeout(timeout.resolve, TIMEOUT_MS, 'late')
+  const timer = setTimeout(timeout.resolve, timeoutMs, 'late')
   const answers = new Map<PeerId, T>()
   const waiting = peers.values()
   const askInTurn = async (): Promise<void> => {

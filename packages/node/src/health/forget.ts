@@ -1,25 +1,45 @@
 /**
  * The node list that users see, and `cairn forget`, which removes a dead node from it. In a private network
- * the removal is sent to all online nodes. It lasts across restarts, until the node is seen online again.
+ * the list of forgotten nodes is sent to all online nodes, and exchanged on each new connection, so that it
+ * also reaches those that were offline or join later. An entry lasts until its node is online again.
  */
-import { CairnError, isLiving, type Member, members, missedMembers, type PeerId } from '@cairn/core'
+import {
+  CairnError,
+  decode,
+  encode,
+  isLiving,
+  isStillLost,
+  list,
+  type Member,
+  members,
+  missedMembers,
+  type PeerId,
+  peerIdCodec,
+  struct,
+  varint
+} from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import { FORGOTTEN_MAX, type ForgottenMember } from '../home/forgotten.ts'
 import type { Shell } from '../shell/shell.ts'
-import { REQUESTS_MAX } from './ask-nodes.ts'
+import { askNodes, onlineNodes } from './ask-nodes.ts'
 
 type ForgetDeps = Pick<
   Shell,
-  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'dispatch' | 'nameOf' | 'log'
+  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'dispatch' | 'nameOf' | 'log' | 'during'
 >
 
-const SUBJECT = 'forget-node'
+const EXCHANGE = 'forgotten-nodes'
+/** The request of version 0.1.0, which carries one id. */
+const FORGET_ONE = 'forget-node'
+const listCodec = list(struct({ id: peerIdCodec, incarnation: varint }), FORGOTTEN_MAX)
 
 /** All known nodes, and those remembered from the last run, except the forgotten ones. */
-export function listedNodes(shell: ForgetDeps): Member[] {
+export function listedNodes(shell: Pick<Shell, 'core' | 'home' | 'nameOf'>): Member[] {
   return allNodes(shell).filter((member) => !shell.home.forgotten.has(member))
 }
 
 /** Offline nodes that have neither left nor been forgotten. */
-export function offlineNodes({ core, home }: ForgetDeps): PeerId[] {
+export function offlineNodes({ core, home }: Pick<Shell, 'core' | 'home'>): PeerId[] {
   const missed = missedMembers(core.membership).map(({ id }) => id)
   return missed.filter((id) => !home.forgotten.has({ id, state: 'dead' }))
 }
@@ -34,36 +54,77 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
       hint: 'stop it first'
     })
   }
-  await forgetHere(shell, member)
+  await forgetHere(shell, [member])
   if (!shell.claimer.shared) return
-  const online = members(shell.core.membership).filter((one) => one.state === 'alive' && one.id !== shell.id)
-  const notify = (peer: PeerId) =>
-    shell.transport.ask(peer, SUBJECT, Buffer.from(id)).catch(() => {
-      shell.log('warn', `${shell.nameOf(peer)} did not answer, and still lists ${shell.nameOf(id)}`)
-    })
-  const waiting = online.values()
-  const notifyInTurn = async (): Promise<void> => {
-    for (const { id: peer } of waiting) await notify(peer)
+  const others = onlineNodes(shell).filter((peer) => peer !== shell.id)
+  const told = await askNodes(others, async (peer) => {
+    if (!(await exchange(shell, peer))) await shell.transport.ask(peer, FORGET_ONE, Buffer.from(id))
+    return {}
+  })
+  for (const peer of others.filter((one) => !told.has(one))) {
+    shell.log(
+      'warn',
+      `${shell.nameOf(peer)} did not answer, and lists ${shell.nameOf(id)} until it reconnects`
+    )
   }
-  await Promise.all(Array.from({ length: REQUESTS_MAX }, notifyInTurn))
 }
 
 export function serveForget(shell: ForgetDeps): void {
   if (!shell.claimer.shared) return
-  shell.rpcHandlers.set(SUBJECT, async (_from, content) => {
-    const id = Buffer.from(content).toString()
-    const member = allNodes(shell).find((one) => one.id === id)
-    if (member !== undefined && member.state !== 'alive') await forgetHere(shell, member)
+  shell.rpcHandlers.set(FORGET_ONE, async (_from, content) => {
+    const member = allNodes(shell).find(({ id }) => id === Buffer.from(content).toString())
+    if (member !== undefined) await learn(shell, [member])
     return new Uint8Array()
+  })
+  shell.rpcHandlers.set(EXCHANGE, async (_from, content) => {
+    await learn(shell, decode(listCodec, content))
+    return encode(listCodec, shell.home.forgotten.list())
+  })
+  // These connected while this node was starting, and could not deliver their lists.
+  for (const peer of shell.transport.connectedPeers()) exchangeLater(shell, peer)
+}
+
+/** Call for each new connection. */
+export function shareForgotten(shell: ForgetDeps, peer: PeerId): void {
+  updateForgotten(shell, peer, Number.POSITIVE_INFINITY)
+  if (shell.claimer.shared && shell.home.forgotten.ids().length > 0) exchangeLater(shell, peer)
+}
+
+/** Call when a node is reported online. Gossip from before it was forgotten does not bring it back. */
+export function updateForgotten({ home, during, log }: ForgetDeps, id: PeerId, incarnation: number): void {
+  during(home.forgotten.remove({ id, incarnation })).catch((error: unknown) =>
+    log('warn', `could not save the list of forgotten nodes: ${asCairnError(error).message}`)
+  )
+}
+
+function exchangeLater(shell: ForgetDeps, peer: PeerId): void {
+  exchange(shell, peer).catch((error: unknown) => {
+    if (CairnError.is(error, 'UNREACHABLE')) return // repeated on the next connection
+    shell.log('warn', `could not exchange the list of forgotten nodes: ${asCairnError(error).message}`)
   })
 }
 
-async function forgetHere(shell: ForgetDeps, member: Member): Promise<void> {
-  await shell.home.forgotten.add(member)
-  shell.dispatch({ type: 'ref-forget-nodes', ids: [member.id] })
+/** Resolves with false if the peer runs an older release, or is still starting. */
+async function exchange(shell: ForgetDeps, peer: PeerId): Promise<boolean> {
+  const theirs = await shell.transport.ask(peer, EXCHANGE, encode(listCodec, shell.home.forgotten.list()))
+  if (theirs !== undefined) await learn(shell, decode(listCodec, theirs))
+  return theirs !== undefined
 }
 
-function allNodes({ core: { membership, refs }, nameOf }: ForgetDeps): Member[] {
+async function learn(shell: ForgetDeps, reports: readonly ForgottenMember[]): Promise<void> {
+  const known = new Map(members(shell.core.membership).map((member) => [member.id, member]))
+  const skipped = new Set([...shell.home.forgotten.ids(), ...shell.transport.connectedPeers()])
+  const news = reports.filter((one) => !skipped.has(one.id) && isStillLost(one, known.get(one.id)))
+  if (news.length > 0) await shell.during(forgetHere(shell, news))
+}
+
+async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): Promise<void> {
+  await shell.home.forgotten.add(lost)
+  shell.dispatch({ type: 'ref-forget-nodes', ids: lost.map(({ id }) => id) })
+}
+
+/** Includes the forgotten nodes. */
+export function allNodes({ core: { membership, refs }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
   // The roster also has nodes that membership has expired. Names wait for them until they are forgotten.

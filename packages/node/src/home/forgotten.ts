@@ -5,14 +5,17 @@
 import type { Member } from '@cairn/core'
 
 /** Limit of the list. The oldest entry is evicted first; by then the membership table has dropped it too. */
-const FORGOTTEN_MAX = 1_000
+export const FORGOTTEN_MAX = 1_000
 
 export type ForgottenMember = Pick<Member, 'id' | 'incarnation'>
 
 export interface Forgotten {
-  add(member: ForgottenMember): Promise<void>
-  /** Call when a node is online again, so that its next failure is reported. */
-  remove(id: Member['id']): Promise<void>
+  add(members: readonly ForgottenMember[]): Promise<void>
+  /**
+   * Call when a node is online again, so that its next failure is reported. An old incarnation is ignored.
+   */
+  remove(member: ForgottenMember): Promise<void>
+  list(): ForgottenMember[]
   ids(): Member['id'][]
   has(member: Pick<Member, 'id' | 'state'>): boolean
 }
@@ -24,9 +27,10 @@ export function createForgotten(
 ): Forgotten {
   let members = kept
   let saved: Promise<unknown> = Promise.resolve()
-  const update = (id: Member['id'], added: ForgottenMember[]): Promise<void> => {
+  const update = (removed: readonly ForgottenMember[], added: ForgottenMember[]): Promise<void> => {
     const saving = saved.then(async () => {
-      const next = [...members.filter((other) => other.id !== id), ...added].slice(-FORGOTTEN_MAX)
+      const ids = new Set(removed.map(({ id }) => id))
+      const next = [...members.filter(({ id }) => !ids.has(id)), ...added].slice(-FORGOTTEN_MAX)
       await save(next)
       members = next
     })
@@ -35,8 +39,16 @@ export function createForgotten(
   }
   const isListed = (id: Member['id']): boolean => members.some((one) => one.id === id)
   return {
-    add: ({ id, incarnation }) => update(id, [{ id, incarnation }]),
-    remove: async (id) => (isListed(id) ? update(id, []) : undefined),
+    add: (lost) =>
+      update(
+        lost,
+        lost.map(({ id, incarnation }) => ({ id, incarnation }))
+      ),
+    async remove(back) {
+      if (members.some(({ id, incarnation }) => id === back.id && incarnation < back.incarnation))
+        await update([back], [])
+    },
+    list: () => [...members],
     ids: () => members.map(({ id }) => id),
     has: ({ id, state }) => (state === 'dead' || state === 'left') && isListed(id)
   }

@@ -97,6 +97,8 @@ const forgottenFile = z.object({
   members: z.array(z.object({ id: z.string(), incarnation: z.int() }))
 })
 
+const admissionFile = z.object({ ...version, network: z.string(), ledger: z.base64() })
+
 const linksFile = z.object({
   ...version,
   links: z.array(
@@ -176,6 +178,9 @@ export interface Home {
   readonly isPrivate: boolean
   network(): Promise<Network | undefined>
   saveNetwork(network: Network): Promise<void>
+  /** The encoded admission ledger of this network, if it has one. */
+  ledger(network: string): Promise<Uint8Array | undefined>
+  saveLedger(network: string, ledger: Uint8Array): Promise<void>
   settings(): Promise<Settings | undefined>
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<KeptMember[]>
@@ -241,6 +246,13 @@ export async function openHome(path: string): Promise<Home> {
       isPrivate,
       network: () => readNetwork(home, true),
       saveNetwork: (network) => writeRecord(home, 'network.json', network),
+      async ledger(network) {
+        const kept = await readRecord(home, 'admission.json', admissionFile)
+        // That of another network is left from a first join that did not finish.
+        return kept?.network === network ? Buffer.from(kept.ledger, 'base64') : undefined
+      },
+      saveLedger: (network, ledger) =>
+        writeRecord(home, 'admission.json', { network, ledger: Buffer.from(ledger).toString('base64') }),
       settings: () => readRecord(home, 'node.json', settingsFile),
       saveSettings: (settings) => writeRecord(home, 'node.json', settings),
       members: async () =>

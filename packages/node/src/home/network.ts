@@ -1,13 +1,14 @@
 /**
  * Network identity and invites. A network has a 16-byte id and a replication factor. A private network adds a
  * 32-byte secret that admits nodes; a permissionless one adds a genesis with its rules. An invite is one
- * string: node addresses, then the id and the secret.
+ * string: node addresses, then the id and either the secret or a key derived from it (`invite-key.ts`).
  */
 import { createHash, randomBytes } from 'node:crypto'
-import { CairnError, NETWORK_ID_BYTES, type SeatRules } from '@cairn/core'
+import { CairnError, decode, encode, NETWORK_ID_BYTES, type SeatRules } from '@cairn/core'
 import { CODE_P2P, CODE_TCP, multiaddr } from '@multiformats/multiaddr'
 import { encodeGenesis, type Genesis, genesisId, newGenesis } from './genesis.ts'
 import { isPeerId } from './identity.ts'
+import { type InviteKey, termsCodec } from './invite-key.ts'
 
 const SECRET_BYTES = 32
 /** Three copies survive two losses inside one repair window. */
@@ -17,6 +18,8 @@ const INVITE_ADDRESSES_MAX = 8
 const INVITE_VERSION = 1
 /** Invite version for permissionless networks, so that a node without support for them rejects it clearly. */
 const PUBLIC_INVITE_VERSION = 2
+/** Invite version with a key and its terms in place of the secret. */
+const KEY_INVITE_VERSION = 3
 /** Enough to tell a mistyped invite (1 of 2^32 slips through) from a wrong secret. */
 const CHECK_BYTES = 4
 const INVITE_MARK = '/cairn/'
@@ -26,7 +29,9 @@ export interface Network {
   id: string
   open: boolean
   replicas: number
-  /** base64url of 32 bytes. Absent in an open network. */
+  /**
+   * The founding secret, base64url of 32 bytes. Absent in an open network. `gatekeeper.ts` has later ones.
+   */
   secret?: string
   /** Present only in a permissionless network, which is also `open`. */
   genesis?: Genesis
@@ -37,6 +42,8 @@ export interface Invite {
   addresses: string[]
   network?: string
   secret?: string
+  /** Present instead of the secret if the invite is limited, or the founding secret has been replaced. */
+  key?: InviteKey
   /** Whether the network is permissionless. */
   isPublic?: true
 }
@@ -61,11 +68,16 @@ export function networkOf(genesis: Genesis): Network {
 }
 
 /** The string that lets another machine join. @param addresses with `/p2p/PEER`, the best first */
-export function formatInvite(addresses: readonly string[], { id, secret, genesis }: Network): string {
+export function formatInvite(
+  addresses: readonly string[],
+  { id, secret, genesis }: Network,
+  key?: InviteKey
+): string {
   return inviteText({
     addresses: addresses.slice(0, INVITE_ADDRESSES_MAX),
     network: id,
-    ...(secret === undefined ? {} : { secret }),
+    ...(key === undefined && secret !== undefined ? { secret } : {}),
+    ...(key === undefined ? {} : { key }),
     ...(genesis === undefined ? {} : { isPublic: true })
   })
 }
@@ -75,10 +87,14 @@ export function inviteText({
   addresses,
   network,
   secret,
+  key,
   isPublic
 }: Invite & Required<Pick<Invite, 'network'>>): string {
-  const version = isPublic === true ? PUBLIC_INVITE_VERSION : INVITE_VERSION
-  const proof = secret === undefined ? [] : [Buffer.from(secret, 'base64url')]
+  const version = isPublic === true ? PUBLIC_INVITE_VERSION : key ? KEY_INVITE_VERSION : INVITE_VERSION
+  const proof = [
+    Buffer.from(key?.key ?? secret ?? '', 'base64url'),
+    ...(key ? [encode(termsCodec, key.terms)] : [])
+  ]
   const body = Buffer.concat([Buffer.of(version), Buffer.from(network, 'hex'), ...proof])
   const token = Buffer.concat([body, checkOf(body)]).toString('base64url')
   return `${addresses.join(',')}${INVITE_MARK}${token}`
@@ -103,8 +119,8 @@ function parseToken(token: string): Omit<Invite, 'addresses'> {
   if (!checkOf(body).equals(bytes.subarray(-CHECK_BYTES)))
     throw bad('its checksum does not match; a character is wrong or missing')
   const version = body[0] as number
-  if (version !== INVITE_VERSION && version !== PUBLIC_INVITE_VERSION) {
-    const known = `${INVITE_VERSION} and ${PUBLIC_INVITE_VERSION}`
+  if (version < INVITE_VERSION || version > KEY_INVITE_VERSION) {
+    const known = `${INVITE_VERSION} to ${KEY_INVITE_VERSION}`
     throw new CairnError('WRONG_VERSION', `the invite has version ${version}; this node supports ${known}`, {
       hint: 'update cairn on this machine'
     })
@@ -115,9 +131,19 @@ function parseToken(token: string): Omit<Invite, 'addresses'> {
     return { network, isPublic: true }
   }
   const secret = body.subarray(1 + NETWORK_ID_BYTES)
+  if (version === KEY_INVITE_VERSION) return { network, key: parseKey(secret) }
   if (body.length === 1 + NETWORK_ID_BYTES) return { network }
   if (secret.length !== SECRET_BYTES) throw bad('its end has the wrong length')
   return { network, secret: secret.toString('base64url') }
+}
+
+function parseKey(bytes: Buffer): InviteKey {
+  try {
+    const terms = decode(termsCodec, bytes.subarray(SECRET_BYTES))
+    return { terms, key: bytes.subarray(0, SECRET_BYTES).toString('base64url') }
+  } catch {
+    throw bad('its end has the wrong length')
+  }
 }
 
 function checkAddress(address: string): void {

@@ -47,3 +47,27 @@ export function sealerOf(network: Pick<Network, 'id' | 'secret'>, own: Pick<Iden
     }
   }
 }
+
+/**
+ * Seals with the first of the network's secrets, and unseals with any. The list changes with each rotation.
+ */
+export function rotatingSealer(
+  id: string,
+  secrets: () => string[],
+  own: Pick<Identity, 'privateKey'>
+): Sealer {
+  return {
+    seal: (bytes) => sealerOf({ id, secret: secrets()[0] as string }, own).seal(bytes),
+    unseal(bytes) {
+      let failure: unknown
+      for (const secret of secrets()) {
+        try {
+          return sealerOf({ id, secret }, own).unseal(bytes)
+        } catch (error) {
+          failure = error
+        }
+      }
+      throw failure
+    }
+  }
+}

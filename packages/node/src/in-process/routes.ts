@@ -84,6 +84,9 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'POST refused': (node, { body: { cids, undo } }) =>
     node.refused[undo === true ? 'remove' : 'add']((cids as string[]).map(parseCid)),
   'GET invite': (node) => ({ invite: node.invite() }),
+  'POST invites': (node, { body }) => ({ invite: node.invite(body) }),
+  'DELETE invites': (node) => node.revokeInvites(),
+  'POST expulsions': (node, { body }) => node.expel(String(body.node)),
   'GET status': (node, asked) => node.status(losses(asked)),
   'GET status/:': (node, asked) =>
     node.statusOf(cid(asked.params), { ...losses(asked), ...signalOption(asked) }),

@@ -3,7 +3,8 @@
  * knowledge of the network secret with an HMAC (RFC 2104) over both authenticated peer ids, both nonces and
  * their side, so a proof cannot be replayed on another connection or reflected. An open network checks only
  * its id. Every refusal carries a reason. Permissionless networks use `public-handshake.ts`, and answer this
- * handshake with a request to upgrade.
+ * handshake with a request to upgrade. Private networks use it only with nodes of version 0.1.0, and
+ * otherwise `private-handshake.ts`.
  *
  *     dialler   opening   { version, role, network?, nonce }
  *     listener  challenge { version, network, open, nonce, proof? }         or a refusal
@@ -35,13 +36,14 @@ import {
 } from '@cairn/core'
 import type { Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
+import type { InviteKey } from '../home/invite-key.ts'
 import type { Network } from '../home/network.ts'
 
 export const HELLO_PROTOCOL = '/cairn/hello/1'
 /** Size limit of a handshake message, bytes. */
 const HELLO_BYTES_MAX = 1_024
-const NONCE_BYTES = 32
-const PROOF_BYTES = 32
+export const NONCE_BYTES = 32
+export const PROOF_BYTES = 32
 const ADDRESSES_MAX = 8
 const ADDRESS_BYTES_MAX = 100
 /**
@@ -51,13 +53,15 @@ const ADDRESS_BYTES_MAX = 100
 export const PUBLIC_VERSION = 1_001
 
 /** The role of a connection. Separate connections keep control messages from queueing behind bulk data. */
-const ROLES = ['control', 'bulk'] as const
+export const ROLES = ['control', 'bulk'] as const
 export type Role = (typeof ROLES)[number]
 
 /** A node's knowledge of its network at the handshake: nothing, the content of an invite, or everything. */
 export type Credentials = Partial<Network> & {
   /** The network is permissionless; a peer that claims another kind is rejected. */
   isPublic?: true
+  /** The key of an invite that does not contain the secret. */
+  invite?: InviteKey
 }
 
 export function isPublic({ genesis, isPublic }: Credentials): boolean {
@@ -104,6 +108,8 @@ export interface HelloFacts {
   peer: PeerId
   credentials: Credentials
   addresses: readonly string[]
+  /** Whether the founding secret, the only one that this handshake can prove, has been replaced. */
+  isRotated?: boolean
   /** Aborts the handshake. */
   signal: AbortSignal
   /** The protocol version to announce. Only tests override it. */
@@ -184,6 +190,7 @@ export async function acceptHandshake(
     await line.say({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
     throw new CairnError('WRONG_VERSION', `${facts.peer} does not support public networks`)
   }
+  if (facts.isRotated === true) return refuse('secret', wrongSecret(facts.peer))
   const { role, nonce: theirs } = opening
   const nonce = randomBytes(NONCE_BYTES)
   const bound = {
@@ -210,7 +217,7 @@ export function advertisedIn(own: readonly string[]): string[] {
   return own.filter((address) => address.length <= ADDRESS_BYTES_MAX).slice(0, ADDRESSES_MAX)
 }
 
-interface Bound {
+export interface Bound {
   role: Role
   network: string
   dialler: PeerId
@@ -230,7 +237,7 @@ const bindings = struct({
 })
 const DOMAIN = toUtf8('cairn-hello/1\0')
 
-function prove(secret: string, side: 'dialler' | 'listener', bound: Bound): Uint8Array {
+export function prove(secret: string, side: 'dialler' | 'listener', bound: Bound): Uint8Array {
   const [first, second] = bound.nonces
   const bytes = encode(bindings, { domain: DOMAIN, side, ...bound, first, second })
   return createHmac('sha256', Buffer.from(secret, 'base64url')).update(bytes).digest()
@@ -298,7 +305,7 @@ function refusalOf(
   }
 }
 
-function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnError {
+export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnError {
   const hint = `update cairn ${theirs > ours ? 'on this machine' : 'on the other machine'}`
   const words = `${peer} speaks version ${theirs} of the protocol, this node version ${ours}`
   return new CairnError('WRONG_VERSION', words, { hint })
@@ -311,7 +318,7 @@ export function wrongNetwork(ours: string | undefined, theirs: string | undefine
   })
 }
 
-function wrongSecret(peer: PeerId): CairnError {
+export function wrongSecret(peer: PeerId): CairnError {
   return new CairnError('WRONG_SECRET', `${peer} and this node have different network secrets`, {
     hint: 'get a new invite from a node of the network: cairn invite'
   })

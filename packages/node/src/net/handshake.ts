@@ -8,9 +8,15 @@ import {
   type Credentials,
   HELLO_PROTOCOL,
   initiateHandshake,
-  type Role
+  type Role,
+  wrongSecret
 } from './admission.ts'
 import { countOf, idOf, lost, notPublicError, peerAt, refuse, type State } from './peers.ts'
+import {
+  acceptPrivateHandshake,
+  initiatePrivateHandshake,
+  PRIVATE_HELLO_PROTOCOL
+} from './private-handshake.ts'
 import { acceptPublicHandshake, initiatePublicHandshake, PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
@@ -56,6 +62,7 @@ function helloFacts(state: State, connection: Connection) {
     peer: idOf(connection),
     credentials: state.credentials,
     addresses: state.addresses(),
+    isRotated: state.privateAdmission?.gatekeeper.isRotated() === true,
     signal: AbortSignal.timeout(state.helloMs),
     ...(state.version === undefined ? {} : { version: state.version })
   }
@@ -65,6 +72,8 @@ function helloFacts(state: State, connection: Connection) {
 function admit(state: State, connection: Connection, hello: Admitted): void {
   const id = idOf(connection)
   if (state.closed || connection.status !== 'open') throw lost(id)
+  // the secret was replaced during the handshake
+  if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
   const peer = peerAt(state, id)
   const before = countOf(peer)
   if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
@@ -90,7 +99,11 @@ function admit(state: State, connection: Connection, hello: Admitted): void {
 export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
   const known = state.greetings.get(connection)
   if (known !== undefined) return known
-  const greeting = exchangeHello(state, connection, role)
+  const { invite, secret } = state.credentials
+  const exchange = () => exchangeHello(state, connection, role)
+  // Two members that redeem a single-use invite at once would compete for the same ref.
+  const greeting =
+    invite?.terms.once !== undefined && secret === undefined ? state.inTurn(exchange) : exchange()
   state.greetings.set(connection, greeting)
   greeting.catch((cause) => {
     if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
@@ -100,11 +113,13 @@ export function greet(state: State, connection: Connection, role: Role): Promise
 }
 
 async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
-  const { credentials } = state
+  const { credentials, privateAdmission } = state
   const facts = helloFacts(state, connection)
-  const stream = await openHello(connection, credentials, facts.signal)
+  const stream = await openHello(connection, hellosOf(state), facts.signal)
   const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? initiatePublicHandshake : initiateHandshake
-  const result = await greetBy(stream, role, facts)
+  const result = await (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined
+    ? initiatePrivateHandshake(stream, role, { ...facts, ...privateAdmission })
+    : greetBy(stream, role, facts))
   if (credentials.id !== undefined && credentials.id !== result.network.id) {
     // this node joined another network meanwhile
     throw new CairnError('WRONG_NETWORK', `${facts.peer} belongs to another network`)
@@ -133,13 +148,17 @@ function forgetNetwork(credentials: Credentials, before: Credentials): void {
 
 /** Answers the handshake of an inbound connection, and closes the connection on refusal. */
 export async function answerHello(state: State, stream: Stream, connection: Connection): Promise<void> {
-  const { greetings } = state
+  const { greetings, privateAdmission } = state
   try {
     if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
     greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
     greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
     const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? acceptPublicHandshake : acceptHandshake
-    await hear(stream, helloFacts(state, connection), (result) => admit(state, connection, result))
+    const facts = helloFacts(state, connection)
+    const admitted = (result: Admitted): void => admit(state, connection, result)
+    if (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined) {
+      await acceptPrivateHandshake(stream, { ...facts, ...privateAdmission }, admitted)
+    } else await hear(stream, facts, admitted)
     await stream.close()
   } catch (cause) {
     if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
@@ -160,26 +179,32 @@ export async function roleOf(
 }
 
 /** The handshake protocols to offer. If the kind of network is unknown, the peer chooses. */
-function hellosOf({ genesis, isPublic, open, secret }: Credentials): string[] {
+function hellosOf({ credentials, privateAdmission }: State): string[] {
+  const { genesis, isPublic, open, secret } = credentials
+  if (privateAdmission !== undefined) {
+    const canProveFounding = secret !== undefined && !privateAdmission.gatekeeper.isRotated()
+    return canProveFounding ? [PRIVATE_HELLO_PROTOCOL, HELLO_PROTOCOL] : [PRIVATE_HELLO_PROTOCOL]
+  }
   if (genesis !== undefined || isPublic === true) return [PUBLIC_HELLO_PROTOCOL]
   return open === undefined && secret === undefined
     ? [PUBLIC_HELLO_PROTOCOL, HELLO_PROTOCOL]
     : [HELLO_PROTOCOL]
 }
 
-async function openHello(
-  connection: Connection,
-  credentials: Credentials,
-  signal: AbortSignal
-): Promise<Stream> {
-  const hellos = hellosOf(credentials)
+async function openHello(connection: Connection, hellos: string[], signal: AbortSignal): Promise<Stream> {
   try {
     return await connection.newStream(hellos, { signal })
   } catch (cause) {
     const id = idOf(connection)
     if (isError(cause, 'UnsupportedProtocolError')) {
-      if (!hellos.includes(HELLO_PROTOCOL)) {
+      if (hellos.every((hello) => hello === PUBLIC_HELLO_PROTOCOL)) {
         throw new CairnError('WRONG_NETWORK', `${id} is not in a public network`, { cause })
+      }
+      if (!hellos.includes(HELLO_PROTOCOL)) {
+        throw new CairnError('WRONG_VERSION', `${id} runs an older release, or is in another network`, {
+          cause,
+          hint: 'update cairn on the other machine'
+        })
       }
       throw new CairnError(
         'WRONG_VERSION',

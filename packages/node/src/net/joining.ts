@@ -63,7 +63,7 @@ export const joinNetwork = {
     if (other !== undefined) {
       throw different({ message: `one invite is for ${named[0]?.network}, another for ${other.network}` })
     }
-    const { network, secret, isPublic } = named[0] ?? {}
+    const { network, secret, key, isPublic } = named[0] ?? {}
     if (known !== undefined && network !== undefined && network !== known.id) {
       throw new CairnError(
         'WRONG_NETWORK',
@@ -78,7 +78,8 @@ export const joinNetwork = {
       ...(secret === undefined ? {} : { secret }),
       ...(isPublic === true ? { isPublic } : {})
     }
-    const credentials: Credentials = known === undefined ? part : { ...known }
+    // A node that was left out of a change of the secret needs the invite although it knows its network.
+    const credentials: Credentials = { ...(known ?? part), ...(key === undefined ? {} : { invite: key }) }
     return { credentials, addresses: invites.flatMap(({ addresses }) => addresses) }
   },
 
@@ -138,7 +139,7 @@ async function dialGiven(
   const elsewhere = lasting.find(({ code }) => code === 'WRONG_NETWORK')
   if (isIn && !isNamed && elsewhere !== undefined) throw different(elsewhere)
   if (!isIn && !isLooking && lasting.length === members.length && lasting[0] !== undefined) throw lasting[0]
-  return failures[0]
+  return lasting[0] ?? failures[0]
 }
 
 /** Dials discovered peers, and drops those that refuse permanently. */

@@ -5,6 +5,7 @@
  */
 import type { CairnError, PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
+import { serialQueue } from '../base/serial-queue.ts'
 import { perHost } from '../channels/host-limit.ts'
 import type { Role } from './admission.ts'
 import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
@@ -46,6 +47,8 @@ export interface Links {
   reaches(peer: PeerId, port: number): Promise<boolean>
   /** The reason if this peer was refused a short while ago. */
   refused(peer: PeerId): CairnError | undefined
+  /** Call when the admission ledger has changed. Returns the known peers that it does not admit. */
+  reconsider(): PeerId[]
   close(): void
 }
 
@@ -62,6 +65,7 @@ export function createLinks(options: LinkOptions): Links {
     refusals: createRefusals(),
     strangers: new Map(),
     ofHost: perHost(STRANGERS_OF_HOST_MAX),
+    inTurn: serialQueue(),
     closed: false
   }
   const { peers } = state
@@ -88,6 +92,10 @@ export function createLinks(options: LinkOptions): Links {
     hostOf: (id) => hostOf(state, id),
     reaches: (id, port) => reaches(state, id, port),
     refused: (id) => refusedBy(state, id),
+    reconsider() {
+      state.refusals = createRefusals()
+      return [...peers.keys()].filter((id) => state.privateAdmission?.gatekeeper.admits(id) === false)
+    },
     close() {
       state.closed = true
     }

@@ -9,6 +9,7 @@ import { readAddress, withoutPeer } from '../channels/address.ts'
 import type { PerHost } from '../channels/host-limit.ts'
 import type { Gate } from '../channels/public-addresses.ts'
 import type { Admitted, Credentials, Role } from './admission.ts'
+import type { PrivateAdmission } from './private-handshake.ts'
 
 /** How long a permanent refusal (wrong network, secret or version) is cached, ms. */
 const REFUSED_MS = 5 * 60_000
@@ -38,6 +39,8 @@ export interface LinkOptions {
   self: PeerId
   /** Read at each handshake. Completed from the first node that admits this one. */
   credentials: Credentials
+  /** Present in a private network. */
+  privateAdmission?: PrivateAdmission | undefined
   /** Which addresses may be dialled. */
   gate: Gate
   /** Called after joining a permissionless network, before the connection is admitted. */
@@ -65,6 +68,8 @@ export interface State extends LinkOptions {
   /** Inbound connections awaiting admission. */
   strangers: Map<Connection, () => void>
   ofHost: PerHost
+  /** Runs outbound handshakes one at a time. */
+  inTurn<T>(work: () => Promise<T>): Promise<T>
   closed: boolean
 }
 

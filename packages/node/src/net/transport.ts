@@ -22,7 +22,7 @@ import { streamChannel } from '../channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
 import { createSecure, hostsOf, type Secure } from '../channels/tls-peers.ts'
 import type { Network } from '../home/network.ts'
-import { type Credentials, HELLO_PROTOCOL, isPublic, type Role } from './admission.ts'
+import { type Credentials, HELLO_PROTOCOL, isPublic, type Role, wrongSecret } from './admission.ts'
 import { type Bulk, createBulk } from './bulk.ts'
 import { type BulkServer, serveBulk, serverBudgets } from './bulk-server.ts'
 import { CONTROL_PROTOCOL, createControl } from './control.ts'
@@ -34,6 +34,7 @@ import {
   createOwnAddresses,
   loopbackNotes
 } from './own-addresses.ts'
+import { PRIVATE_HELLO_PROTOCOL, type PrivateAdmission } from './private-handshake.ts'
 import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
 import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type RpcResponder } from './rpc.ts'
 
@@ -74,6 +75,8 @@ export interface TransportOptions {
    * network supplies them.
    */
   admission: Credentials
+  /** Present in a private network. */
+  privateAdmission?: PrivateAdmission | undefined
   /**
    * The permissionless network is confined to this machine or LAN, so private addresses are dialled and
    * advertised, as they always are in other networks.
@@ -177,7 +180,11 @@ export async function openTransport(given: TransportOptions): Promise<Transport>
   const lan = lanOf(options, { self: id, addresses: here, links, gate: parts.gate })
   if (options.mdns === true) lan.look('always')
   const notes = loopbackNotes(bindings, options.advertise ?? [])
-  return transportOf(options, parts, { addresses, lan, notes })
+  const transport = transportOf(options, parts, { addresses, lan, notes })
+  options.privateAdmission?.gatekeeper.onChange(() => {
+    for (const peer of links.reconsider()) transport.disconnect(peer)
+  })
+  return transport
 }
 
 type Limits = Required<TransportLimits>
@@ -204,6 +211,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
     libp2p,
     self: id,
     credentials,
+    privateAdmission: options.privateAdmission,
     gate,
     joinedPublic: () => offerPublic().then(own.resolve),
     addresses: () => own.all().map(withoutPeer),
@@ -229,6 +237,8 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
   const budgets = serverBudgets()
   const serveOne = (peer: PeerId, channel: ByteChannel): Promise<void> => {
     const { bulk: server, servedOn = (same) => same } = options
+    // A ticket may be older than the peer's expulsion.
+    if (options.privateAdmission?.gatekeeper.admits(peer) === false) return Promise.reject(wrongSecret(peer))
     return serveBulk(servedOn(channel), peer, { server, budgets })
   }
   const secure = createSecure({
@@ -268,9 +278,11 @@ async function openChannel(
   return channel
 }
 
-async function offerProtocols({ on, bulkPort, admission }: TransportOptions, parts: Made): Promise<void> {
+async function offerProtocols(options: TransportOptions, parts: Made): Promise<void> {
+  const { on, bulkPort, admission, privateAdmission } = options
   const { libp2p, links, limits, secure, serving, questions, greeted, offerPublic } = parts
   await libp2p.handle(HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
+  if (privateAdmission) await libp2p.handle(PRIVATE_HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
   if (isPublic(admission)) await offerPublic()
   for (const role of ['control', 'bulk'] as const) {
     const how = { role, links, on, stallMs: stallMsOf(role, limits), serve: serving[role] }
@@ -300,7 +312,7 @@ function transportOf(
     network() {
       const { id: network, open, replicas } = credentials
       if (network === undefined || open === undefined || replicas === undefined) return undefined
-      const { isPublic: _, ...known } = credentials
+      const { isPublic: _, invite: __, ...known } = credentials
       return { ...known, id: network, open, replicas }
     },
     dial: links.dial,

@@ -9,8 +9,10 @@ import type { Broadcast } from '../base/broadcast.ts'
 import type { RoundTrips } from '../base/round-trips.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Lending } from '../home/egress-limit.ts'
+import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
+import type { LedgerSync } from '../net/ledger-sync.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport.ts'
@@ -31,6 +33,8 @@ export interface Shell {
   /** Egress accounting and limits. */
   readonly lending: Lending
   readonly network: Network
+  /** Undefined in an open or public network. */
+  readonly privateNetwork: PrivateNetwork | undefined
   readonly crypto: Crypto
   /** Signs the claims of refs. */
   readonly claimer: Claimer
@@ -81,6 +85,11 @@ export interface Shell {
   log(level: 'info' | 'warn' | 'error', text: string): void
   /** Stops the node because of a fatal error. */
   fail(error: CairnError): void
+}
+
+export interface PrivateNetwork {
+  readonly gatekeeper: Gatekeeper
+  readonly sync: LedgerSync
 }
 
 export interface PendingRequest {

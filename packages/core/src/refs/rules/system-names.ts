@@ -3,3 +3,6 @@ export const KEYS_BUCKET = '.cairn-s3'
 
 /** The ref that names the registrars of the directory. It never has a root, so no listing includes it. */
 export const DIRECTORY_NAME = '.cairn-directory'
+
+/** The prefix of the refs that record the use of single-use invites. They have no root either. */
+export const INVITE_NAME_PREFIX = '.cairn-invite-'

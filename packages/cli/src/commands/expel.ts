@@ -1,0 +1,94 @@
+/** `cairn expel`: removes a node from a private network for good, and replaces the network secret. */
+import type { Client, Expulsion, Revocation } from '@cairn/client'
+import { CairnError } from '@cairn/core'
+import type { Command } from 'commander'
+import { safe } from '../output/format.ts'
+import { act, type Program, type Session } from '../session/session.ts'
+
+export function addExpel(root: Command, program: Program): void {
+  root
+    .command('expel')
+    .argument('<NAME|ID>', 'a node that `cairn peers` lists, online or not')
+    .summary('remove a node for good and change the secret')
+    .description(
+      'Removes a stolen or untrusted node from a private network for good, and replaces the network secret ' +
+        'while the other nodes keep serving. Its data directory and all earlier invites stop working, and ' +
+        'its copies are repaired. An offline node gets the new secret when it meets another; until then ' +
+        'it still trusts the expelled one. Lists the S3 keys that the node knew: replace them. Run it ' +
+        'again to see which nodes have confirmed. This cannot be undone.'
+    )
+    .action(act(program, expel))
+}
+
+interface KnownKey {
+  id: string
+  private: boolean
+}
+
+async function expel(session: Session, node: string): Promise<void> {
+  const { out, signal } = session
+  const client = await session.firstClient()
+  const done = await client.expel(node, { signal })
+  const s3Keys = await knownKeys(session, client, done)
+  const what =
+    done.earlierMs === undefined ? 'and replaced the network secret' : 'earlier; nothing was changed'
+  out.result({ ...done, expelled: true, s3Keys: s3Keys ?? null }, () =>
+    [
+      `Expelled ${safe(done.name)} (${done.id}) ${what}.`,
+      remainingText(done),
+      ...(s3Keys === undefined ? [] : keysText(s3Keys))
+    ].join('\n')
+  )
+  warnOfUnconfirmed(session, done, 'the expelled node and old invites')
+  out.note('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')
+}
+
+/** Undefined, with a warning, if they cannot be read. The expulsion holds all the same. */
+async function knownKeys(
+  { out, signal }: Session,
+  client: Client,
+  { earlierMs = Number.POSITIVE_INFINITY }: Expulsion
+): Promise<KnownKey[] | undefined> {
+  try {
+    const keys = (await client.s3Keys.list({ signal })).filter(({ createdMs }) => createdMs <= earlierMs)
+    return keys.map((key) => ({ id: key.id, private: key.private === true }))
+  } catch (error) {
+    if (!CairnError.is(error) || signal.aborted) throw error
+    out.warn(
+      `the node is expelled, but the S3 keys cannot be listed: ${error.message}\n` +
+        '  It knew every shared key: replace them when cairn s3 keys works.\n' +
+        '  If the quorum is lost for good: cairn recover'
+    )
+    return undefined
+  }
+}
+
+function keysText(keys: readonly KnownKey[]): string[] {
+  if (keys.length === 0) return ['It knew no S3 keys.']
+  return [
+    'It knew these S3 keys, which work until you replace them (cairn s3 keys add; cairn s3 keys rm KEY):',
+    ...keys.map(
+      (key) => `  ${safe(key.id)}${key.private ? '  private: only if it had the encryption key' : ''}`
+    )
+  ]
+}
+
+const namesOf = (nodes: Revocation['nodes']): string =>
+  nodes
+    .map(({ name }) => safe(name))
+    .sort()
+    .join(', ')
+
+/** Whoever had the old secret may have added nodes, so the operator must see who stays. */
+export function remainingText({ nodes }: Revocation): string {
+  return `These nodes stay; expel any that is not yours: ${namesOf(nodes)}`
+}
+
+export function warnOfUnconfirmed({ out }: Session, { nodes }: Revocation, trusted: string): void {
+  const late = nodes.filter(({ confirmed }) => !confirmed)
+  if (late.length === 0) return
+  out.warn(
+    `not confirmed by ${namesOf(late)}. Such a node accepts ${trusted} until it connects to a node ` +
+      'that has the new secret, which it does by itself.\n  Bring it back where it reaches those nodes first.'
+  )
+}

@@ -1,0 +1,108 @@
+/** `cairn expel` and the revocation of invites. The rules are in `core/src/admission`. */
+
+import type { Expulsion, Revocation } from '@cairn/client'
+import { CairnError, given, type PeerId, planRevocation, type RevocationPlan, revoke } from '@cairn/core'
+import type { PrivateNetwork, Shell } from '../shell/shell.ts'
+import { askNodes, onlineNodes } from './ask-nodes.ts'
+import { allNodes } from './forget.ts'
+import { selectNodes } from './node-selectors.ts'
+
+type ExpelDeps = Pick<
+  Shell,
+  'id' | 'core' | 'home' | 'privateNetwork' | 'nameOf' | 'log' | 'usable' | 'eventsProcessed'
+>
+
+/** The wait for confirmations, ms. Each may take a new connection and a sync. */
+const CONFIRM_MS = 10_000
+
+/**
+ * Expelling a node again changes nothing and reports which nodes have not confirmed.
+ * @param text a name or an id
+ * @throws CairnError NOT_FOUND, BAD_REQUEST, WRONG_VERSION, BUSY, TOO_LARGE
+ */
+export async function expelNode(shell: ExpelDeps, text: string): Promise<Expulsion> {
+  const { expelled, ledger } = privateNetworkOf(shell).gatekeeper.admission()
+  const listed = allNodes(shell)
+  const isMeant = (id: PeerId) =>
+    id === text || (shell.nameOf(id) === text && listed.every(({ name }) => name !== text))
+  const unlisted = [...expelled, ...shell.home.forgotten.ids()].findLast(isMeant)
+  const id = unlisted ?? (selectNodes([`node:${text}`], listed)[0] as PeerId)
+  const name = shell.nameOf(id)
+  if (id === shell.id) {
+    throw new CairnError('BAD_REQUEST', `${name} is this node, and a node cannot expel itself`, {
+      hint: 'run the command on a node that stays, or use cairn leave'
+    })
+  }
+  const earlierMs = ledger.rotations.find(({ body }) => body.target === id)?.body.atMs
+  if (earlierMs === undefined) await replaceSecret(shell, id)
+  return { id, name, ...given({ earlierMs }), ...(await confirmations(shell)) }
+}
+
+/** @throws CairnError BAD_REQUEST, WRONG_VERSION, BUSY, TOO_LARGE */
+export async function revokeInvites(shell: ExpelDeps): Promise<Revocation> {
+  await replaceSecret(shell, undefined)
+  return await confirmations(shell)
+}
+
+/** @throws CairnError BAD_REQUEST in an open or public network */
+export function privateNetworkOf({ privateNetwork }: Pick<Shell, 'privateNetwork'>): PrivateNetwork {
+  if (privateNetwork !== undefined) return privateNetwork
+  throw new CairnError('BAD_REQUEST', 'this network has no secret: any node may join it at any time', {
+    hint: 'only a private network can expel nodes, and limit or revoke invites'
+  })
+}
+
+/** The nodes that remain. @throws CairnError if a node runs an older release, or may do so */
+export function upgradedNodes(shell: Pick<Shell, 'core' | 'nameOf'>, without?: PeerId): PeerId[] {
+  const plan = planRevocation(shell.core, without)
+  if (plan.type === 'ready') return plan.members
+  throw notReady(shell, plan)
+}
+
+async function replaceSecret(shell: ExpelDeps, target: PeerId | undefined): Promise<void> {
+  shell.usable()
+  await privateNetworkOf(shell).gatekeeper.update((own, context) =>
+    revoke(
+      own,
+      { target, name: target && shell.nameOf(target), members: upgradedNodes(shell, target) },
+      context
+    )
+  )
+  await shell.eventsProcessed()
+}
+
+async function confirmations(shell: ExpelDeps): Promise<Revocation> {
+  const { gatekeeper, sync } = privateNetworkOf(shell)
+  const others = onlineNodes(shell).filter((id) => id !== shell.id)
+  const confirmed = await askNodes(others, (peer) => sync.withPeer(peer).then(() => ({})), CONFIRM_MS)
+  const gone = shell.core.refs.roster?.removed
+  const members = [...(gatekeeper.admission().members ?? [])].filter((id) => gone?.has(id) !== true)
+  return {
+    nodes: members.map((id) => ({
+      id,
+      name: shell.nameOf(id),
+      confirmed: id === shell.id || confirmed.has(id)
+    }))
+  }
+}
+
+function notReady(
+  { nameOf }: Pick<Shell, 'nameOf'>,
+  plan: Exclude<RevocationPlan, { type: 'ready' }>
+): CairnError {
+  if (plan.type === 'incomplete') {
+    return new CairnError(
+      'BUSY',
+      'nothing was changed: this node does not know all nodes of the network yet',
+      {
+        hint: 'try again shortly, or on another node; cairn status shows what is missing'
+      }
+    )
+  }
+  const names = plan.nodes.map(nameOf).join(', ')
+  const why =
+    plan.type === 'outdated' ? 'an older release runs on' : 'an older release may run on the offline'
+  return new CairnError('WRONG_VERSION', `nothing was changed: ${why} ${names}`, {
+    hint: 'upgrade every node that stays; for one that is lost for good: cairn forget NODE'
+  })
+}

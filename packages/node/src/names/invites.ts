@@ -1,0 +1,73 @@
+/**
+ * Invites of a private network. The use of a single-use invite is the creation of a ref that names the
+ * joining node, so the directory of names decides between two nodes that present it at once to different
+ * members.
+ */
+import { randomBytes } from 'node:crypto'
+import type { InviteLimits } from '@cairn/client'
+import { CairnError, INVITE_NAME_PREFIX, LIFETIME_MAX_MS, type PeerId } from '@cairn/core'
+import { privateNetworkOf, upgradedNodes } from '../health/expel.ts'
+import { INVITE_ID_BYTES, type InviteTerms, inviteKeyOf } from '../home/invite-key.ts'
+import { formatInvite } from '../home/network.ts'
+import { knownPeers } from '../shell/known-peers.ts'
+import type { Shell } from '../shell/shell.ts'
+
+type InviteDeps = Pick<Shell, 'id' | 'network' | 'privateNetwork' | 'core' | 'transport' | 'nameOf'>
+
+/** The metadata entry with the id of the node that used the invite. */
+const USED_BY = 'node'
+
+/** @throws CairnError UNREACHABLE, BAD_REQUEST, WRONG_VERSION, BUSY */
+export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): string {
+  const { network, privateNetwork } = shell
+  const addresses = knownPeers(shell)
+  if (addresses.length === 0) {
+    throw new CairnError(
+      'UNREACHABLE',
+      'this network has no public address yet, so nobody could join with an invite',
+      {
+        hint: 'cairn doctor shows whether this node is reachable · for a network on a LAN: --local'
+      }
+    )
+  }
+  const isLimited = limits.once === true || limits.lifetimeMs !== undefined
+  // This form has the founding secret, and every release understands it.
+  if (!isLimited && privateNetwork?.gatekeeper.isRotated() !== true) return formatInvite(addresses, network)
+  const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
+  if (limits.once === true) upgradedNodes(shell) // an older release could create the ref a second time
+  const terms = termsOf(limits)
+  return formatInvite(addresses, network, { terms, key: inviteKeyOf(current?.secret as string, terms) })
+}
+
+function termsOf({ once, lifetimeMs }: InviteLimits): InviteTerms {
+  if (lifetimeMs !== undefined && !(lifetimeMs > 0 && lifetimeMs <= LIFETIME_MAX_MS)) {
+    throw new CairnError('BAD_REQUEST', `${lifetimeMs} ms is not a valid lifetime for an invite`, {
+      hint: 'give a positive lifetime, or none for an invite that does not expire'
+    })
+  }
+  return {
+    once: once === true ? randomBytes(INVITE_ID_BYTES).toString('hex') : undefined,
+    expiresS: lifetimeMs === undefined ? undefined : Math.ceil((Date.now() + lifetimeMs) / 1_000)
+  }
+}
+
+/** Whether `peer` is the first to use the invite. It may ask again. @throws CairnError without a quorum */
+export async function redeemInvite(
+  { refs, claimer }: Pick<Shell, 'refs' | 'claimer'>,
+  invite: string,
+  peer: PeerId
+): Promise<boolean> {
+  const name = INVITE_NAME_PREFIX + invite
+  try {
+    await refs.set(
+      name,
+      { root: undefined, metadata: { [USED_BY]: peer }, ifSequence: 0, settle: true },
+      claimer
+    )
+    return true
+  } catch (error) {
+    const used = await refs.get({ owner: claimer.id, name }, { latest: true })
+    if (used === undefined) throw error
+    return used.metadata[USED_BY] === peer
+  }
+}

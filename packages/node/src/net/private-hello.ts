@@ -1,0 +1,171 @@
+/** Messages, framing and refusals of `/cairn/hello/3` (`private-handshake.ts`). */
+import {
+  CairnError,
+  type Decoded,
+  decode,
+  encode,
+  fixed,
+  hex,
+  LEDGER_LIMITS,
+  ledgerCodec,
+  list,
+  NETWORK_ID_BYTES,
+  NETWORK_SECRET_BYTES,
+  oneOf,
+  optional,
+  PROTOCOL_VERSION,
+  SHA256_BYTES,
+  struct,
+  u8,
+  u16,
+  union
+} from '@cairn/core'
+import type { Stream } from '@libp2p/interface'
+import { lpStream } from '@libp2p/utils'
+import { termsCodec } from '../home/invite-key.ts'
+import {
+  addresses,
+  type HelloFacts,
+  NONCE_BYTES,
+  PROOF_BYTES,
+  ROLES,
+  transfer,
+  wrongNetwork,
+  wrongSecret,
+  wrongVersion
+} from './admission.ts'
+
+/** A proof of each secret, and of the invite under each. */
+const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
+/** Size limit of a message from a peer that is not yet trusted, bytes. */
+const STRANGER_BYTES_MAX = PROOFS_MAX * PROOF_BYTES + 4_096
+
+const REASONS = [
+  ...['version', 'network', 'secret', 'unready'],
+  ...['expelled', 'revoked', 'expired', 'used', 'undecided', 'disputed']
+] as const
+export type Reason = (typeof REASONS)[number]
+
+const network = hex(NETWORK_ID_BYTES)
+const nonce = fixed(NONCE_BYTES)
+const proofs = list(fixed(PROOF_BYTES), PROOFS_MAX)
+const founding = fixed(NETWORK_SECRET_BYTES)
+
+const message = union(
+  {
+    opening: struct({ role: oneOf(ROLES), network, nonce, terms: optional(termsCodec) }),
+    challenge: struct({ nonce, proofs }),
+    answer: struct({ proofs, addresses, digest: hex(SHA256_BYTES) }),
+    welcome: struct({ replicas: u8, addresses, founding, ledger: optional(ledgerCodec) }),
+    refusal: struct({ reason: oneOf(REASONS), network: optional(network) }),
+    ledger: struct({ ledger: ledgerCodec })
+  },
+  { opening: 1, challenge: 2, answer: 3, welcome: 4, refusal: 5, ledger: 6 }
+)
+type Hello = Decoded<typeof message>
+const framed = struct({ version: u16, hello: message })
+
+export interface Line {
+  say(hello: Hello): Promise<void>
+  /** @throws CairnError if the peer refuses, or sends another message */
+  hear<T extends Hello['type']>(type: T): Promise<Extract<Hello, { type: T }>>
+  /** Sends a refusal, and throws this side's error. */
+  refuse(reason: Reason, theirNetwork?: string): Promise<never>
+  /** Raises the size limit, once the peer is trusted and is waiting for a message. */
+  allowLedgers(): void
+}
+
+export function lineOf(stream: Stream, facts: HelloFacts): Line {
+  const { peer, signal, credentials, version = PROTOCOL_VERSION } = facts
+  const limited = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 2 * bytes })
+  let frames = lpStream(stream, limited(STRANGER_BYTES_MAX))
+  const say: Line['say'] = (hello) =>
+    transfer(peer, signal, () => frames.write(encode(framed, { version, hello }), { signal }))
+  return {
+    say,
+    async hear(type) {
+      const bytes = (await transfer(peer, signal, () => frames.read({ signal }))).subarray()
+      const spoken = decode(u16, bytes.subarray(0, 2))
+      if (spoken !== version) {
+        if (type === 'opening') await say({ type: 'refusal', reason: 'version', network: undefined })
+        throw wrongVersion(peer, spoken, version)
+      }
+      const { hello } = decode(framed, bytes)
+      if (hello.type === 'refusal') throw refusedBy(facts, hello.reason, hello.network)
+      if (hello.type === type) return hello as Extract<Hello, { type: typeof type }>
+      throw new CairnError('BAD_MESSAGE', `${peer} sent "${hello.type}" where "${type}" was expected`)
+    },
+    async refuse(reason, theirNetwork) {
+      await say({ type: 'refusal', reason, network: reason === 'network' ? credentials.id : undefined })
+      throw refusalOf(facts, reason, theirNetwork)
+    },
+    allowLedgers() {
+      frames = lpStream(frames.unwrap(), limited(LEDGER_LIMITS.bytes + STRANGER_BYTES_MAX))
+    }
+  }
+}
+
+const NEW_INVITE = 'get a new invite from a node of the network: cairn invite'
+
+/** The error of the side that was refused. */
+function refusedBy(facts: HelloFacts, reason: Reason, theirNetwork: string | undefined): CairnError {
+  const { peer, credentials } = facts
+  const denied = (text: string, hint = NEW_INVITE) => new CairnError('WRONG_SECRET', text, { hint })
+  const busy = (text: string, hint: string) => new CairnError('BUSY', text, { hint })
+  switch (reason) {
+    case 'version':
+      return new CairnError('WRONG_VERSION', `${peer} speaks another version of the protocol`)
+    case 'network':
+      return wrongNetwork(credentials.id, theirNetwork)
+    case 'secret':
+      return wrongSecret(peer)
+    case 'unready':
+      return busy(`${peer} has not joined a network itself yet`, 'try again shortly')
+    case 'expelled':
+      return denied(
+        `${peer} refuses this node: it was expelled from the network`,
+        'to use this machine again, join with a new invite and an empty data directory'
+      )
+    case 'revoked':
+      return credentials.replicas === undefined
+        ? denied('the invite was revoked: the network has changed its secret')
+        : denied(
+            `${peer} refuses this node: the network changed its secret without it, so it needs a new invite`
+          )
+    case 'expired':
+      return denied('the invite has expired')
+    case 'used':
+      return denied('the invite was for one node only, and another has used it')
+    case 'undecided':
+      return busy(
+        `${peer} cannot tell whether the single-use invite was used`,
+        'try again when most nodes of the network are online'
+      )
+    case 'disputed':
+      return denied(
+        `${peer} and this node disagree on which nodes were expelled`,
+        'see "A machine is stolen" in the disaster recovery guide'
+      )
+  }
+}
+
+/** The error of the side that refuses, for its log. */
+function refusalOf(facts: HelloFacts, reason: Reason, theirNetwork: string | undefined): CairnError {
+  const refused = (why: string) => new CairnError('WRONG_SECRET', `refused ${facts.peer}: ${why}`)
+  switch (reason) {
+    case 'expelled':
+      return refused('it was expelled')
+    case 'revoked':
+      return refused('its secret or invite was revoked')
+    case 'unready':
+      return new CairnError('BUSY', 'this node has not joined a network yet')
+    case 'undecided':
+      return new CairnError('BUSY', `refused ${facts.peer} for now: its single-use invite cannot be checked`)
+    case 'expired':
+      return refused('its invite has expired')
+    case 'used':
+      return refused('its single-use invite was used before')
+    default:
+      return refusedBy(facts, reason, theirNetwork)
+  }
+}

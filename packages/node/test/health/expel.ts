@@ -1,0 +1,231 @@
+// limit: 240 s
+/** Expulsion among real nodes: the expelled data directory, old invites, and members that miss the change. */
+import { cp, readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CairnError, type PeerId } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
+import { type Invite, inviteText, parseInvite } from '../../src/home/network.ts'
+import {
+  blocksOf,
+  eventsOf,
+  eventually,
+  type Nodes,
+  openNodes,
+  sameBytes,
+  uploadOn
+} from '../support/nodes.ts'
+
+const expel = suite('expel')
+
+async function withNodes(count: number, test: (nodes: Nodes) => Promise<void>): Promise<void> {
+  const nodes = await openNodes(count)
+  try {
+    await test(nodes)
+  } finally {
+    await nodes[Symbol.asyncDispose]()
+  }
+}
+
+const listed = (node: CairnNode) =>
+  node
+    .peers()
+    .map(({ id, state }) => `${id} ${state}`)
+    .sort()
+    .join()
+
+/** Waits until these nodes list each other as alive, and no other node. */
+function only(...all: CairnNode[]): Promise<void> {
+  const expected = all
+    .map(({ id }) => `${id} alive`)
+    .sort()
+    .join()
+  return eventually(
+    async () => all.every((node) => listed(node) === expected),
+    () => all.map(listed).join('\n')
+  )
+}
+
+async function failure(work: Promise<unknown>): Promise<string> {
+  const error = await work.then(
+    () => 'no failure',
+    (cause: unknown) => cause
+  )
+  return CairnError.is(error) ? `${error.code}: ${error.message}` : String(error)
+}
+
+/** The same invite, for one node's addresses. */
+const via = (node: CairnNode, invite: string): string =>
+  inviteText({ ...(parseInvite(invite) as Invite & { network: string }), addresses: node.addresses() })
+
+function logged(events: NodeEvent[], pattern: RegExp): Promise<void> {
+  const has = async () => events.some((event) => event.type === 'log' && pattern.test(event.text))
+  return eventually(has, `a log line with ${pattern}`)
+}
+
+/** Repeats the expulsion, which changes nothing, until `by` has confirmed it. */
+function confirmed(issuer: CairnNode, target: CairnNode, by: CairnNode): Promise<void> {
+  const has = async () =>
+    (await issuer.expel(target.id)).nodes.some((one) => one.id === by.id && one.confirmed)
+  return eventually(has, 'a confirmation')
+}
+
+/** Stores a block, and points a name of the network at it. */
+async function publish(node: CairnNode, name: string) {
+  const [block] = blocksOf(1)
+  if (block === undefined) throw new Error('no block')
+  await uploadOn(node).put([block])
+  await node.refs.set(name, { root: block.cid }, node.network.owner as PeerId)
+  return block
+}
+
+async function rootOf(node: CairnNode, name: string): Promise<string> {
+  return String((await node.refs.get({ owner: node.network.owner as PeerId, name }, { latest: true }))?.root)
+}
+
+expel(
+  'a copy of the expelled data directory and old invites stay out; an offline member returns',
+  async () => {
+    await withNodes(4, async (nodes) => {
+      const [a, b, away, stolen] = nodes.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
+      await publish(a, 'photos')
+      const sealedBefore = a.seal(Uint8Array.of(1))
+      const invites = [a.invite(), a.invite({ lifetimeMs: 3_600_000 })]
+      await away.stop()
+      const done = await a.expel(stolen.id)
+      assert.equal(done.nodes.map(({ id }) => id).sort(), [a.id, b.id, away.id].sort())
+      assert.is(done.nodes.find(({ id }) => id === away.id)?.confirmed, false)
+      await confirmed(a, stolen, b)
+      const sealedAfter = b.seal(Uint8Array.of(2))
+      assert.throws(
+        () => stolen.unseal(sealedAfter),
+        /another network/,
+        'it was online, but got no new secret'
+      )
+      for (const invite of invites) {
+        assert.match(await failure(nodes.add({ join: via(b, invite) })), 'the invite was revoked')
+      }
+      await stolen.stop()
+      const back = await nodes.restart(2)
+      await only(a, b, back)
+      assert.equal([...back.unseal(sealedBefore), ...back.unseal(sealedAfter)], [1, 2])
+      const block = await publish(back, 'photos')
+
+      // Even a valid invite does not admit the expelled identity.
+      await cp(nodes.home(3), nodes.home(4), { recursive: true })
+      const copy = await nodes.add({ join: a.invite() })
+      await logged(eventsOf(copy), /it was expelled/)
+      assert.equal(
+        copy
+          .peers()
+          .filter(({ connected }) => connected)
+          .map(({ id }) => id),
+        [copy.id]
+      )
+      assert.equal(await copy.sizes([block.cid]), [undefined])
+      await copy.stop()
+
+      await b.stop()
+      const restarted = await nodes.restart(1)
+      const fresh = await nodes.add({ join: via(restarted, restarted.invite()) })
+      await only(a, restarted, back, fresh)
+      assert.is(fresh.network.owner, a.network.owner)
+      assert.is(await rootOf(fresh, 'photos'), String(block.cid))
+      assert.ok(sameBytes(await fresh.get(block.cid), block.bytes))
+      assert.equal([...fresh.unseal(sealedBefore), ...fresh.unseal(sealedAfter)], [1, 2])
+      assert.type((await back.expel(stolen.name)).earlierMs, 'number')
+    })
+  }
+)
+
+expel('a member that meets the expelled node first is set right by the others', async () => {
+  await withNodes(4, async (nodes) => {
+    const [a, b] = [nodes.at(0), nodes.at(1)]
+    const old = a.invite()
+    await Promise.all([nodes.at(2).stop(), nodes.at(3).stop()])
+    await confirmed(a, nodes.at(3), b)
+    await Promise.all([a.stop(), b.stop()])
+    const [misled, stolen] = [await nodes.restart(2), await nodes.restart(3)]
+    await eventually(
+      async () => stolen.peers().filter(({ state }) => state === 'alive').length === 2,
+      'they meet'
+    )
+    // An accomplice joins with the old invite, and the stolen node strikes back.
+    await nodes.add({ join: via(misled, old) })
+    await confirmed(stolen, a, misled)
+    assert.not.ok(listed(misled).includes(a.id))
+    const witness = await nodes.restart(1)
+    await eventually(async () => listed(misled).includes(`${b.id} alive`), 'the two members meet')
+    await only(await nodes.restart(0), witness, misled)
+    const sealed = misled.seal(Uint8Array.of(1))
+    assert.equal([...witness.unseal(sealed)], [1])
+    assert.throws(() => stolen.unseal(sealed), /another network/)
+  })
+})
+
+expel('two expulsions at once both hold, with a secret that neither expelled node has', async () => {
+  await withNodes(4, async (nodes) => {
+    const [a, b, x, y] = nodes.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
+    await Promise.all([a.expel(x.id), b.expel(y.id)])
+    await only(a, b)
+    for (const node of [a, b]) {
+      const sealed = node.seal(Uint8Array.of(1))
+      for (const out of [x, y]) assert.throws(() => out.unseal(sealed), /another network/)
+    }
+  })
+})
+
+expel('an invite outlives its issuer, expires, and admits one node if it is single-use', async () => {
+  await withNodes(3, async (nodes) => {
+    const [a, b, c] = nodes.nodes as [CairnNode, CairnNode, CairnNode]
+    const [brief, once, lasting] = [a.invite({ lifetimeMs: 1 }), a.invite({ once: true }), a.invite()]
+    assert.is(parseInvite(once).secret, undefined)
+    const { key, ...rest } = parseInvite(brief) as Required<Invite>
+    await eventually(async () => Date.now() >= 1_000 * (key.terms.expiresS ?? 0), 'its end')
+    assert.match(await failure(nodes.add({ join: brief })), 'the invite has expired')
+    const extended = inviteText({ ...rest, key: { ...key, terms: { once: undefined, expiresS: undefined } } })
+    assert.match(await failure(nodes.add({ join: extended })), 'WRONG_SECRET')
+    const racers = await Promise.all(
+      [b, c].map((member, i) => failure(nodes.restart(3 + i, { join: via(member, once) })))
+    )
+    assert.match(racers.sort().join('\n'), /^WRONG_SECRET: .* another has used it\nno failure$/)
+    await a.stop()
+    const late = await nodes.restart(5, { join: lasting })
+    assert.is(late.network.id, b.network.id)
+  })
+})
+
+expel(
+  'a forgotten node is forgotten by offline members too, and after a revocation needs an invite',
+  async () => {
+    await withNodes(4, async (nodes) => {
+      const [a, b, away, lost] = nodes.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
+      await Promise.all([away.stop(), lost.stop()])
+      await eventually(async () => listed(a).includes(`${lost.id} dead`), 'it is dead')
+      await a.forget(lost.id)
+      await only(a, b, await nodes.restart(2))
+      await a.revokeInvites()
+      await logged(eventsOf(await nodes.restart(3)), /needs a new invite/)
+      await nodes.at(3).stop()
+      await only(a, b, nodes.at(2), await nodes.restart(3, { join: b.invite({ once: true }) }))
+    })
+  }
+)
+
+expel('a node refuses to expel itself or a stranger, and to start with a damaged ledger', async () => {
+  await withNodes(1, async (nodes) => {
+    assert.match(await failure(nodes.at(0).expel(nodes.at(0).name)), 'cannot expel itself')
+    assert.match(await failure(nodes.at(0).expel('nobody')), 'NOT_FOUND')
+    await eventually(
+      async () => (await failure(nodes.at(0).revokeInvites())) === 'no failure',
+      'its directory'
+    )
+    await nodes.stopAll()
+    const path = join(nodes.home(0), 'admission.json')
+    await writeFile(path, (await readFile(path, 'utf8')).replace(/"ledger": "..../, '"ledger": "'))
+    assert.match(await failure(nodes.restart(0)), /BAD_CONFIG: admission.json .* is damaged/)
+  })
+})
+
+expel.run()
