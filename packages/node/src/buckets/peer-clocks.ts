@@ -38,8 +38,11 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
   let reading: { offsets: Promise<AgreedTime>; untilMs: number } | undefined
   shell.rpcHandlers.set(CLOCK_SUBJECT, async () => encode(varint, Math.max(0, wallMs())))
 
+  const isForgotten = (id: PeerId) => shell.core.refs.roster?.removed.has(id) === true
   const peers = () =>
-    members(shell.core.membership).filter(({ id, state }) => id !== shell.id && state !== 'left')
+    members(shell.core.membership).filter(
+      ({ id, state }) => id !== shell.id && state !== 'left' && !(state === 'dead' && isForgotten(id))
+    )
   /** The peer's clock minus the monotonic clock. Undefined if it is silent or does not know the RPC. */
   const offsetOf = async (peer: PeerId): Promise<number | undefined> => {
     const asking = shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
@@ -67,7 +70,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
       'CLOCK_UNCONFIRMED',
       'object lock needs the time, and no second node has confirmed it',
       {
-        hint: 'retry when another node is online; if all others were forgotten, restart this one'
+        hint: 'retry when another node is online; if the others are lost for good: cairn forget NODE'
       }
     )
   }

@@ -12,8 +12,9 @@ const HOUR_MS = 3_600_000
 /** A peer is its clock in hours, or how it fails. */
 type Peer = number | 'older' | 'unreachable' | Promise<undefined>
 
-function agreedHours(own: number, peers: readonly Peer[]): Promise<number[]> {
-  const known = new Map(peers.map((_, i) => [`${i}`, { member: { id: `${i}`, state: 'alive' } }]))
+function agreedHours(own: number, peers: readonly Peer[], forgotten: string[] = []): Promise<number[]> {
+  const stateOf = (i: number) => (forgotten.includes(`${i}`) ? 'dead' : 'alive')
+  const known = new Map(peers.map((_, i) => [`${i}`, { member: { id: `${i}`, state: stateOf(i) } }]))
   const ask = async (id: string) => {
     const peer = peers[Number(id)]
     if (peer === 'unreachable') throw new CairnError('UNREACHABLE', 'cut')
@@ -21,7 +22,7 @@ function agreedHours(own: number, peers: readonly Peer[]): Promise<number[]> {
   }
   const shell = {
     id: 'self',
-    core: { membership: { table: { known } } },
+    core: { membership: { table: { known } }, refs: { roster: { removed: new Set(forgotten) } } },
     transport: { ask },
     rpcHandlers: new Map()
   }
@@ -34,6 +35,7 @@ clocks("this node's wrong clock is outvoted, and alone it proves nothing", async
   assert.equal(await agreedHours(99, [5, 5]), [5, 5])
   assert.equal(await agreedHours(99, ['unreachable', 5]), [5, 99])
   assert.equal(await agreedHours(99, []), [99, 99])
+  assert.equal(await agreedHours(99, ['unreachable'], ['0']), [99, 99], 'a forgotten node does not count')
   assert.is(await codeOf(agreedHours(99, ['unreachable', 'older'])), 'CLOCK_UNCONFIRMED')
 })
 
