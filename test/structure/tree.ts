@@ -42,7 +42,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'safety'
   ],
   blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'encryption', 'disk'],
-  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance'],
+  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'disks'],
   node: [
     'api',
     'base',

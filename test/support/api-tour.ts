@@ -190,6 +190,9 @@ async function health(client: Client): Promise<void> {
     (await Promise.all([...reports, client.outlook()])).every((report) => Object.keys(report).length > 0),
     true
   )
+  const [disk] = await client.disks.list()
+  same((await client.disks.add(String(disk?.path))).state, 'ok')
+  same(await client.disks.drain(String(disk?.path)).catch(({ code }) => code), 'BAD_CONFIG')
   const signal = AbortSignal.abort()
   same(
     await client

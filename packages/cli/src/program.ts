@@ -67,6 +67,7 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
     testnet: async () => (await import('./commands/testnet.ts')).addTestnet
   },
   'This machine:': {
+    disk: async () => (await import('./commands/disk.ts')).addDisk,
     lent: async () => (await import('./commands/lent.ts')).addLent,
     refuse: async () => (await import('./commands/refuse.ts')).addRefuse,
     config: async () => (await import('./commands/config.ts')).addConfig,

@@ -146,6 +146,11 @@ const CALLS: Calls<Client> = {
   lending: [0, SIGNAL],
   outlook: [0, SIGNAL],
   renewLeases: [0, { ...SIGNAL, keys: true, offlineOnly: true, adopt: true }],
+  disks: {
+    list: [0, SIGNAL],
+    add: [1, { ...SIGNAL, capacity: true }],
+    drain: [1, { ...SIGNAL, force: true }]
+  },
   refused: { list: [0, SIGNAL], add: [1, SIGNAL], rm: [1, SIGNAL] },
   gc: [0, { ...SIGNAL, now: true }],
   leave: [0, { ...WATCHED, force: true }]

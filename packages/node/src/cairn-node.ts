@@ -55,8 +55,8 @@ import type { Shell } from './shell/shell.ts'
 export interface Lifecycle {
   readonly notes: readonly string[]
   readonly closed: CairnNode['closed']
-  /** The store's scrub operations. */
-  readonly disk: Pick<CairnNode, 'scrub'> & { scrubStatus(): ScrubStatus }
+  /** The disks and their scrub. */
+  readonly disk: Pick<CairnNode, 'scrub' | 'disks'> & { scrubStatus(): ScrubStatus }
   stop(): Promise<void>
   /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
@@ -132,6 +132,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       const { diskBytes, capacity } = store.usage()
       return { diskBytes, capacity, ...shell.lending.told(Date.now()) }
     },
+    disks: disk.disks,
     refused: home.refused,
     outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
     flow: () => flowOf(shell),
@@ -270,6 +271,7 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
         alive: all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
         members: all.length,
         usage: store.usage(),
+        disks: disk.disks.list(),
         scrub: disk.scrubStatus(),
         damage: shell.damage.status(),
         forecast: safety.forecast(),

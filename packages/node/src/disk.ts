@@ -1,12 +1,14 @@
-/** Startup of the node's block store and its damage reporting. */
+/** Startup of the node's disks and their damage reporting. */
 import type { BlockKey } from '@cairn/core'
-import { blockBuffers, type DiskStore, openStore } from '@cairn/store'
+import { blockBuffers, type DisksOptions, openDisks } from '@cairn/store'
+import type { NodeOptions } from './api/options.ts'
 import { registerReserve } from './base/disk-reserve.ts'
 import type { Shutdown } from './base/shutdown.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
-import { scrubOf } from './health/scrub.ts'
+import { type Scrubbed, scrubOf } from './health/scrub.ts'
 import { keptByOthers } from './health/surplus-replicas.ts'
 import { proverOf } from './home/claim-proofs.ts'
+import { diskCommands, diskSpecs, layoutFile } from './home/disks.ts'
 import type { Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
 import { reportLostBlock, reportSalvaged } from './running.ts'
@@ -30,7 +32,17 @@ type DiskDeps = Pick<
 const NEW_STORE =
   'the store is empty although this node has run before; its blocks will be fetched from the other nodes'
 
+/**
+ * Startup note for a store that was copied or restored from a backup. It gets a new id, and all its data
+ * counts as unverified. Anti-entropy handles missing and surplus replicas; `net/duplicate-identity.ts`
+ * detects two processes with one identity.
+ */
+const COPIED_STORE =
+  'the store was copied or restored from a backup; it will be scrubbed and synchronized with the other ' +
+  'nodes. Do not run the original as well'
+
 interface DiskParts extends Pick<Shell, 'home' | 'log'> {
+  options: Pick<NodeOptions, 'capacity' | 'disks' | 'indexDir'>
   settings: Settings
   /** The network stored by an earlier start. */
   known: Network | undefined
@@ -43,15 +55,14 @@ interface DiskParts extends Pick<Shell, 'home' | 'log'> {
 }
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
-export async function openDisk({ home, settings, known, notes, log, ending, shell, there }: DiskParts) {
+export async function openDisk(parts: DiskParts) {
+  const { options, home, settings, known, notes, log, ending, shell, there } = parts
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
   let damaged = 0
-  const store = await openStore({
+  const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
-    directory: home.store,
-    capacity: settings.capacity,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
     onLost: (...one) => {
       damaged++
@@ -64,44 +75,62 @@ export async function openDisk({ home, settings, known, notes, log, ending, shel
       const running = shell()
       if (running === undefined) saved.push(key)
       else reportSalvaged(running, key)
-    },
+    }
+  }
+  const report = (level: 'info' | 'error', text: string): void => {
+    if (shell() === undefined && !notes.includes(text)) notes.push(text) // the log has no listener yet
+    log(level, text)
+  }
+  let advertised: number | undefined
+  const changed = (): void => {
+    const running = shell()
+    if (running === undefined) return
+    const { capacity } = store.usage()
+    advertised ??= running.core.placed.capacity
+    if (capacity !== advertised) running.dispatch({ type: 'describe', facts: { capacity } })
+    advertised = capacity
+    running.changed()
+  }
+  const disks = await openDisks({
+    ...(await layoutFile(home)),
+    store: shared,
+    capacity: { bytes: settings.capacity, isGiven: options.capacity !== undefined },
+    ...diskSpecs(options),
+    onChange: () => queueMicrotask(changed), // not in the middle of a change, or of a step of the core
+    onNote: (text) => report('info', text),
+    onCopied: () => report('info', COPIED_STORE),
     onError: (error) => {
-      if (shell() === undefined) notes.push(error.message) // the log has no listener yet
-      log('error', error.message)
+      report('error', error.message)
       shell()?.changed() // blocks may have been lost
     }
   })
+  const { store } = disks
   ending.add(() => store.close())
-  registerReserve(home.path, () => store.giveRoom())
+  registerReserve(home.path, () => disks.giveRoom())
   const besides: SelectSurplus = async (some) => {
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)
   }
   const damage = await openDamageLog(home.path, { store, log, besides })
   ending.add(() => damage.close())
-  if (store.copied) await adoptCopy(store, notes)
-  if (known !== undefined && store.created && store.usage().blocks === 0) notes.push(NEW_STORE)
+  if (known !== undefined && disks.created && store.usage().blocks === 0) notes.push(NEW_STORE)
+  const scrubbed: Scrubbed = {
+    heads: (keys) => store.heads(keys),
+    usage: () => store.usage(),
+    scrubNow: (asked) => disks.scrubNow(asked),
+    scrubStatus: () => disks.scrubStatus()
+  }
   return {
     store,
+    identity: disks.identity,
+    disks: diskCommands(disks),
     damage,
-    scrub: scrubOf(store, () => there().usable(), damage.isBesides),
-    scrubStatus: () => ({ ...store.scrubStatus(), lost: damaged }),
+    scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
+    scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
     opened(running: DiskDeps): void {
       for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) reportSalvaged(running, one)
+      changed()
     }
   }
-}
-
-/**
- * Adopts a store that was copied or restored from a backup. It gets a new id, and all its data counts as
- * unverified. Anti-entropy handles missing and surplus replicas; `net/duplicate-identity.ts` detects two
- * processes with one identity.
- */
-async function adoptCopy(store: DiskStore, notes: string[]): Promise<void> {
-  await store.adopt()
-  notes.push(
-    'the store was copied or restored from a backup; it will be scrubbed and synchronized with the other ' +
-      'nodes. Do not run the original as well'
-  )
 }

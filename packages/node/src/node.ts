@@ -19,7 +19,6 @@ import {
   seeded,
   withFeatures
 } from '@cairn/core'
-import type { DiskStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
@@ -166,7 +165,17 @@ async function start(
     if (shell !== undefined) return shell
     throw new CairnError('BUSY', 'this node is still starting', { hint: 'try again' })
   }
-  const disk = await openDisk({ home, settings, known, notes, log, ending, shell: () => shell, there })
+  const disk = await openDisk({
+    options,
+    home,
+    settings,
+    known,
+    notes,
+    log,
+    ending,
+    shell: () => shell,
+    there
+  })
   const { store, damage, scrub } = disk
   const found = foundPeers()
   // runs after the transport has closed, so that no new work arrives
@@ -222,7 +231,7 @@ async function start(
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
-  const core = coreOf({ options, settings, network, home, transport, store, refs: refOptions, founds })
+  const core = coreOf({ options, settings, network, home, transport, disk, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined) await home.saveNetwork(network)
 
@@ -340,21 +349,22 @@ interface CoreParts {
   network: Network
   home: Home
   transport: Transport
-  store: DiskStore
+  disk: Pick<Awaited<ReturnType<typeof openDisk>>, 'store' | 'identity'>
   refs: RefOptions
   /** Whether this start creates the network. */
   founds: boolean
 }
 
 function coreOf(parts: CoreParts): Core {
-  const { options, settings, network, home, transport, store, refs, founds } = parts
+  const { options, settings, network, home, transport, disk, refs, founds } = parts
+  const usage = disk.store.usage()
   const facts: Facts = {
     addresses: advertisedAddresses(transport),
-    capacity: settings.capacity,
+    capacity: usage.capacity,
     // In a permissionless network the zone is derived from the addresses, not taken on trust.
     zone: network.genesis === undefined ? settings.zone : undefined,
     name: settings.name,
-    full: isOutOfSpace(store.usage()),
+    full: isOutOfSpace(usage),
     http: undefined,
     version: withFeatures(VERSION)
   }
@@ -364,7 +374,7 @@ function coreOf(parts: CoreParts): Core {
       facts,
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
-      life: incarnationOf(store.identity),
+      life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),

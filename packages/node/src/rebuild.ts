@@ -1,7 +1,8 @@
-/** Offline rebuild of a stopped node's store index from its segments. */
+/** Offline rebuild of a stopped node's indexes from their segments. */
 import type { Usage } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { type RecoveryProgress, rebuildStore } from '@cairn/store'
+import { openDisks, type RecoveryProgress } from '@cairn/store'
+import { layoutFile } from './home/disks.ts'
 import { openHome, readHome } from './home/home.ts'
 
 export interface RebuildOptions {
@@ -23,9 +24,19 @@ export async function rebuildHome(path: string, { onProgress }: RebuildOptions =
         hint: 'start the node once: cairn start --capacity SIZE'
       })
     }
-    const { capacity } = settings
     const progress = onProgress === undefined ? {} : { onProgress }
-    return await rebuildStore({ directory: home.store, capacity, ...progress })
+    const ignore = (): void => undefined // a stopped node has no log, and the list below has every fault
+    const disks = await openDisks({
+      ...(await layoutFile(home)),
+      capacity: { bytes: settings.capacity, isGiven: false },
+      store: { rebuild: true, ...progress },
+      ...{ onChange: ignore, onNote: ignore, onError: ignore }
+    })
+    const usage = disks.store.usage()
+    const offline = disks.list().find(({ state }) => state === 'missing' || state === 'failed')
+    await disks.store.close()
+    if (offline === undefined) return usage
+    throw new CairnError('DISK_FAILED', `not every index was rebuilt: ${offline.problem}`)
   } finally {
     await home.release()
   }

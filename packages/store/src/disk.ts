@@ -31,9 +31,16 @@ import type {
   MirroredOptions,
   MirroredPage,
   SlotSummary,
-  Store,
   StoreOptions
 } from './contract/store.ts'
+import {
+  claimEntries,
+  type Occupancy,
+  occupancyOf,
+  type RowSize,
+  rowsIn,
+  type Volume
+} from './disks/volume.ts'
 import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
 import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
@@ -55,6 +62,8 @@ export interface DiskOptions extends StoreOptions {
   onSaved?: (key: BlockKey) => void
   /** Called for background failures: in compaction, the scrub, or the disk itself. */
   onError?: (error: CairnError) => void
+  /** Called when the store's files are gone and it counts as empty. Returns whether it reported that. */
+  onGone?: (error: CairnError) => boolean
   /** Recreates a lost proof. Without it, a block whose proof is corrupt counts as lost. */
   prove?: Prove
   /** Rate limit of compaction while free space is ample, in bytes per second. */
@@ -72,7 +81,7 @@ interface Parts {
   position: Position
 }
 
-export class DiskStore implements Store {
+export class DiskStore implements Volume {
   #identity: Identity
   #copied: boolean
   /** The directory contained no store before. */
@@ -122,7 +131,7 @@ export class DiskStore implements Store {
       onError: (error) => onError(this.#noticed(error)),
       onGone: (error) => {
         this.#countNothing(error)
-        onError(error)
+        if (!options.onGone?.(error)) onError(error)
       }
     })
   }
@@ -334,6 +343,23 @@ export class DiskStore implements Store {
     const summaries = await this.#call(() => this.#changes.take(limit, slotSource(this.#catalog)))
     this.#writer.saveSummaries()
     return summaries
+  }
+
+  async occupancy(fromSlot: number): Promise<Occupancy> {
+    return this.#call(() => occupancyOf(this.#catalog, fromSlot))
+  }
+
+  async rowsIn(slots: readonly number[]): Promise<RowSize[]> {
+    return this.#call(() => rowsIn(this.#catalog, slots))
+  }
+
+  async claimEntries(keys: readonly BlockKey[]): Promise<(Entry | undefined)[]> {
+    const source = { catalog: this.#catalog, reader: this.#reader, nowMs: this.#nowMs() }
+    return this.#call(() => claimEntries(source, keys))
+  }
+
+  takeOver(slot: number, reported: number): void {
+    this.#changes.takeOver(slot, reported)
   }
 
   usage(): Usage {

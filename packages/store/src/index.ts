@@ -1,16 +1,20 @@
-/** Block storage: blocks and their claims on one disk, or in memory. */
+/** Block storage: blocks and their claims on one or several disks, or in memory. */
 
 export { blockBuffers } from '@cairn/blocks/hashing'
 export { type Blockstore, type BlockstoreOptions, type BlockstorePair, blockstoreOf } from './blockstore.ts'
 export * from './contract/claims.ts'
 export * from './contract/store.ts'
 export type { DiskStore } from './disk.ts'
+export type { DiskSpec } from './disks/attach.ts'
+export type { Disks } from './disks/disks.ts'
+export { LAYOUT_NAME } from './disks/startup.ts'
 export { type HeldLock, holdLock } from './lock.ts'
 export type { ScrubOptions } from './maintenance/background.ts'
 export type { RecoveryProgress } from './maintenance/recover.ts'
 export type { ScrubReport } from './maintenance/scrub.ts'
 export * from './memory/memory.ts'
 export { type OpenOptions, openStore, rebuildStore } from './open.ts'
+export { type DisksOptions, openDisks } from './open-disks.ts'
 export { CAPACITY_MIN, dropBallast } from './segments/free-space.ts'
 export type { Identity } from './segments/identity.ts'
 export { syncDirectory } from './segments/sync-directory.ts'

@@ -1,8 +1,10 @@
 /** Options shared by several commands, and their conversion to a `NodePlan`. */
 
+import { resolve } from 'node:path'
 import { given, LIFETIME_MAX_MS } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import type { NodePlan } from '../local/run-node.ts'
+import { type DiskSpec, parseDisk, withHome } from '../session/disk-spec.ts'
 import {
   collect,
   type LendingLimits,
@@ -43,6 +45,8 @@ export interface StartOptions extends RuleFlags {
   founder?: string
   whilePid?: number
   new?: boolean
+  disk?: DiskSpec[]
+  indexDir?: string | false
 }
 
 /** File selection options of every command that builds a tree. */
@@ -97,6 +101,13 @@ export function nodeFlags(command: Command): Command {
         parseSize
       )
     )
+    .option(
+      '--disk <PATH[:SIZE]>',
+      'store blocks in this folder, e.g. /mnt/a:4TB (repeatable, remembered; see cairn disk)',
+      (text, all) => [...((all as unknown as DiskSpec[] | undefined) ?? []), parseDisk(text)]
+    )
+    .option('--index-dir <DIR>', 'keep the indexes in this folder, e.g. on an SSD (remembered)', withHome)
+    .addOption(new Option('--no-index-dir').hideHelp())
     .option(
       '--lend <SIZE/TIME>',
       'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable; default: no limit)',
@@ -209,7 +220,18 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   const { home, settings } = session
   const sources = [servingIn(command.opts(), '.'), servingIn(settings, home), await readServing(home)]
   const serving = { ...servingPlan(mergeServing(...sources)), remember: servingFlagsOf(command) }
-  return { ...given(plan), ...serving } as unknown as NodePlan
+  return { ...given(plan), ...diskPlan(session, command), ...serving } as unknown as NodePlan
+}
+
+/** Paths in `cairn.toml` are relative to the data directory. A flag overrides the file's size. */
+function diskPlan({ home, settings }: Session, command: Command): Pick<NodePlan, 'disks' | 'indexDir'> {
+  const { disk = [], indexDir } = command.opts<StartOptions>()
+  const listed = (settings.disk ?? []).map((one) => ({ ...one, path: resolve(home, one.path) }))
+  const disks = [...listed, ...disk]
+  return given({
+    disks: disks.length === 0 ? undefined : disks,
+    indexDir: indexDir ?? (settings.indexDir && resolve(home, settings.indexDir))
+  })
 }
 
 export async function creation(session: Session, command: Command): Promise<Pick<NodePlan, 'create'>> {

@@ -1,5 +1,5 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
-import type { Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
+import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import type { Command } from 'commander'
 import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
@@ -86,10 +86,23 @@ function networkText(out: Output, seen: NodeStatus): string {
     safetyText(out, seen),
     `  members  ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
+    ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     ...(seen.leaseMs === undefined ? [] : [`  lease    ${leaseText(seen.leaseMs)}`]),
     ...(seen.forecast === undefined ? [] : [`  forecast ${lastForecastText(seen.forecast, Date.now())}`])
   ].join('\n')
+}
+
+/** The disks by state if there are several, and one line for each problem. */
+function diskLines(disks: readonly DiskStatus[]): string[] {
+  const states = disks.map(({ state }) => state).filter((state) => state !== 'drained')
+  const counts = [...new Set(states)].map(
+    (state) => `${states.filter((one) => one === state).length} ${state}`
+  )
+  return [
+    ...(states.length > 1 ? [`  disks    ${counts.join(', ')}`] : []),
+    ...disks.flatMap(({ problem }) => (problem === undefined ? [] : [`  ! ${safe(problem)}`]))
+  ]
 }
 
 function leaseText(ms: number): string {

@@ -49,7 +49,10 @@ export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers
       const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
         { name: 'schedule', error: message }
       ])
-      const seen = { status: await node.status(), peers: node.peers(), freeBytes: bavail * bsize, overdue }
+      const status = await node.status()
+      // The free space of the data directory limits the blocks only if they are all stored there.
+      const isAtHome = (status.disks ?? []).every(({ path, state }) => path === home || state === 'drained')
+      const seen = { status, peers: node.peers(), ...(isAtHome && { freeBytes: bavail * bsize }), overdue }
       const due = noticesDue(troubles, seen, startMs + performance.now())
       for (const { waiting } of lines) {
         waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))

@@ -18,7 +18,7 @@ const OVERDUE_LASTS_MS = 10 * 60_000
 
 export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
-    Partial<Pick<NodeStatus, 'byCopies'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
+    Partial<Pick<NodeStatus, 'byCopies' | 'disks'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
   /** Free bytes on the file system, which other files may fill before the node reaches its capacity. */
   freeBytes?: number
@@ -84,6 +84,13 @@ function troublesIn(
   const { diskBytes, capacity, full, readOnly } = usage
   const share = known.disk === undefined ? FULL_SHARE : ROOM_SHARE
   if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk no longer accepts writes' })
+  const disks = (status.disks ?? []).filter(({ state }) => state !== 'drained')
+  for (const { path, state, problem } of disks) {
+    // The rules for the whole node cover a single disk that is full or read-only.
+    const isOwn = disks.length > 1 || state === 'missing' || state === 'failed'
+    if (problem !== undefined && isOwn)
+      found.push({ about: `disk at ${path}`, lastsMs: 0, text: problem, who: path })
+  }
   const room = Math.min(capacity, diskBytes + freeBytes)
   if (full || diskBytes >= share * room) {
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(room)}`
@@ -106,6 +113,7 @@ function overText(about: string, who: string | undefined, { status, peers }: Nod
   if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (about === 'names fork') return 'all forks are resolved'
   if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
+  if (about.startsWith('disk at ')) return `the problem with the disk ${who} is over`
   if (about === 'disk fails') return 'the disk accepts writes again'
   if (about === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')

@@ -8,7 +8,7 @@ import { CairnError, given } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
-import { duration, plural, safe } from '../output/format.ts'
+import { duration, plural, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { offerLines } from '../output/quota.ts'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
@@ -30,6 +30,8 @@ type OfNode =
   | 'advertise'
   | 'seeds'
   | 'capacity'
+  | 'disks'
+  | 'indexDir'
   | 'lend'
   | 'zone'
   | 'name'
@@ -128,7 +130,21 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
 function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
-  const own = given({ create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name })
+  const { disks, indexDir } = plan
+  const own = given({
+    disks,
+    indexDir,
+    create,
+    join,
+    local,
+    mdns,
+    listen,
+    bulkPort,
+    capacity,
+    lend,
+    zone,
+    name
+  })
   const addressing = given({ advertise: plan.advertise, seeds: plan.seeds })
   return {
     home,
@@ -202,6 +218,13 @@ function offered(node: CairnNode): string[] {
   return rules === undefined ? [] : offerLines({ replicas, rules, capacity: node.stored().capacity })
 }
 
+/** None for a node whose only disk is its data directory. */
+function diskLines({ disks, home }: CairnNode): string[] {
+  const used = disks.list().filter(({ state }) => state !== 'drained')
+  if (used.every(({ path }) => path === home)) return []
+  return used.map(({ path, capacity, state }) => `  disk       ${safe(path)}, ${size(capacity)}, ${state}`)
+}
+
 function report(
   node: CairnNode,
   servers: Servers,
@@ -240,6 +263,7 @@ function report(
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(took)}`,
       `  network    ${network.id.slice(0, 8)}… (${kind}), ${copies} of each block`,
       `  data       ${node.home}`,
+      ...diskLines(node),
       `  HTTP API   ${url}`,
       `  web UI     ${page}`,
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),

@@ -39,6 +39,18 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Disk space limit',
     example: '"200GB"'
   },
+  disk: {
+    type: 'list of PATH[:SIZE]',
+    without: 'the data directory',
+    about: 'Disks for the blocks; remembered until they are drained',
+    example: '["/mnt/a:4TB", "/mnt/b"]'
+  },
+  indexDir: {
+    type: 'path',
+    without: 'each disk holds its own',
+    about: 'Folder for the indexes of all disks, such as one on an SSD',
+    example: '"/var/lib/cairn-index"'
+  },
   lend: {
     type: 'list of rates',
     without: 'no limit',

@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { CairnError, nearest, REPLICAS_MAX } from '@cairn/core'
 import { parse, TomlError } from 'smol-toml'
+import { type DiskSpec, parseDisk, withHome } from './disk-spec.ts'
 import {
   type FilesAddress,
   type LendingLimits,
@@ -47,6 +48,8 @@ export interface Settings {
   origin?: string[]
   bulkPort?: number
   capacity?: number
+  disk?: DiskSpec[]
+  indexDir?: string
   /** Upload limits towards other nodes. */
   lend?: LendingLimits
   zone?: string
@@ -140,6 +143,11 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
     }
   },
   capacity: worded('a size such as "200GB"', parseSize),
+  disk: {
+    kind: 'a list of folders such as "/mnt/disk1" or "/mnt/disk1:4TB"',
+    read: (value) => texts().read(value)?.map(parseDisk)
+  },
+  indexDir: worded('a folder', withHome),
   zone: text,
   name: text,
   mdns: flag,

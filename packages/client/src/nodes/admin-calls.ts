@@ -1,5 +1,6 @@
-/** Administrative calls for a node's operator: resource usage, reachability and the deny list. */
+/** Administrative calls for a node's operator: disks, resource usage, reachability and the deny list. */
 import {
+  type DiskStatus,
   type LeaseRenewal,
   type LeaseRenewalRequest,
   type LendingStatus,
@@ -20,6 +21,14 @@ export interface AdminCalls {
    * @throws BAD_REQUEST in other networks
    */
   renewLeases(options?: LeaseRenewalRequest & Signalled): Promise<LeaseRenewal>
+  /** The first node's disks. Paths are absolute, on that node's machine. */
+  disks: {
+    list(options?: Signalled): Promise<DiskStatus[]>
+    /** Adds a disk, or replaces a missing or failed one. `capacity` is in bytes. */
+    add(path: string, options?: Signalled & { capacity?: number | undefined }): Promise<DiskStatus>
+    /** Begins to move a disk's blocks to the others. `force` gives up a missing or failed disk. */
+    drain(path: string, options?: Signalled & { force?: boolean | undefined }): Promise<DiskStatus>
+  }
   /** The first node's deny list: content that it does not serve. */
   refused: {
     list(options?: Signalled): Promise<CID[]>
@@ -33,7 +42,23 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
     const body = JSON.stringify({ cids: cids.map(String), undo })
     await nodes.json(node, { method: 'POST', path: '/v1/refused', body, type: 'application/json', signal })
   }
+  const disk = async (path: string, asked: object, signal: Signalled['signal']) => {
+    const body = JSON.stringify(asked)
+    return (await nodes.json(node, {
+      method: 'POST',
+      path,
+      body,
+      type: 'application/json',
+      signal
+    })) as DiskStatus
+  }
   return {
+    disks: {
+      list: async ({ signal } = {}) =>
+        ((await nodes.json(node, { path: '/v1/disks', signal })) as { disks: DiskStatus[] }).disks,
+      add: (path, { capacity, signal } = {}) => disk('/v1/disks', { path, capacity }, signal),
+      drain: (path, { force, signal } = {}) => disk('/v1/disks/drain', { path, force }, signal)
+    },
     lending: async ({ signal } = {}) =>
       (await nodes.json(node, { path: '/v1/lending', signal })) as LendingStatus,
     outlook: async ({ signal } = {}) => (await nodes.json(node, { path: '/v1/outlook', signal })) as Outlook,

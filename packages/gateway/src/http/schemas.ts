@@ -34,6 +34,10 @@ const LEASES = z.strictObject({
   offlineOnly: z.boolean().exactOptional(),
   adopt: OWNER.exactOptional()
 })
+/** Linux's PATH_MAX, bytes. */
+const PATH_BYTES_MAX = 4096
+export const DISK_BODY_BYTES_MAX = 2 * PATH_BYTES_MAX
+const DISK = z.strictObject({ path: z.string().min(1).max(PATH_BYTES_MAX) })
 const COUNT = z.number().int().nonnegative()
 const FINISH = z.strictObject({
   root: z.string().max(CID_CHARS_MAX),
@@ -216,6 +220,8 @@ export const SCHEMAS = {
     once: z.boolean().exactOptional()
   }),
   expel: z.strictObject({ node: z.string().min(1).max(256) }),
+  addDisk: DISK.extend({ capacity: z.number().int().positive().exactOptional() }),
+  drainDisk: DISK.extend({ force: z.boolean().exactOptional() }),
   blocks: BLOCKS,
   blocksQuery: BLOCKS_QUERY,
   finish: FINISH,

@@ -11,6 +11,7 @@ import { originOf } from '../http/host.ts'
 import { createReadiness } from '../http/readiness.ts'
 import {
   check,
+  DISK_BODY_BYTES_MAX,
   KEEP_BODY_BYTES_MAX,
   parseFinishQuery,
   parseFinishRequest,
@@ -131,6 +132,13 @@ function nodeRoutes(node: CairnNode) {
     lending: () => node.lending(),
     outlook: () => node.outlook(),
     'renew-leases': async (asked) => node.renewLeases(check(SCHEMAS.leases, await asked.json())),
+    disks: () => ({ disks: node.disks.list() }),
+    'add-disk': async (asked) =>
+      node.disks.add(check(SCHEMAS.addDisk, await asked.json(DISK_BODY_BYTES_MAX))),
+    'drain-disk': async (asked) => {
+      const { path, force } = check(SCHEMAS.drainDisk, await asked.json(DISK_BODY_BYTES_MAX))
+      return node.disks.drain(path, { force })
+    },
     refused: () => ({ cids: node.refused.list() }),
     refuse: async (asked) => {
       const { cids, undo } = check(SCHEMAS.refuse, await asked.json(KEEP_BODY_BYTES_MAX))

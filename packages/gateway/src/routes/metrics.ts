@@ -63,7 +63,8 @@ function monitorLoopDelay(): IntervalHistogram {
   return loop
 }
 
-function diskMetrics({ usage, scrub, damage }: NodeStatus): Metric[] {
+function diskMetrics({ usage, disks = [], scrub, damage }: NodeStatus): Metric[] {
+  const troubled = disks.filter(({ problem }) => problem !== undefined).length
   return [
     gauge('cairn_store_blocks', 'Blocks on this disk.', usage.blocks),
     gauge('cairn_store_block_bytes', 'Bytes of the blocks on this disk.', usage.bytes),
@@ -71,6 +72,7 @@ function diskMetrics({ usage, scrub, damage }: NodeStatus): Metric[] {
     gauge('cairn_store_capacity_bytes', 'Disk space that this node may use.', usage.capacity),
     gauge('cairn_store_full', '1 while writes are refused for lack of space.', Number(usage.full)),
     gauge('cairn_store_read_only', '1 while the disk is read-only.', Number(usage.readOnly)),
+    gauge('cairn_disk_problems', 'Disks that are missing, failed, read-only or out of space.', troubled),
     gauge('cairn_scrub_verified_bytes', 'Bytes verified by a scrub in the last seven days.', scrub.verified),
     gauge('cairn_scrub_bytes', 'Bytes to scrub every seven days.', scrub.total),
     counter('cairn_damaged_blocks_total', 'Corrupt replicas found on this disk.', damage.found),

@@ -184,6 +184,17 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     body: SCHEMAS.leases,
     answer: { json: shapes.leaseRenewal }
   },
+  disks: { about: "Lists this node's disks.", answer: json({ disks: z.array(shapes.disk) }) },
+  'add-disk': {
+    about: "Adds a folder of the node's machine as a disk, or replaces a missing or failed disk.",
+    body: SCHEMAS.addDisk,
+    answer: { json: shapes.disk }
+  },
+  'drain-disk': {
+    about: "Begins to move a disk's blocks to the others; with `force`, gives up a missing or failed disk.",
+    body: SCHEMAS.drainDisk,
+    answer: { json: shapes.disk }
+  },
   refused: {
     about: 'Lists the blocks that this node refuses to serve.',
     answer: json({ cids: z.array(cid) })

@@ -68,6 +68,7 @@ const READS = [
     '/v1/usage',
     '/v1/gc',
     '/v1/lending',
+    '/v1/disks',
     '/v1/refs'
   ],
   ...['/v1/refs/:owner/:name', '/v1/mirrors', '/v1/events'],

@@ -146,6 +146,11 @@ export function loneNode({
     invite: () => `/ip4/127.0.0.1/tcp/1#${hex(seeded(1), 16)}`,
     announceHttp: () => {},
     lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0 }),
+    disks: {
+      list: () => [],
+      add: async () => Promise.reject(new CairnError('BAD_CONFIG', 'this node has no disks')),
+      drain: async () => Promise.reject(new CairnError('NOT_FOUND', 'this node has no disks'))
+    },
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
     nodeUsages: async () => [],
     refused: { list: () => [], add: async () => {}, remove: async () => {} },

@@ -1,5 +1,6 @@
 export type * from './access.ts'
 export type * from './buckets.ts'
+export type * from './disks.ts'
 export type * from './files.ts'
 export type * from './node.ts'
 export type * from './options.ts'

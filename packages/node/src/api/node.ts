@@ -28,6 +28,7 @@ import type { CairnError, PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Access, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
+import type { NodeDisks } from './disks.ts'
 import type { Files } from './files.ts'
 import type { Flow } from './flow.ts'
 import type { MirrorAsked, PromoteAsked, Promotion } from './mirrors.ts'
@@ -276,6 +277,7 @@ export interface CairnNode {
   readonly links: SharedLinks
   /** Egress to other nodes, and its limits. */
   lending(): LendingStatus
+  readonly disks: NodeDisks
   /** The blocklist: blocks that this node serves to no reader. It still replicates them to their holders. */
   readonly refused: {
     list(): CID[]

@@ -1,5 +1,6 @@
 /** Options of `createNode`. Only `home` is required; a restart reuses the stored settings. */
 import type { SeatRules } from '@cairn/core'
+import type { DiskOption } from './disks.ts'
 
 export interface NodeOptions {
   /** The data directory, which holds the node's identity, settings and blocks. `:memory:` is for tests. */
@@ -40,8 +41,15 @@ export interface NodeOptions {
   seeds?: string[] | undefined
   /** The TLS port for block transfers, in addition to `listen`. 0 picks a free port; false opens none. */
   bulkPort?: number | false | undefined
-  /** Disk space that the node may use, bytes. Default: half of the free space. */
+  /** Disk space that the node may use in `home`, bytes. Default: half of the free space. */
   capacity?: number | undefined
+  /**
+   * Disks for the blocks. They are remembered, and one that is left out stays until it is drained. A new
+   * node with disks stores no blocks in `home`.
+   */
+  disks?: readonly DiskOption[] | undefined
+  /** A folder for all indexes, such as one on an SSD. It is remembered; false moves them back. */
+  indexDir?: string | false | undefined
   /** Limits on the bytes sent to other nodes per hour and per day. Default: unlimited. */
   lend?: { hourBytes?: number | undefined; dayBytes?: number | undefined } | undefined
   /** The node's failure domain, such as a building or a rack. */

@@ -23,7 +23,7 @@ type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 const LIFE_BYTES = 8
 
 /** Numbers this run, by the store's id and how often it was opened, both of which are durable. */
-export function incarnationOf({ id, openings }: Identity): string {
+export function incarnationOf({ id, openings }: Pick<Identity, 'id' | 'openings'>): string {
   return hash('sha256', `${id} ${openings}`).slice(0, 2 * LIFE_BYTES)
 }
 

@@ -56,6 +56,10 @@ const options = z.strictObject({
     .optional(),
   bulkPort: z.union([z.int().min(0).max(PORT_MAX), z.literal(false)]).optional(),
   capacity: z.int().positive().optional(),
+  disks: z
+    .array(z.strictObject({ path: z.string().min(1), capacity: z.int().positive().optional() }))
+    .optional(),
+  indexDir: z.union([z.string().min(1), z.literal(false)]).optional(),
   lend: z
     .strictObject({ hourBytes: z.int().min(0).optional(), dayBytes: z.int().min(0).optional() })
     .optional(),
@@ -108,13 +112,16 @@ function refuse(issues: readonly z.core.$ZodIssue[]): CairnError {
   const path = issue.path.join('.')
   if (issue.code === 'unrecognized_keys') {
     const key = issue.keys[0] as string
-    const known = Object.keys(issue.path[0] === 'create' ? CREATE_KEYS : options.shape)
+    const known = Object.keys(NESTED_KEYS[String(issue.path[0])] ?? options.shape)
     return unknownKey(path === '' ? key : `${path}.${key}`, key, known)
   }
   return new CairnError('BAD_CONFIG', `${path === '' ? 'options' : path}: ${issue.message}`)
 }
 
-const CREATE_KEYS = { open: true, replicas: true, rules: true }
+const NESTED_KEYS: Record<string, object> = {
+  create: { open: true, replicas: true, rules: true },
+  disks: { path: true, capacity: true }
+}
 
 function unknownKey(shown: string, key: string, known: readonly string[]): CairnError {
   const near = nearest(key, known)

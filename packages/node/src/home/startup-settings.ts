@@ -20,7 +20,8 @@ export async function resolveSettings(
   let capacity = options.capacity ?? kept?.capacity
   if (capacity === undefined) {
     capacity = await defaultCapacity(home.path)
-    notes.push(`capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`)
+    const note = `capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`
+    if (!options.disks?.length) notes.push(note)
   }
   return {
     listen: options.listen ?? kept?.listen ?? [...(isReached ? LISTEN_ALL : LISTEN_DEFAULT)],

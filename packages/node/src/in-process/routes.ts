@@ -80,6 +80,11 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'GET lending': (node) => node.lending(),
   'GET outlook': (node) => node.outlook(),
   'POST leases': (node, { body }) => node.renewLeases(body),
+  'GET disks': (node) => ({ disks: node.disks.list() }),
+  'POST disks': (node, { body: { path, capacity } }) =>
+    node.disks.add({ path: String(path), capacity: capacity as number | undefined }),
+  'POST disks/drain': (node, { body: { path, force } }) =>
+    node.disks.drain(String(path), { force: force === true }),
   'GET refused': (node) => ({ cids: node.refused.list() }),
   'POST refused': (node, { body: { cids, undo } }) =>
     node.refused[undo === true ? 'remove' : 'add']((cids as string[]).map(parseCid)),

@@ -135,7 +135,8 @@ export interface Store {
    * verified before anything is written, and a call rejected with one of the codes below has stored nothing.
    * After a crash each entry is either complete or absent. Repeating a put writes nothing.
    * Exception: for a call with only tombstones, a full store writes as many as fit and then rejects with
-   * FULL; the next call continues.
+   * FULL; the next call continues. A store of several disks may also have stored the entries of some
+   * disks when another is full or fails.
    * With `absent`, claims for blocks that are not held are skipped, and their keys are added to the set.
    * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, NOT_FOUND (live claims for a block that is not held),
    * FULL, READ_ONLY, TOO_MANY_FILES, DISK_FAILED. RangeError for a malformed claim.
