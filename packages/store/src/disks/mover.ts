@@ -44,6 +44,7 @@ export class Mover {
   wake({ isUrgent }: { isUrgent: boolean }): Promise<void> {
     if (this.#isStopped || !this.#set.isManaged) return Promise.resolve()
     this.#isWoken ||= isUrgent
+    if (isUrgent) this.stuck.clear() // the disks have changed
     const isDue = isUrgent || performance.now() >= this.#notBeforeMs
     if (isDue && (this.#hasWork() || this.#set.layout.unsettled)) this.#running ??= this.#run()
     return this.#running ?? Promise.resolve()
@@ -131,8 +132,12 @@ export class Mover {
     set.wantsRebalance = false
     try {
       for (const disk of set.online()) {
-        if (!rebalances && set.accepting().includes(disk)) continue
+        const mayStay = set.accepting().includes(disk)
+        if (!rebalances && mayStay) continue
         await this.#sweep(disk, refused, () => this.#forOwnSlots(disk, refused))
+        // A drain that began during this pass is left to the next.
+        if (!mayStay && set.owns(disk) && !this.#isWoken) this.stuck.add(disk)
+        else this.stuck.delete(disk)
       }
       isComplete = !this.#isStopped
     } finally {
@@ -159,11 +164,8 @@ export class Mover {
     const set = this.#set
     const { store, record, strays } = disk
     if (store === undefined || this.#isStopped) return
-    if (set.owns(disk) && !set.accepting().includes(disk)) this.stuck.add(disk)
-    else this.stuck.delete(disk)
     if (store.usage().readOnly) {
-      if (!set.owns(disk))
-        set.drop(disk, failed(record, 'it rejects writes; its blocks were moved to other disks'))
+      if (!set.owns(disk)) set.drop(disk, failed(record, 'it rejects writes; its readable blocks were moved'))
       return
     }
     if (!record.unmerged && record.role === 'active') return
@@ -172,7 +174,7 @@ export class Mover {
       if (!hasRows || owner === disk) return undefined
       return refused.has(owner) ? 'stuck' : owner
     })
-    if (!isMerged && record.role === 'draining') this.stuck.add(disk)
+    if (!isMerged && record.role === 'draining' && !this.#isWoken) this.stuck.add(disk)
     if (!isMerged || disk.store !== store || disk.strays !== strays) return
     record.unmerged = false
     set.edited()

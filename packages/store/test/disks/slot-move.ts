@@ -137,4 +137,23 @@ moves('reads continue during a move, and writes to its slots take effect after i
   })
 )
 
+moves('a drain that begins during a rebalance is not reported as stuck', () =>
+  withRig(async (rig) => {
+    const disks = await rig.start(['a'])
+    await fill(disks.store)
+    const problems = new Set<string | undefined>()
+    let isDraining = false
+    rig.step = async (name) => {
+      problems.add(disks.list()[0]?.problem)
+      if (name !== 'before delete' || isDraining) return
+      isDraining = true
+      await disks.drain(rig.path('a'))
+    }
+    await disks.add(rig.spec('b'))
+    await disks.moved()
+    expectStates(disks, ['drained', 'ok'])
+    assert.equal([...problems], [undefined])
+  })
+)
+
 moves.run()
