@@ -6,8 +6,10 @@ import { DATA_LIMITS } from '../../src/base/limits.ts'
 
 const limits = suite('limits')
 
-limits('every default and limit is a positive whole number', () => {
-  for (const [name, value] of Object.entries({ ...DATA_DEFAULTS, ...DATA_LIMITS })) {
+limits('every default and limit is a positive whole number, except that repair has no rate limit', () => {
+  const { repairBytesPerSecond, ...defaults } = DATA_DEFAULTS
+  assert.is(repairBytesPerSecond, 0)
+  for (const [name, value] of Object.entries({ ...defaults, ...DATA_LIMITS })) {
     assert.ok(Number.isInteger(value) && value > 0, name)
   }
 })

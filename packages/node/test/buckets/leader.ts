@@ -64,7 +64,7 @@ function cluster() {
     const shell = {
       ...{
         id,
-        claimer: { id: 'shared' },
+        claimer: { id: 'shared', shared: true },
         core: { refs: { table: { ...table, self: id, crypto: { sha256 } } }, holders }
       },
       ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
