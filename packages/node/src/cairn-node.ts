@@ -31,6 +31,7 @@ import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
 import { forgetNode, listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
+import { withLocalFaults } from './health/local-faults.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages } from './health/node-usage.ts'
 import { outlookOf } from './health/reachability.ts'
@@ -264,14 +265,17 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
       const all = listedNodes(shell)
       const told = await safety.tell(lost(without), foretell)
-      return {
-        ...told,
-        id: shell.id,
-        name: shell.nameOf(shell.id),
+      const local = {
         alive: all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
         members: all.length,
+        disks: disk.disks.list()
+      }
+      return {
+        ...withLocalFaults(told, { ...local, expulsion: shell.privateNetwork?.expulsion.error }),
+        id: shell.id,
+        name: shell.nameOf(shell.id),
+        ...local,
         usage: store.usage(),
-        disks: disk.disks.list(),
         scrub: disk.scrubStatus(),
         damage: shell.damage.status(),
         forecast: safety.forecast(),

@@ -209,7 +209,10 @@ async function start(
   })
   ending.add(() => withinLimit(transport.close()))
   const gatekeeper = privateAdmission?.gatekeeper
-  privateNetwork = gatekeeper && { gatekeeper, sync: syncLedgers(gatekeeper, transport, rpcHandlers) }
+  privateNetwork = privateAdmission && {
+    ...privateAdmission,
+    sync: syncLedgers(privateAdmission.gatekeeper, transport, rpcHandlers)
+  }
   notes.push(...transport.notes)
   // Without a network id, whichever network answers at a seed would be joined.
   const contacts = [...given, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
@@ -245,6 +248,7 @@ async function start(
     store: withBacklog(store, backlog),
     damage,
     scrub,
+    savedNames: new Map(members.map(({ id, name }) => [id, name])),
     transport,
     rpcHandlers,
     secrets: secretsOf(options),

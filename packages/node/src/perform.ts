@@ -114,7 +114,7 @@ function keep(
   { incarnation, isHidden, members }: CoreAction & { type: 'keep' }
 ): Promise<void> {
   const save = async () => {
-    await shell.home.saveMembers(members)
+    await shell.home.saveMembers(members.map((member) => ({ ...member, name: shell.nameOf(member.id) })))
     const settings = await shell.home.settings()
     if (settings !== undefined) await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden })
   }

@@ -13,6 +13,7 @@ export async function openPrivateAdmission(
   if (id === undefined || (secret === undefined && invite === undefined)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, id),
+    expulsion: {},
     redeem: async (once, peer) => await redeemInvite(there(), once, peer),
     log: (text) => log('warn', text)
   }

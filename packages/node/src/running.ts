@@ -44,6 +44,8 @@ export interface ShellParts
     | 'damage'
   > {
   scrub: CairnNode['scrub']
+  /** The names of the nodes that the last run knew. */
+  savedNames: ReadonlyMap<string, string | undefined>
   ending: Shutdown
   claimer: Claimer
   refFiles: RefFiles
@@ -60,6 +62,7 @@ export function runningShell({
   mirrorFiles,
   perform,
   scrub,
+  savedNames,
   ...parts
 }: ShellParts): Shell {
   const { core, home, store, transport, log } = parts
@@ -119,6 +122,7 @@ export function runningShell({
       core.membership.table.known.get(peer)?.member.name ??
       parts.privateNetwork?.gatekeeper.admission().ledger.rotations.find(({ body }) => body.target === peer)
         ?.body.name ??
+      savedNames.get(peer) ??
       nameOf(peer),
     fail: ending.fail
   }

@@ -77,11 +77,13 @@ async function drain(session: Session, text: string, command: Command): Promise<
   const client = await session.firstClient()
   const begun = await client.disks.drain(fullPath(withHome(text)), { force, signal })
   const disk = waits ? await untilDrained(session, client, begun) : begun
-  out.result(disk, () =>
-    disk.state === 'drained'
-      ? `${safe(disk.path)} is no longer used and can be removed`
-      : `${safe(disk.path)} is being drained; keep it attached until cairn disk ls shows it as drained`
-  )
+  const outcome =
+    disk.state !== 'drained'
+      ? 'is being drained; keep it attached until cairn disk ls shows it as drained'
+      : force === true
+        ? 'is no longer used; keep it until cairn status NAME shows that your data is complete without it'
+        : 'is no longer used and can be removed'
+  out.result(disk, () => `${safe(disk.path)} ${outcome}`)
 }
 
 async function untilDrained(

@@ -239,12 +239,14 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   if (gone !== undefined) excludeFromSync(state.table, gone)
   state.out.push({ type: 'member', member, was: before?.state })
   const asBefore = before !== undefined && before.addresses.join() === member.addresses.join()
-  if (asBefore && member.id !== state.self) return
+  // A member that left must not stay in the list, or a restart would report it as offline.
+  const hasLeft = member.state === 'left' && before !== undefined && before.state !== 'left'
+  if (asBefore && !hasLeft && member.id !== state.self) return
   // Persist the first peer at once, so that a node that stops just after joining can rejoin.
   const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
   // Persist early whenever the peer count doubles: the first peers may be gone or behind NAT.
   const areMany = livingCount(state) - 1 >= 2 * state.keptOf
-  const sinceMs = areMany ? Number.NEGATIVE_INFINITY : state.keptMs
+  const sinceMs = areMany || hasLeft ? Number.NEGATIVE_INFINITY : state.keptMs
   const dueMs = Math.max(nowMs + KEEP_AFTER_MS, sinceMs + state.config.keepIntervalMs)
   state.keepDueMs = Math.min(state.keepDueMs, isFirst ? nowMs : dueMs)
 }

@@ -68,6 +68,7 @@ const membersFile = z.object({
     z.object({
       id: z.string(),
       addresses: z.array(z.string()),
+      name: z.string().optional(),
       knownMs: z.number().optional(),
       range: z.string().optional(),
       tookPartMs: z.number().optional(),
@@ -138,6 +139,7 @@ export interface Settings {
 /** A previously seen node and its addresses. */
 export interface KeptMember {
   id: PeerId
+  name?: string | undefined
   addresses: string[]
   /** For a vouched-for node of a public network: how long it has been known, ms, and its address range. */
   knownMs?: number | undefined

@@ -75,7 +75,12 @@ export interface Line {
   allowLedgers(): void
 }
 
-export function lineOf(stream: Stream, facts: HelloFacts): Line {
+/** Holds the last refusal by a peer that reported this node as expelled. */
+export interface Expulsion {
+  error?: CairnError
+}
+
+export function lineOf(stream: Stream, facts: HelloFacts & { expulsion: Expulsion }): Line {
   const { peer, signal, credentials, version = PROTOCOL_VERSION } = facts
   const limited = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 2 * bytes })
   let frames = lpStream(stream, limited(STRANGER_BYTES_MAX))
@@ -91,7 +96,11 @@ export function lineOf(stream: Stream, facts: HelloFacts): Line {
         throw wrongVersion(peer, spoken, version)
       }
       const { hello } = decode(framed, bytes)
-      if (hello.type === 'refusal') throw refusedBy(facts, hello.reason, hello.network)
+      if (hello.type === 'refusal') {
+        const error = refusedBy(facts, hello.reason, hello.network)
+        if (hello.reason === 'expelled') facts.expulsion.error = error
+        throw error
+      }
       if (hello.type === type) return hello as Extract<Hello, { type: typeof type }>
       throw new CairnError('BAD_MESSAGE', `${peer} sent "${hello.type}" where "${type}" was expected`)
     },

@@ -13,6 +13,7 @@ import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
+import type { Expulsion } from '../net/private-hello.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport.ts'
@@ -90,6 +91,7 @@ export interface Shell {
 export interface PrivateNetwork {
   readonly gatekeeper: Gatekeeper
   readonly sync: LedgerSync
+  readonly expulsion: Expulsion
 }
 
 export interface PendingRequest {
