@@ -78,16 +78,27 @@ function lendingText({ hourBytes, dayBytes }: LendingLimits): string {
   return texts.filter(Boolean).join(', ')
 }
 
+/** The part of `disks.json` that records settings. */
+interface Layout {
+  disks?: { path: string; capacity: number; role: string }[]
+  indexes?: { path: string }
+}
+
 /** Settings that the node saved at an earlier start, so that a restart needs no arguments. */
-async function keptIn(home: string): Promise<Settings> {
-  const [node, network] = await Promise.all(
-    ['node.json', 'network.json'].map((name) => recordIn(join(home, name)))
+async function keptIn(home: string): Promise<{ [Key in keyof Settings]?: unknown }> {
+  const [node, network, layout] = await Promise.all(
+    ['node.json', 'network.json', 'disks.json'].map((name) => recordIn(join(home, name)))
   )
-  const { listen, capacity, lend, zone, name } = node as Settings
+  const { listen, advertise, seeds, capacity, lend, zone, name } = node as Settings & { seeds?: string[] }
   const { replicas } = network as Settings
+  const { disks, indexes } = layout as Layout
+  const disk = disks
+    ?.filter(({ role }) => role !== 'drained')
+    .map(({ path, capacity }) => `${path}:${size(capacity)}`)
   return {
     ...((await readServing(home)) as Settings),
-    ...given({ listen, capacity, lend, zone, name, replicas })
+    ...given({ disk, indexDir: indexes?.path }),
+    ...given({ listen, advertise, seed: seeds, capacity, lend, zone, name, replicas })
   }
 }
 

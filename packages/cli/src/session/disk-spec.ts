@@ -23,7 +23,12 @@ export function parseDisk(text: string): DiskSpec {
     })
   }
   const spec = { path: withHome(path) }
-  return size === undefined || isDrive ? spec : { ...spec, capacity: parseSize(size, `a size for ${path}`) }
+  if (size === undefined || isDrive) return spec
+  const capacity = parseSize(size, `a size for ${path}`)
+  if (capacity > 0) return { ...spec, capacity }
+  throw new CairnError('BAD_REQUEST', `${size} is not a size for ${path}: a disk needs space`, {
+    hint: `omit the size, or stop using the disk: cairn disk drain ${path}`
+  })
 }
 
 /** A shell does not expand `~` in `--disk=~/a`, and neither does TOML. */

@@ -19,7 +19,8 @@ specs('a disk is a path, with a size after its last colon', () => {
 })
 
 specs('a mistyped size or a missing path is refused', () => {
-  for (const text of ['/mnt/a:4TX', '/mnt/a:']) assert.throws(() => parseDisk(text), /a size for \/mnt\/a/)
+  for (const text of ['/mnt/a:4TX', '/mnt/a:', '/mnt/a:0'])
+    assert.throws(() => parseDisk(text), /a size for \/mnt\/a/)
   for (const text of ['', ':4TB']) assert.throws(() => parseDisk(text), /names no folder/)
 })
 
