@@ -25,7 +25,8 @@ function settingsPage(): string {
     'Settings go in `cairn.toml` in the data directory; an unknown key is an error. `cairn config init` ' +
       'writes a sample, and `cairn config show` prints each value with its source.',
     'The order of precedence is: flag, environment variable, `cairn.toml`, remembered value, default. A ' +
-      'node remembers only `listen`, `advertise`, `seed`, `capacity`, `disk`, `index-dir`, `lend`, `zone`, `name` and the ' +
+      'node remembers only `listen`, `advertise`, `seed`, `capacity`, `disk`, `index-dir`, ' +
+      '`lend`, `zone`, `name` and the ' +
       '[server flags](../how-to/tls.md), ' +
       'from its last start. An empty ' +
       'variable counts as unset.',

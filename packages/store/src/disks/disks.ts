@@ -149,7 +149,9 @@ export class Disks {
     if (disk.store === undefined) {
       if (force) return
       throw new CairnError('BAD_CONFIG', `cannot drain ${path}: it is ${disk.fault?.state ?? 'missing'}`, {
-        hint: `mount it again; or give up its blocks, and lose those that no other node has: cairn disk drain --force ${path}`
+        hint:
+          'mount it again; or give up its blocks, and lose those that no other node has: ' +
+          `cairn disk drain --force ${path}`
       })
     }
     const { bytes } = disk.store.usage()
