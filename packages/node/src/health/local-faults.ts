@@ -27,7 +27,6 @@ export function withLocalFaults(safety: Safety, { members, alive, disks, expulsi
   const offline = disks.filter(({ state }) => state === 'missing' || state === 'failed')
   if (offline.length === 0 || (safety.wanted > 1 && members > 1)) return safety
   const paths = offline.map(({ path }) => path).join(', ')
-  const reason =
-    `the blocks on ${paths} are offline and have no other copy; ` + 'cairn status NAME shows what is affected'
+  const reason = `the blocks on ${paths} are offline and have no other copy; check with cairn status NAME`
   return { ...safety, verdict: 'at-risk', reason }
 }
