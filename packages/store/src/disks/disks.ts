@@ -72,7 +72,7 @@ export class Disks {
     if (store === undefined) return status(fault?.state ?? 'missing', fault?.problem)
     if (readOnly) return status('read-only', `the disk ${path} rejects writes: check the system log`)
     if (role === 'draining') {
-      const stuck = `the other disks have no room for the rest of ${path}: add a disk, or delete data`
+      const stuck = `the other disks lack space for the rest of ${path}: add a disk, or delete data`
       return status('draining', this.#mover.stuck.has(disk) ? stuck : undefined)
     }
     if (isCrowded(disk))
@@ -159,7 +159,7 @@ export class Disks {
     if (bytes <= free) return
     throw new CairnError(
       'FULL',
-      `cannot drain ${path}: it has ${sized(bytes)}, and the other disks have room for ${sized(free)}`,
+      `cannot drain ${path}: it has ${sized(bytes)}, and the other disks have ${sized(free)} free`,
       {
         hint: 'add a disk first: cairn disk add PATH'
       }
