@@ -17,7 +17,6 @@ import {
   CairnError,
   type Codec,
   type Decoded,
-  decode,
   encode,
   fixed,
   hex,
@@ -35,9 +34,9 @@ import {
   union
 } from '@cairn/core'
 import type { Stream } from '@libp2p/interface'
-import { lpStream } from '@libp2p/utils'
 import type { InviteKey } from '../home/invite-key.ts'
 import type { Network } from '../home/network.ts'
+import { type HelloStream, helloStreamOf } from './hello-stream.ts'
 
 export const HELLO_PROTOCOL = '/cairn/hello/1'
 /** Size limit of a handshake message, bytes. */
@@ -116,24 +115,19 @@ export interface HelloFacts {
   version?: number
 }
 
-interface HelloStream {
-  say(hello: Hello, version?: number): Promise<void>
-  hear<T extends Hello['type']>(type: T): Promise<Extract<Hello, { type: T }>>
-}
-
 /**
  * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
 export async function initiateHandshake(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
-  const line = helloStreamOf(stream, facts)
+  const line = lineOf(stream, facts)
   const { credentials: own } = facts
   const nonce = randomBytes(NONCE_BYTES)
-  await line.say({ type: 'opening', role, network: own.id, nonce })
-  const challenge = await line.hear('challenge')
+  await line.send({ type: 'opening', role, network: own.id, nonce })
+  const challenge = await line.receive('challenge')
   if (own.id !== undefined && own.id !== challenge.network) throw wrongNetwork(own.id, challenge.network)
   if (own.secret === undefined && !challenge.open) {
-    await line.say({ type: 'refusal', reason: 'secret', network: undefined })
+    await line.send({ type: 'refusal', reason: 'secret', network: undefined })
     throw noSecret(facts.peer)
   }
   const bound = {
@@ -144,13 +138,13 @@ export async function initiateHandshake(stream: Stream, role: Role, facts: Hello
     nonces: [nonce, challenge.nonce] as const
   }
   if (own.secret !== undefined && !proves(challenge.proof, own.secret, 'listener', bound)) {
-    await line.say({ type: 'refusal', reason: 'secret', network: undefined })
+    await line.send({ type: 'refusal', reason: 'secret', network: undefined })
     throw wrongSecret(facts.peer)
   }
   const mine = own.secret === undefined ? undefined : prove(own.secret, 'dialler', bound)
   const askedMs = performance.now()
-  await line.say({ type: 'answer', proof: mine, addresses: advertisedIn(facts.addresses) })
-  const welcome = await line.hear('welcome')
+  await line.send({ type: 'answer', proof: mine, addresses: advertisedIn(facts.addresses) })
+  const welcome = await line.receive('welcome')
   const rttMs = performance.now() - askedMs
   const { network: id, open } = challenge
   const secret = own.secret === undefined ? {} : { secret: own.secret }
@@ -172,11 +166,11 @@ export async function acceptHandshake(
   facts: HelloFacts,
   admit: (admitted: Admitted) => void
 ): Promise<void> {
-  const line = helloStreamOf(stream, facts)
+  const line = lineOf(stream, facts)
   const { id, open, replicas, secret } = facts.credentials
-  const opening = await line.hear('opening')
+  const opening = await line.receive('opening')
   const refuse = async (reason: Reason, error: CairnError): Promise<never> => {
-    await line.say({ type: 'refusal', reason, network: id })
+    await line.send({ type: 'refusal', reason, network: id })
     throw error
   }
   if (id === undefined || open === undefined || replicas === undefined) {
@@ -187,7 +181,7 @@ export async function acceptHandshake(
     return refuse('network', wrongNetwork(id, opening.network))
   }
   if (facts.credentials.genesis !== undefined) {
-    await line.say({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
+    await line.send({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
     throw new CairnError('WRONG_VERSION', `${facts.peer} does not support public networks`)
   }
   if (facts.isRotated === true) return refuse('secret', wrongSecret(facts.peer))
@@ -202,15 +196,15 @@ export async function acceptHandshake(
   }
   const mine = secret === undefined ? undefined : prove(secret, 'listener', bound)
   const askedMs = performance.now()
-  await line.say({ type: 'challenge', network: id, open, nonce, proof: mine })
-  const answer = await line.hear('answer')
+  await line.send({ type: 'challenge', network: id, open, nonce, proof: mine })
+  const answer = await line.receive('answer')
   const rttMs = performance.now() - askedMs
   if (secret !== undefined && !proves(answer.proof, secret, 'dialler', bound)) {
     return refuse('secret', wrongSecret(facts.peer))
   }
   const network = { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
   admit({ role, network, addresses: answer.addresses, rttMs })
-  await line.say({ type: 'welcome', replicas, addresses: advertisedIn(facts.addresses) })
+  await line.send({ type: 'welcome', replicas, addresses: advertisedIn(facts.addresses) })
 }
 
 export function advertisedIn(own: readonly string[]): string[] {
@@ -252,39 +246,14 @@ function proves(
   return given !== undefined && timingSafeEqual(given, prove(secret, side, bound))
 }
 
-/** Message framing. Each message starts with the version, so that any version can report a mismatch. */
-function helloStreamOf(stream: Stream, facts: HelloFacts): HelloStream {
-  const { peer, signal, version = PROTOCOL_VERSION } = facts
-  const frames = lpStream(stream, { maxDataLength: HELLO_BYTES_MAX, maxBufferSize: 4 * HELLO_BYTES_MAX })
-  const say = async (hello: Hello, spoken = version): Promise<void> => {
-    const bytes = encode(helloCodec, { version: spoken, hello })
-    await transfer(peer, signal, () => frames.write(bytes, { signal }))
-  }
-  return {
-    say,
-    async hear(type) {
-      const bytes = (await transfer(peer, signal, () => frames.read({ signal }))).subarray()
-      const spoken = decode(u16, bytes.subarray(0, 2))
-      if (spoken !== version) {
-        if (type === 'opening') await say({ type: 'refusal', reason: 'version', network: undefined })
-        throw wrongVersion(peer, spoken, version)
-      }
-      const { hello } = decode(helloCodec, bytes)
-      if (hello.type === 'refusal') throw refusalOf(hello, facts)
-      if (hello.type === type) return hello as Extract<Hello, { type: typeof type }>
-      throw new CairnError('BAD_MESSAGE', `${peer} sent "${hello.type}" where "${type}" was expected`)
-    }
-  }
-}
-
-/** Maps libp2p's many kinds of rejection to TIMEOUT or UNREACHABLE. */
-export async function transfer<T>(peer: PeerId, signal: AbortSignal, act: () => Promise<T>): Promise<T> {
-  try {
-    return await act()
-  } catch (cause) {
-    if (signal.aborted) throw new CairnError('TIMEOUT', `${peer} did not answer in time`, { cause })
-    throw new CairnError('UNREACHABLE', `${peer} closed the connection at once`, { cause })
-  }
+function lineOf(stream: Stream, facts: HelloFacts): HelloStream<Hello> {
+  return helloStreamOf<Hello>(stream, facts, {
+    codec: helloCodec,
+    version: facts.version ?? PROTOCOL_VERSION,
+    bytesMax: HELLO_BYTES_MAX,
+    versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
+    errorOf: (refusal) => refusalOf(refusal, facts)
+  })
 }
 
 function refusalOf(
@@ -303,12 +272,6 @@ function refusalOf(
         hint: 'try again shortly'
       })
   }
-}
-
-export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnError {
-  const hint = `update cairn ${theirs > ours ? 'on this machine' : 'on the other machine'}`
-  const words = `${peer} speaks version ${theirs} of the protocol, this node version ${ours}`
-  return new CairnError('WRONG_VERSION', words, { hint })
 }
 
 export function wrongNetwork(ours: string | undefined, theirs: string | undefined): CairnError {

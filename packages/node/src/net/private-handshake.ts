@@ -44,8 +44,8 @@ export async function initiatePrivateHandshake(stream: Stream, role: Role, facts
   const { id: network = '', secret: founding, invite } = facts.credentials
   const line = lineOf(stream, facts)
   const nonce = randomBytes(NONCE_BYTES)
-  await line.say({ type: 'opening', role, network, nonce, terms: invite?.terms })
-  const challenge = await line.hear('challenge')
+  await line.send({ type: 'opening', role, network, nonce, terms: invite?.terms })
+  const challenge = await line.receive('challenge')
   const bound = { role, network, dialler: self, listener: peer, nonces: [nonce, challenge.nonce] as const }
   const secrets = founding === undefined ? [] : gatekeeper.secrets(founding)
   const invited = invite === undefined ? [] : [invite.key]
@@ -58,8 +58,8 @@ export async function initiatePrivateHandshake(stream: Stream, role: Role, facts
   const { digest } = gatekeeper.admission()
   line.allowLedgers()
   const askedMs = performance.now()
-  await line.say({ type: 'answer', proofs, addresses: advertisedIn(facts.addresses), digest })
-  const { replicas, addresses, ledger, ...welcome } = await line.hear('welcome')
+  await line.send({ type: 'answer', proofs, addresses: advertisedIn(facts.addresses), digest })
+  const { replicas, addresses, ledger, ...welcome } = await line.receive('welcome')
   const rttMs = performance.now() - askedMs
   if (ledger !== undefined) {
     await gatekeeper.merge(ledger) // a dispute may end when the listener has seen this node's ledger
@@ -79,7 +79,7 @@ export async function acceptPrivateHandshake(
   const { gatekeeper, self, peer } = facts
   const { id, replicas, secret: founding } = facts.credentials
   const line = lineOf(stream, facts)
-  const { role, network, nonce: theirs, terms } = await line.hear('opening')
+  const { role, network, nonce: theirs, terms } = await line.receive('opening')
   if (id === undefined || replicas === undefined || founding === undefined) return line.refuse('unready')
   if (network !== id) return line.refuse('network', network)
   if (gatekeeper.admission().expelled.has(peer)) return line.refuse('expelled')
@@ -89,8 +89,8 @@ export async function acceptPrivateHandshake(
     return terms === undefined ? [secret] : [secret, inviteKeyOf(secret, terms)]
   })
   const askedMs = performance.now()
-  await line.say({ type: 'challenge', nonce, proofs: keys.map((key) => prove(key, 'listener', bound)) })
-  const { proofs, addresses, digest } = await line.hear('answer')
+  await line.send({ type: 'challenge', nonce, proofs: keys.map((key) => prove(key, 'listener', bound)) })
+  const { proofs, addresses, digest } = await line.receive('answer')
   const rttMs = performance.now() - askedMs
   const isProved = (key: string): boolean => isAmong(proofs, key, 'dialler', bound)
   const refusal = isListed(facts) ? undefined : await examine(facts, { founding, terms, isProved })
@@ -106,7 +106,7 @@ export async function acceptPrivateHandshake(
   }
   if (ledger === undefined) admit(admitted)
   else line.allowLedgers()
-  await line.say({ type: 'welcome', ...told, ledger })
+  await line.send({ type: 'welcome', ...told, ledger })
   if (ledger === undefined) return
   await receiveLedger(line, facts)
   admit(admitted)
@@ -151,11 +151,11 @@ async function checkTerms(facts: Facts, { expiresS, once }: InviteTerms): Promis
 /** The check and the read of the ledger are one step, or a revocation between them would leak its secret. */
 function sendLedger(line: Line, { gatekeeper, peer }: Facts): Promise<void> {
   if (!gatekeeper.admits(peer)) return line.refuse('revoked')
-  return line.say({ type: 'ledger', ledger: gatekeeper.admission().ledger })
+  return line.send({ type: 'ledger', ledger: gatekeeper.admission().ledger })
 }
 
 async function receiveLedger(line: Line, { gatekeeper }: Facts): Promise<void> {
-  const { ledger } = await line.hear('ledger')
+  const { ledger } = await line.receive('ledger')
   if (!(await gatekeeper.merge(ledger))) await line.refuse('disputed')
 }
 

@@ -1,9 +1,7 @@
-/** Messages, framing and refusals of `/cairn/hello/3` (`private-handshake.ts`). */
+/** Messages and refusals of `/cairn/hello/3` (`private-handshake.ts`). */
 import {
   CairnError,
   type Decoded,
-  decode,
-  encode,
   fixed,
   hex,
   LEDGER_LIMITS,
@@ -21,7 +19,6 @@ import {
   union
 } from '@cairn/core'
 import type { Stream } from '@libp2p/interface'
-import { lpStream } from '@libp2p/utils'
 import { termsCodec } from '../home/invite-key.ts'
 import {
   addresses,
@@ -29,11 +26,10 @@ import {
   NONCE_BYTES,
   PROOF_BYTES,
   ROLES,
-  transfer,
   wrongNetwork,
-  wrongSecret,
-  wrongVersion
+  wrongSecret
 } from './admission.ts'
+import { type HelloStream, helloStreamOf } from './hello-stream.ts'
 
 /** A proof of each secret, and of the invite under each. */
 const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
@@ -65,10 +61,7 @@ const message = union(
 type Hello = Decoded<typeof message>
 const framed = struct({ version: u16, hello: message })
 
-export interface Line {
-  say(hello: Hello): Promise<void>
-  /** @throws CairnError if the peer refuses, or sends another message */
-  hear<T extends Hello['type']>(type: T): Promise<Extract<Hello, { type: T }>>
+export interface Line extends Pick<HelloStream<Hello>, 'send' | 'receive'> {
   /** Sends a refusal, and throws this side's error. */
   refuse(reason: Reason, theirNetwork?: string): Promise<never>
   /** Raises the size limit, once the peer is trusted and is waiting for a message. */
@@ -81,36 +74,26 @@ export interface Expulsion {
 }
 
 export function lineOf(stream: Stream, facts: HelloFacts & { expulsion: Expulsion }): Line {
-  const { peer, signal, credentials, version = PROTOCOL_VERSION } = facts
-  const limited = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 2 * bytes })
-  let frames = lpStream(stream, limited(STRANGER_BYTES_MAX))
-  const say: Line['say'] = (hello) =>
-    transfer(peer, signal, () => frames.write(encode(framed, { version, hello }), { signal }))
+  const { send, receive, limitTo } = helloStreamOf<Hello>(stream, facts, {
+    codec: framed,
+    version: facts.version ?? PROTOCOL_VERSION,
+    bytesMax: STRANGER_BYTES_MAX,
+    versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
+    errorOf({ reason, network }) {
+      const error = refusedBy(facts, reason, network)
+      if (reason === 'expelled') facts.expulsion.error = error
+      return error
+    }
+  })
   return {
-    say,
-    async hear(type) {
-      const bytes = (await transfer(peer, signal, () => frames.read({ signal }))).subarray()
-      const spoken = decode(u16, bytes.subarray(0, 2))
-      if (spoken !== version) {
-        if (type === 'opening') await say({ type: 'refusal', reason: 'version', network: undefined })
-        throw wrongVersion(peer, spoken, version)
-      }
-      const { hello } = decode(framed, bytes)
-      if (hello.type === 'refusal') {
-        const error = refusedBy(facts, hello.reason, hello.network)
-        if (hello.reason === 'expelled') facts.expulsion.error = error
-        throw error
-      }
-      if (hello.type === type) return hello as Extract<Hello, { type: typeof type }>
-      throw new CairnError('BAD_MESSAGE', `${peer} sent "${hello.type}" where "${type}" was expected`)
-    },
+    send,
+    receive,
     async refuse(reason, theirNetwork) {
-      await say({ type: 'refusal', reason, network: reason === 'network' ? credentials.id : undefined })
+      const network = reason === 'network' ? facts.credentials.id : undefined
+      await send({ type: 'refusal', reason, network })
       throw refusalOf(facts, reason, theirNetwork)
     },
-    allowLedgers() {
-      frames = lpStream(frames.unwrap(), limited(LEDGER_LIMITS.bytes + STRANGER_BYTES_MAX))
-    }
+    allowLedgers: () => limitTo(LEDGER_LIMITS.bytes + STRANGER_BYTES_MAX)
   }
 }
 

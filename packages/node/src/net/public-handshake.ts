@@ -9,8 +9,6 @@ import {
   bytes,
   CairnError,
   type Decoded,
-  decode,
-  encode,
   hex,
   NETWORK_ID_BYTES,
   oneOf,
@@ -21,7 +19,6 @@ import {
   union
 } from '@cairn/core'
 import type { Stream } from '@libp2p/interface'
-import { lpStream } from '@libp2p/utils'
 import { decodeGenesis, encodeGenesis, GENESIS_BYTES_MAX, genesisId } from '../home/genesis.ts'
 import { networkOf } from '../home/network.ts'
 import {
@@ -31,9 +28,9 @@ import {
   type HelloFacts,
   PUBLIC_VERSION,
   type Role,
-  transfer,
   wrongNetwork
 } from './admission.ts'
+import { type HelloStream, helloStreamOf } from './hello-stream.ts'
 
 export const PUBLIC_HELLO_PROTOCOL = '/cairn/hello/2'
 /** The longest message: a genesis, and eight addresses. */
@@ -66,14 +63,9 @@ export async function initiatePublicHandshake(
   const line = lineOf(stream, facts)
   const { id } = facts.credentials
   const askedMs = performance.now()
-  await line.say({ type: 'opening', role, network: id, addresses: advertisedIn(facts.addresses) })
-  const welcome = await line.hear()
+  await line.send({ type: 'opening', role, network: id, addresses: advertisedIn(facts.addresses) })
+  const welcome = await line.receive('welcome')
   const rttMs = performance.now() - askedMs
-  if (welcome.type === 'refusal') {
-    if (welcome.reason === 'network') throw wrongNetwork(id, welcome.network)
-    throw notJoinedError(facts.peer)
-  }
-  if (welcome.type !== 'welcome') throw unexpected(facts.peer, welcome)
   const genesis = decodeGenesis(welcome.genesis, id ?? genesisId(welcome.genesis))
   return { role, network: networkOf(genesis), addresses: welcome.addresses, rttMs }
 }
@@ -85,48 +77,35 @@ export async function acceptPublicHandshake(
   admit: (admitted: Admitted) => void
 ): Promise<void> {
   const line = lineOf(stream, facts)
-  const opening = await line.hear()
-  if (opening.type !== 'opening') throw unexpected(facts.peer, opening)
+  const opening = await line.receive('opening')
   const { genesis, id } = facts.credentials
   if (genesis === undefined || id === undefined) {
-    await line.say({ type: 'refusal', reason: 'unready', network: undefined })
+    await line.send({ type: 'refusal', reason: 'unready', network: undefined })
     throw notJoinedError(facts.self)
   }
   if (opening.network !== undefined && opening.network !== id) {
-    await line.say({ type: 'refusal', reason: 'network', network: id })
+    await line.send({ type: 'refusal', reason: 'network', network: id })
     throw wrongNetwork(id, opening.network)
   }
   const { role, addresses } = opening
   admit({ role, network: networkOf(genesis), addresses, rttMs: undefined })
-  await line.say({
+  await line.send({
     type: 'welcome',
     genesis: encodeGenesis(genesis),
     addresses: advertisedIn(facts.addresses)
   })
 }
 
-function lineOf(stream: Stream, { peer, signal }: HelloFacts) {
-  const frames = lpStream(stream, { maxDataLength: HELLO_BYTES_MAX, maxBufferSize: 2 * HELLO_BYTES_MAX })
-  return {
-    async say(hello: PublicHello): Promise<void> {
-      const bytes = encode(codec, { version: PUBLIC_VERSION, hello })
-      await transfer(peer, signal, () => frames.write(bytes, { signal }))
-    },
-    async hear(): Promise<PublicHello> {
-      const bytes = (await transfer(peer, signal, () => frames.read({ signal }))).subarray()
-      const version = decode(u16, bytes.subarray(0, 2))
-      if (version === PUBLIC_VERSION) return decode(codec, bytes).hello
-      throw new CairnError('WRONG_VERSION', `${peer} uses handshake version ${version}`, {
-        hint: `update cairn ${version > PUBLIC_VERSION ? 'on this machine' : 'on the other machine'}`
-      })
-    }
-  }
+function lineOf(stream: Stream, facts: HelloFacts): HelloStream<PublicHello> {
+  return helloStreamOf<PublicHello>(stream, facts, {
+    codec,
+    version: PUBLIC_VERSION,
+    bytesMax: HELLO_BYTES_MAX,
+    errorOf: ({ reason, network }) =>
+      reason === 'network' ? wrongNetwork(facts.credentials.id, network) : notJoinedError(facts.peer)
+  })
 }
 
 function notJoinedError(peer: PeerId): CairnError {
   return new CairnError('BUSY', `${peer} has not joined a network itself yet`, { hint: 'try again shortly' })
-}
-
-function unexpected(peer: PeerId, { type }: PublicHello): CairnError {
-  return new CairnError('BAD_MESSAGE', `${peer} sent "${type}" out of order`)
 }
