@@ -2,7 +2,7 @@
  * Peer transport: libp2p (TCP, Noise, Yamux) carrying the handshake, control frames and block transfers. Its
  * only decision is admission.
  */
-import { CairnError, type Looking, type PeerId } from '@cairn/core'
+import type { CairnError, Looking, PeerId } from '@cairn/core'
 import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -18,14 +18,13 @@ import {
   startLibp2p
 } from '../channels/libp2p.ts'
 import { type Gate, gateOf } from '../channels/public-addresses.ts'
-import { streamChannel } from '../channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
 import { createSecure, hostsOf, type Secure } from '../channels/tls-peers.ts'
 import type { Network } from '../home/network.ts'
 import { type Credentials, HELLO_PROTOCOL, isPublic, type Role, wrongSecret } from './admission.ts'
 import { type Bulk, createBulk } from './bulk.ts'
 import { type BulkServer, serveBulk, serverBudgets } from './bulk-server.ts'
-import { CONTROL_PROTOCOL, createControl } from './control.ts'
+import { createControl } from './control.ts'
 import { createLinks, HELLO_MS, type Links } from './links.ts'
 import {
   type Binding,
@@ -37,9 +36,16 @@ import {
 import { PRIVATE_HELLO_PROTOCOL, type PrivateAdmission } from './private-handshake.ts'
 import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
 import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type RpcResponder } from './rpc.ts'
-
-export const BULK_PROTOCOL = '/cairn/bulk/1'
-const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
+import {
+  keptChannels,
+  type Offer,
+  offerTo,
+  openChannel,
+  PROTOCOLS,
+  peerOf,
+  serveStream,
+  serveUntilEnd
+} from './streams.ts'
 
 /** Stall timeouts, ms. */
 const BULK_STALL_MS = 10_000
@@ -267,17 +273,6 @@ function stallMsOf(role: Role, { bulkStallMs }: Limits): number {
   return role === 'bulk' ? bulkStallMs : CONTROL_STALL_MS
 }
 
-async function openChannel(
-  links: Links,
-  peer: PeerId,
-  { role, stallMs }: { role: Role; stallMs: number }
-): Promise<ByteChannel> {
-  const connection = await links.connection(peer, role)
-  const channel = streamChannel(await openStream(connection, role, peer), peer, { stallMs })
-  if (role === 'bulk') closeWhenUnused(connection, channel)
-  return channel
-}
-
 async function offerProtocols(options: TransportOptions, parts: Made): Promise<void> {
   const { on, bulkPort, admission, privateAdmission } = options
   const { libp2p, links, limits, secure, serving, questions, greeted, offerPublic } = parts
@@ -286,7 +281,7 @@ async function offerProtocols(options: TransportOptions, parts: Made): Promise<v
   if (isPublic(admission)) await offerPublic()
   for (const role of ['control', 'bulk'] as const) {
     const how = { role, links, on, stallMs: stallMsOf(role, limits), serve: serving[role] }
-    const serve = (stream: Stream, connection: Connection) => answer(stream, connection, how)
+    const serve = (stream: Stream, connection: Connection) => serveStream(stream, connection, how)
     await libp2p.handle(PROTOCOLS[role], serve, { maxInboundStreams: STREAMS_A_PROTOCOL_MAX })
   }
   const offer = offerTo(libp2p, links)
@@ -362,89 +357,6 @@ function transportOf(
 function portsOf(addresses: readonly Multiaddr[]): number[] {
   const ports = addresses.map((address) => Number(/\/tcp\/(\d+)/.exec(address.toString())?.[1]))
   return [...new Set(ports.filter(Number.isInteger))]
-}
-
-async function openStream(connection: Connection, role: Role, peer: PeerId): Promise<Stream> {
-  try {
-    return await connection.newStream(PROTOCOLS[role], { maxOutboundStreams: STREAMS_A_PROTOCOL_MAX })
-  } catch (cause) {
-    throw new CairnError('UNREACHABLE', `lost the connection to ${peer}`, { cause })
-  }
-}
-
-/** Caches one channel per peer, and reopens it after it ends. */
-function keptChannels(open: (peer: PeerId) => Promise<ByteChannel>): (peer: PeerId) => Promise<ByteChannel> {
-  const channels = new Map<PeerId, ByteChannel>()
-  return async (peer) => {
-    const kept = channels.get(peer)
-    if (kept !== undefined && !kept.gone.aborted) return kept
-    const channel = await open(peer)
-    channels.set(peer, channel)
-    channel.gone.addEventListener('abort', () => {
-      if (channels.get(peer) === channel) channels.delete(peer)
-    })
-    return channel
-  }
-}
-
-function closeWhenUnused(connection: Connection, channel: ByteChannel): void {
-  channel.gone.addEventListener('abort', () => {
-    if (connection.status !== 'open' || connection.streams.length > 0) return
-    connection.close().catch((cause) => connection.abort(cause))
-  })
-}
-
-interface InboundContext {
-  role: Role
-  links: Links
-  on: TransportEvents
-  stallMs: number
-  serve(peer: PeerId, channel: ByteChannel): Promise<void>
-}
-
-/** Serves a stream that a peer opened, if its connection was admitted for that role. */
-async function answer(stream: Stream, connection: Connection, how: InboundContext): Promise<void> {
-  const role = await how.links.roleOf(connection)
-  if (role !== how.role) return stream.abort(new Error('not admitted'))
-  const peer = connection.remotePeer.toString() as PeerId
-  const channel = streamChannel(stream, peer, { stallMs: how.stallMs })
-  await serveUntilEnd(peer, channel, how.serve, how.on)
-}
-
-async function serveUntilEnd(
-  peer: PeerId,
-  channel: ByteChannel,
-  serve: (peer: PeerId, channel: ByteChannel) => Promise<void>,
-  on: TransportEvents
-): Promise<void> {
-  try {
-    await serve(peer, channel)
-    await channel.close()
-  } catch (cause) {
-    channel.abort(cause as Error)
-    if (CairnError.is(cause, 'BAD_MESSAGE')) on.rejected(peer, cause)
-  }
-}
-
-type Offer = (
-  protocol: string,
-  maxInboundStreams: number,
-  answer: (stream: Stream, connection: Connection) => Promise<void>
-) => Promise<void>
-
-const peerOf = ({ remotePeer }: Connection) => remotePeer.toString() as PeerId
-
-/** Registers protocols that are served only on admitted control connections. */
-function offerTo(libp2p: Libp2p<Parts>, { roleOf }: Links): Offer {
-  return (protocol, maxInboundStreams, answer) =>
-    libp2p.handle(
-      protocol,
-      async (stream, connection) => {
-        if ((await roleOf(connection)) === 'control') await answer(stream, connection)
-        else stream.abort(new Error('not admitted'))
-      },
-      { maxInboundStreams }
-    )
 }
 
 /** A ticket alone grants access to bulk transfers, so it is issued only after admission. */

@@ -12,7 +12,7 @@ import {
   readMessage
 } from '../../src/channels/frame.ts'
 import { newNetwork } from '../../src/home/network.ts'
-import { BULK_PROTOCOL } from '../../src/net/transport.ts'
+import { BULK_PROTOCOL } from '../../src/net/streams.ts'
 import { codeOf, keyOf, openPair, openPeer, until } from '../support/peers.ts'
 import { openRaw, outcomeOf } from '../support/raw.ts'
 import { scoped } from '../support/scope.ts'

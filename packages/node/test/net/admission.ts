@@ -14,7 +14,7 @@ import * as assert from 'uvu/assert'
 import { newNetwork } from '../../src/home/network.ts'
 import { HELLO_PROTOCOL, type Hello, helloCodec } from '../../src/net/admission.ts'
 import { CONTROL_PROTOCOL } from '../../src/net/control.ts'
-import { BULK_PROTOCOL } from '../../src/net/transport.ts'
+import { BULK_PROTOCOL } from '../../src/net/streams.ts'
 import { codeOf, openPeer, type TestPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
