@@ -24,26 +24,35 @@ var marker = &operation{}
 
 type state struct {
 	bucket
+	// Follows from the set of ordered operations, so equality can ignore it.
+	awaited     readCounts
 	afterMarker bool
 }
 
-var model = porcupine.Model{
-	Init: func() interface{} { return state{} },
-	Step: func(before, input, _ interface{}) (bool, interface{}) {
-		s, op := before.(state), input.(*operation)
-		if op == marker || s.afterMarker {
-			return true, state{afterMarker: true}
-		}
-		outcome, next := s.apply(op)
-		if op.Outcome == "unknown" {
-			// Ordering it where it changes nothing would only enlarge the search.
-			return !next.equals(s.bucket), state{bucket: next}
-		}
-		return outcome == op.Outcome, state{bucket: next}
-	},
-	Equal: func(a, b interface{}) bool {
-		return a.(state).afterMarker == b.(state).afterMarker && a.(state).equals(b.(state).bucket)
-	},
+func modelFor(reads readCounts) porcupine.Model {
+	return porcupine.Model{
+		Init: func() interface{} { return state{} },
+		Step: func(before, input, _ interface{}) (bool, interface{}) {
+			s, op := before.(state), input.(*operation)
+			if op == marker || s.afterMarker {
+				return true, state{afterMarker: true}
+			}
+			outcome, next := s.apply(op)
+			fits := outcome == op.Outcome
+			if op.Outcome == "unknown" {
+				// Ordering it where it changes nothing would only enlarge the search.
+				fits = !next.equals(s.bucket)
+			}
+			if !fits {
+				return false, s
+			}
+			awaited, fits := s.awaited.after(op, s.objects, next.objects, reads)
+			return fits, state{bucket: next, awaited: awaited}
+		},
+		Equal: func(a, b interface{}) bool {
+			return a.(state).afterMarker == b.(state).afterMarker && a.(state).equals(b.(state).bucket)
+		},
+	}
 }
 
 type verdict struct {
@@ -63,7 +72,7 @@ func check(name string, operations []*operation) verdict {
 		}
 		history = append(history, porcupine.Operation{Input: op, Call: op.StartUs, Return: end})
 	}
-	result, info := porcupine.CheckOperationsVerbose(model, history, searchLimit)
+	result, info := porcupine.CheckOperationsVerbose(modelFor(countReads(operations)), history, searchLimit)
 	if result == porcupine.Ok {
 		return verdict{Bucket: name, Result: result}
 	}
