@@ -5,6 +5,7 @@
 
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { directoryChurn, divergedRosters } from '../experiments/directory.ts'
+import { expulsion } from '../experiments/expulsion.ts'
 import { inlineCommits } from '../experiments/inline-commits.ts'
 import { leases } from '../experiments/leases.ts'
 import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
@@ -36,6 +37,7 @@ export const EXPERIMENTS = {
   minorityCreation: (seed) => minorityCreation(seed, false),
   divergedRosters,
   directoryChurn,
+  expulsion,
   splitVote,
   twoVotersLost
 } satisfies Record<string, (seed: number) => string | undefined | Promise<string | undefined>>
@@ -44,6 +46,21 @@ const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
+  {
+    name: 'an expelled node stays on the roster',
+    experiment: 'expulsion',
+    file: 'core/src/admission/roster.ts',
+    find: 'if (!members.has(id) && !roster.removed.has(id)) removeFromRoster(roster, id)',
+    put: ''
+  },
+  {
+    name: 'an expulsion by an expelled node holds',
+    seed: 3,
+    experiment: 'expulsion',
+    file: 'core/src/admission/merge.ts',
+    find: 'held.some(removesIssuer) || ',
+    put: ''
+  },
   {
     name: 'an inline record is finished without its blocks',
     seed: 2,
