@@ -106,7 +106,7 @@ export async function openDisk(parts: DiskParts) {
   })
   const { store } = disks
   ending.add(() => store.close())
-  registerReserve(home.path, () => disks.giveRoom())
+  registerReserve(home.path, () => disks.releaseBallast())
   const besides: SelectSurplus = async (some) => {
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)

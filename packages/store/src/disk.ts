@@ -186,7 +186,7 @@ export class DiskStore implements Volume {
   }
 
   /** Releases the ballast for other writers on a full disk. Later writes recreate it. */
-  async giveRoom(): Promise<void> {
+  async releaseBallast(): Promise<void> {
     await this.#room.release(this.#directory)
   }
 

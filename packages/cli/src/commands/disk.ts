@@ -68,6 +68,7 @@ async function add(session: Session, text: string): Promise<void> {
   const { path, capacity } = parseDisk(text)
   const disk = await (await session.firstClient()).disks.add(fullPath(path), { capacity, signal })
   out.result(disk, () => `${safe(disk.path)} is a disk of this node, with ${size(disk.capacity)}`)
+  if (disk.problem !== undefined) out.warn(safe(disk.problem))
   out.note('Its share of the blocks moves to it in the background. Watch: cairn disk ls')
 }
 

@@ -7,6 +7,7 @@ import { indexDirectory } from '../maintenance/recover.ts'
 import { CAPACITY_MIN } from '../segments/free-space.ts'
 import { type Disk, type DiskSet, failed, notMounted } from './disk-set.ts'
 import {
+  availableOn,
   checkMounted,
   copyIndex,
   defaultSize,
@@ -130,6 +131,8 @@ export interface Candidate extends Pick<DiskRecord, 'path' | 'capacity' | 'mount
   label: Label | undefined
   /** The entry of the list that it revives or replaces. */
   listed: Disk | undefined
+  /** Set if it is new, and its size exceeds the free space. */
+  warning: string | undefined
 }
 
 /** Checks a folder without writing to it. @throws CairnError BAD_CONFIG */
@@ -161,7 +164,17 @@ export async function examine({ set, node, home }: AttachContext, spec: DiskSpec
   const listed = same ?? atPath ?? drained
   if (listed === undefined && isFull) throw refuse(`a node has at most ${DISKS_MAX} disks`, 'drain one first')
   const capacity = spec.capacity ?? same?.record.capacity ?? (await defaultSize(path, mount))
-  return { path, mount, label, listed, capacity: checkCapacity(path, capacity) }
+  const warning = (await hasStore(path)) ? undefined : sizeWarning(path, capacity, await availableOn(path))
+  return { path, mount, label, listed, warning, capacity: checkCapacity(path, capacity) }
+}
+
+/** The size is the disk's weight in placement, so an oversized disk is given more than it can take. */
+function sizeWarning(path: string, capacity: number, available: number): string | undefined {
+  if (capacity <= available) return undefined
+  return (
+    `the disk ${path} has ${sized(available)} free, less than its size of ${sized(capacity)}, ` +
+    `and will fill up early; to change the size, restart the node with --disk ${path}:SIZE`
+  )
 }
 
 /** Labels a folder and enters it in the list, offline. */

@@ -58,7 +58,7 @@ export function isCrowded({ store, available }: Disk): boolean {
 }
 
 /** The bytes that a disk can still take. */
-export function roomOn(disk: Disk): number {
+export function freeOn(disk: Disk): number {
   const { capacity = 0, diskBytes = 0, full = true } = disk.store?.usage() ?? {}
   return full || isCrowded(disk) ? 0 : Math.max(0, Math.min(capacity - diskBytes, disk.available))
 }

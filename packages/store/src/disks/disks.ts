@@ -7,7 +7,7 @@ import type { ScrubOptions } from '../maintenance/background.ts'
 import type { ScrubReport } from '../maintenance/scrub.ts'
 import type { Identity } from '../segments/identity.ts'
 import { type AttachContext, attach, type DiskSpec, enlist, examine, findDisk } from './attach.ts'
-import { type Disk, DiskRefusal, failed, isCrowded, notMounted, roomOn } from './disk-set.ts'
+import { type Disk, DiskRefusal, failed, freeOn, isCrowded, notMounted } from './disk-set.ts'
 import { availableOn, isLabelled, mountOf, realPath, writeLabel } from './folders.ts'
 import { Mover } from './mover.ts'
 import { Router, sum } from './router.ts'
@@ -80,15 +80,21 @@ export class Disks {
     return status(full ? 'full' : 'ok')
   }
 
-  /** Adds a disk, replaces or revives an offline one, or cancels a drain. @throws CairnError BAD_CONFIG */
+  /**
+   * Adds a disk, replaces or revives an offline one, or cancels a drain. The result's `problem` may be a
+   * warning about the size.
+   * @throws CairnError BAD_CONFIG
+   */
   add(spec: DiskSpec): Promise<DiskStatus> {
     return this.#inTurn(async () => {
       const context = this.#context
       const { set, node } = context
       await this.#checkMounts()
       let disk = await findDisk(set, spec.path)
+      let problem: string | undefined
       if (disk?.store === undefined) {
         const candidate = await examine(context, spec)
+        problem = candidate.warning
         const [first] = set.disks
         if (!set.isManaged && first !== undefined) {
           await writeLabel(first.record.path, { node, disk: first.record.id })
@@ -109,7 +115,7 @@ export class Disks {
       }
       disk.record.role = 'active'
       await this.#rebalance()
-      return this.#statusOf(disk)
+      return { ...(problem && { problem }), ...this.#statusOf(disk) }
     })
   }
 
@@ -155,7 +161,7 @@ export class Disks {
       })
     }
     const { bytes } = disk.store.usage()
-    const free = others.reduce((total, one) => total + roomOn(one), 0)
+    const free = others.reduce((total, one) => total + freeOn(one), 0)
     if (bytes <= free) return
     throw new CairnError(
       'FULL',
@@ -235,11 +241,11 @@ export class Disks {
   }
 
   /** Releases the ballast of the disks that share a file system with the data directory. */
-  async giveRoom(): Promise<void> {
+  async releaseBallast(): Promise<void> {
     const { set, home } = this.#context
     const mount = await mountOf(await realPath(home))
     for (const { store, record } of set.disks)
-      if (!set.isManaged || record.mount === mount) await store?.giveRoom()
+      if (!set.isManaged || record.mount === mount) await store?.releaseBallast()
   }
 
   scrubStatus(): ScrubStatus {

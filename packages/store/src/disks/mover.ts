@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises'
 import { SLOTS, slotOf } from '@cairn/core'
-import { type Disk, DiskRefusal, type DiskSet, failed, roomOn } from './disk-set.ts'
+import { type Disk, DiskRefusal, type DiskSet, failed, freeOn } from './disk-set.ts'
 import { storeOn } from './folders.ts'
 import { preferred } from './layout.ts'
 import { moveSlots } from './slot-move.ts'
@@ -69,7 +69,7 @@ export class Mover {
       const set = this.#set
       const own = [...new Set(slots)].filter((slot) => set.ownerOf(slot) === from).sort((a, b) => a - b)
       if (own.length === 0) return true
-      const [to] = this.#withRoom(new Set([from])).sort((a, b) => roomOn(b) - roomOn(a))
+      const [to] = this.#withSpace(new Set([from])).sort((a, b) => freeOn(b) - freeOn(a))
       if (to === undefined || this.#isStopped) return false
       const bytes = new Map<number, number>()
       for (const { key, size = 0 } of await set.call(from, (store) => store.rowsIn(own))) {
@@ -86,8 +86,8 @@ export class Mover {
     })
   }
 
-  #withRoom(except: ReadonlySet<Disk>): Disk[] {
-    return this.#set.accepting().filter((disk) => !except.has(disk) && roomOn(disk) > 0)
+  #withSpace(except: ReadonlySet<Disk>): Disk[] {
+    return this.#set.accepting().filter((disk) => !except.has(disk) && freeOn(disk) > 0)
   }
 
   #hasWork(): boolean {
@@ -146,16 +146,16 @@ export class Mover {
     for (const disk of set.online()) await this.#finish(disk, refused)
   }
 
-  /** A slot goes to its preferred disk if that has room. From a disk that must be emptied, it goes to any. */
+  /** A slot goes to its preferred disk if that has space, or to any if its own disk must be emptied. */
   #forOwnSlots(disk: Disk, refused: ReadonlySet<Disk>): Choice {
     const set = this.#set
-    const [accepting, roomy] = [set.accepting(), this.#withRoom(refused)]
+    const [accepting, spacious] = [set.accepting(), this.#withSpace(refused)]
     const mayStay = accepting.includes(disk)
     return (slot) => {
       if (set.ownerOf(slot) !== disk) return undefined
-      if (!mayStay) return preferred(slot, roomy) ?? 'stuck'
+      if (!mayStay) return preferred(slot, spacious) ?? 'stuck'
       const best = preferred(slot, accepting) as Disk
-      return best !== disk && roomy.includes(best) ? best : undefined
+      return best !== disk && spacious.includes(best) ? best : undefined
     }
   }
 

@@ -81,7 +81,10 @@ async function configure(context: StartupOptions & DisksContext): Promise<void> 
       isChanged = true
     }
   }
-  for (const candidate of added) await enlist(context, candidate)
+  for (const candidate of added) {
+    await enlist(context, candidate)
+    if (candidate.warning !== undefined) onNote(candidate.warning)
+  }
   if (!isChanged && added.length === 0) return
   set.edited()
   if (saved === undefined && set.disks.every(({ record }) => !record.unmerged)) {

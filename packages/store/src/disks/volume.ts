@@ -27,7 +27,7 @@ export interface RowSize {
 export interface Volume extends Store {
   readonly identity: Readonly<Identity>
   readonly created: boolean
-  giveRoom(): Promise<void>
+  releaseBallast(): Promise<void>
   scrubStatus(): ScrubStatus
   scrubNow(options?: ScrubOptions): Promise<ScrubReport>
   /** The next run of slots, from `fromSlot`. */

@@ -36,6 +36,16 @@ several('a node with only its data directory has no layout, and keeps its blocks
   })
 )
 
+several('a new disk that is larger than its free space is accepted with a warning', () =>
+  withRig(async (rig) => {
+    const disks = await rig.start(['a'])
+    await mkdir(rig.path('b'), { recursive: true })
+    const added = await disks.add({ path: rig.path('b'), capacity: 2 ** 52 })
+    assert.is(added.state, 'ok')
+    assert.match(added.problem ?? '', /free, less than its size/)
+  })
+)
+
 several('a move keeps the age of tombstones, and lists unclaimed blocks once', () =>
   withRig(async (rig) => {
     const disks = await rig.start(['a', 'b'])
