@@ -109,7 +109,8 @@ function leaseText(ms: number): string {
   return `your data expires after this node has been offline for ${duration(ms)}`
 }
 
-function stateText({ full, readOnly }: Usage): string {
+function stateText({ full, readOnly, capacity }: Usage): string {
+  if (readOnly && capacity === 0) return ' (no usable disk)'
   if (readOnly) return ' (read-only: the disk rejects writes)'
   return full ? ' (full)' : ''
 }

@@ -65,7 +65,7 @@ type State = 'room' | 'full' | 'read-only'
 const SAID: Record<State, ['info' | 'warn' | 'error', string]> = {
   room: ['info', 'space is available again: accepting new blocks'],
   full: ['warn', 'full: stored blocks are kept, and new blocks go to other nodes'],
-  'read-only': ['error', 'the disk is read-only: stored blocks are kept, and new blocks are refused']
+  'read-only': ['error', 'no disk accepts writes: new blocks go to other nodes; check cairn disk ls']
 }
 
 function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {

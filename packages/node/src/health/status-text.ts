@@ -67,8 +67,8 @@ export function reasonOf(
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
   const able = takersIn(shell.core.holders).length
   if (able < wanted) {
-    const full = placed.length - able
-    return `${blocks} to copy once there is free space: ${full} of ${placed.length} nodes are full${quiet}`
+    const unable = `${placed.length - able} of ${placed.length} nodes are full or have no writable disk`
+    return `${blocks} to copy once there is free space: ${unable}${quiet}`
   }
   const braked = repairPausedFor(shell.core)
   if (braked !== undefined) return `${circuitBreakerText(braked, short, wanted)}${quiet}`
