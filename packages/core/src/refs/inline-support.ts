@@ -26,7 +26,9 @@ function isSupported(node: Node): boolean {
 
 /** Whether these blocks can travel with a proposal now. If not, they must be stored before it. */
 export function mayInline(node: Node, blocks: Blocks): boolean {
-  return isSupported(node) && fitsInline(node.refs, node.holders, blocks)
+  // A proposer stores the blocks of each lost race, so the handover of a leaving one would never end.
+  const isLeaving = !node.holders.standing.has(node.refs.table.self)
+  return !isLeaving && isSupported(node) && fitsInline(node.refs, node.holders, blocks)
 }
 
 /** Whether the blocks are within the limits, and every online node has ample space. */

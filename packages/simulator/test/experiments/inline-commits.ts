@@ -175,6 +175,15 @@ inline('blocks are stored before the proposal while a node is older or short of 
   assert.equal([isInline(commit(world, 0).record), isInline(commit(world, 0).record)], [false, true])
 })
 
+inline('a leaving node uploads its blocks first, so that it gains none to hand over', () => {
+  const world = startInlineWorld(4, 5)
+  feed(world.cluster, 0, { type: 'leave' })
+  wait(world, 1_000)
+  const { record } = commit(world, 0)
+  assert.not.ok(isInline(record))
+  for (const key of keysOf(world, record)) assert.not.ok(durableOn(world.cluster, key).includes(0))
+})
+
 inline('a proposal whose blocks were lost with its proposer does not block the name', () => {
   const world = startInlineWorld(5, 3)
   const { cluster } = world
