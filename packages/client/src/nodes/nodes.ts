@@ -148,6 +148,10 @@ export function createNodes(
   const call = async (node: NodeAt, asked: Call): Promise<Response> => {
     const response = await watched(node, asked, async (signal) => {
       const answer = await fetch(node.url + asked.path, initOf(node, asked, signal))
+      if (isRedirect(answer)) {
+        await answer.body?.cancel()
+        throw new Error('unexpected redirect')
+      }
       following.set(answer, signal)
       return answer
     })
@@ -267,11 +271,17 @@ function initOf(node: NodeAt, asked: Call, signal: AbortSignal): RequestInit {
     method,
     headers: headersOf(node, asked),
     signal,
-    redirect: 'error', // a node never redirects, and the token must not follow one
+    // A node never redirects, and the token must not follow a redirect. With 'error', Node's `fetch` ignores
+    // the signal after a garbage collection.
+    redirect: 'manual',
     credentials: 'omit',
     cache: 'no-store',
     ...(body === undefined ? {} : { body: body as BodyInit })
   }
+}
+
+function isRedirect({ type, status }: Response): boolean {
+  return type === 'opaqueredirect' || [301, 302, 303, 307, 308].includes(status)
 }
 
 /** Probes a silent node's liveness: a suspended process keeps its sockets open. */

@@ -117,7 +117,7 @@ async function soap(
   const fields = Object.entries(args).map(([name, value]) => `<${name}>${value}</${name}>`)
   const response = await fetch(controlUrl, {
     method: 'POST',
-    redirect: 'error',
+    redirect: 'manual', // with 'error', the timeout would be lost in a garbage collection
     signal: AbortSignal.timeout(timeoutMs),
     headers: { 'Content-Type': 'text/xml; charset="utf-8"', SOAPAction: `"${type}#${action}"` },
     body:
