@@ -73,7 +73,7 @@ import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport, type Transport } from './net/transport.ts'
 import { perform } from './perform.ts'
-import { followLedger, openPrivateAdmission } from './private-network.ts'
+import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
 import { runningShell } from './running.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
@@ -273,6 +273,8 @@ async function start(
   await startParticipating(shell, ending)
   const unfinished = joins ? await awaitHandover(shell) : undefined
   if (unfinished !== undefined) notes.push(unfinished)
+  const refusal = known && (await refusalAt(given, shell))
+  if (refusal !== undefined) notes.push(refusal)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
   const recovery = await startSiblings(shell, ending, created === undefined)
   return createCairnNode(shell, {

@@ -1,9 +1,14 @@
 /** Wiring of a private network's admission ledger to the handshake and the core. */
+import { CairnError } from '@cairn/core'
+import { withinLimit } from './base/shutdown.ts'
 import { openGatekeeper } from './home/gatekeeper.ts'
 import { redeemInvite } from './names/invites.ts'
 import type { Credentials } from './net/admission.ts'
 import type { PrivateAdmission } from './net/private-handshake.ts'
 import type { Shell } from './shell/shell.ts'
+
+/** The wait for an answer from the nodes that a restarted node was told to join, ms. */
+const ANSWER_MS = 1_000
 
 /** Undefined unless the credentials are those of a private network. */
 export async function openPrivateAdmission(
@@ -34,4 +39,22 @@ export function followLedger(shell: Pick<Shell, 'privateNetwork' | 'dispatch' | 
   }
   apply()
   gatekeeper.onChange(apply)
+}
+
+/**
+ * A warning if a node at these addresses refuses this one. The refusal is unproven, and may come from a
+ * stolen node, so it never stops the start.
+ */
+export async function refusalAt(
+  addresses: readonly string[],
+  { transport, privateNetwork }: Pick<Shell, 'transport' | 'privateNetwork'>
+): Promise<string | undefined> {
+  if (privateNetwork === undefined || addresses.length === 0) return undefined
+  let refusal: CairnError | undefined
+  const dial = transport.dial(addresses).catch((error: unknown) => {
+    // After any other failure the core dials again, and logs the result.
+    if (CairnError.is(error, 'WRONG_SECRET')) refusal = error
+  })
+  await withinLimit(dial, ANSWER_MS)
+  return refusal && `NOT joined: ${refusal.message}; ${refusal.hint}`
 }

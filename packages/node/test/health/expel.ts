@@ -116,6 +116,7 @@ expel(
       await cp(nodes.home(3), nodes.home(4), { recursive: true })
       const copy = await nodes.add({ join: a.invite() })
       await logged(eventsOf(copy), /it was expelled/)
+      assert.match(copy.notes.join(), /NOT joined: .*it was expelled/)
       const reportsIt = async () => /it was expelled.*empty data directory/.test((await copy.status()).reason)
       await eventually(reportsIt, 'its status reports the expulsion')
       assert.equal(
