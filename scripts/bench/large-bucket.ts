@@ -2,7 +2,8 @@
  * Cost of a large bucket on three nodes: 4 KiB objects with random keys are written, then deleted while
  * another client lists them. CPU and disk are counted until the nodes are quiet, because folds and garbage
  * collection are part of the price of a write. With `--bulk`, the objects between the timed phases are loaded
- * through the library in key order, which is faster but says nothing about that price. Linux only.
+ * through the library in key order, at 256 bytes each, which is faster but says nothing about that price.
+ * Linux only.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -27,6 +28,7 @@ const { objects, clients, keep, now, bulk } = flagsOf({
 /** Objects per timed phase, at most, and per commit of the bulk load. */
 const PHASE_OBJECTS = bulk ? 8_000 : 50_000
 const BULK_OBJECTS = 1_000
+const BULK_OBJECT_BYTES = 256
 /** The grace period of garbage collection, and a minute for the last tombstones. */
 const GRACE_MS = 660_000
 const OBJECT_BYTES = 4_096
@@ -105,10 +107,10 @@ async function load(endpoint: Endpoint, count: number): Promise<void> {
   await cli('--home', home, 'stop')
   const node = await createNode({ home, tuneV8: true })
   const changeOf = (index: number) => {
-    const bytes = new Uint8Array(randomBytes(OBJECT_BYTES))
+    const bytes = new Uint8Array(randomBytes(BULK_OBJECT_BYTES))
     const etag = hash('md5', bytes)
     const start = Math.floor((index / count) * 2 ** 32).toString(16)
-    const object = { cid: cidOf(bytes), size: OBJECT_BYTES, etag, modifiedMs: Date.now() }
+    const object = { cid: cidOf(bytes), size: bytes.length, etag, modifiedMs: Date.now() }
     return { key: start.padStart(8, '0') + etag.slice(8), object, bytes }
   }
   try {
@@ -158,6 +160,7 @@ async function deleteAll(endpoint: Endpoint): Promise<void> {
       const listed = keys.map((key) => `<Object><Key>${key}</Key></Object>`).join('')
       await ask(endpoint, 'POST', 'delete=', `<Delete><Quiet>true</Quiet>${listed}</Delete>`)
       deleted += keys.length
+      if (deleted % (50 * BULK_OBJECTS) === 0) console.error(`deleted ${deleted} of ${objects}`)
       keys = await keysAfter(endpoint, keys.at(-1) as string)
     }
     isOver = true
@@ -199,8 +202,9 @@ try {
     const startedMs = performance.now()
     await deleteAll(endpoint)
     tell('deletes/s', (1_000 * objects) / (performance.now() - startedMs), 0)
+    tell('peak memory while deleting and listing, MiB', peakMemory(), 0, '400 at 1,000,000')
     await cleanUp(idleCores)
-    tell('peak memory while deleting and collecting, MiB', peakMemory(), 0, '400 at 1,000,000')
+    tell('peak memory while collecting, MiB', peakMemory(), 0, '400 at 1,000,000')
   }
 } finally {
   clearInterval(sampling)
