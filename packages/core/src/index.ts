@@ -70,6 +70,7 @@ export type {
   RequestTraits,
   Versioning
 } from './buckets/ports.ts'
+export { BATCH_BYTES_MAX } from './buckets/queue.ts'
 export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'

@@ -13,7 +13,7 @@ const CHANGES_WAITING_MAX = 20_000
 /** Changes per batch: about 200 KB with typical keys. */
 const BATCH_CHANGES_MAX = 1_000
 /** Inlined bytes per batch. Together with its keys it fits into one RPC. */
-const BATCH_BYTES_MAX = 512 * 1024
+export const BATCH_BYTES_MAX = 512 * 1024
 /** Queued inlined bytes per bucket. */
 const BYTES_WAITING_MAX = 64 * 1024 * 1024
 /** Queued batches per bucket: more than the nodes that ever write to one. A guess. */

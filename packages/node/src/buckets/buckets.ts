@@ -27,6 +27,7 @@ import { createBucketRefs } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { createFlattener } from './flatten.ts'
 import { mayWriteDeltas, startFolds } from './folds.ts'
+import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
@@ -65,7 +66,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
   const clocks = createPeerClocks(shell)
-  const write = withAgreedTime(committer.change, clocks)
+  const write = withLargeChanges(shell, withAgreedTime(committer.change, clocks))
   // In a network without a shared key, no other node can write this node's buckets.
   const allObeyRules = () => !claimer.shared || allNodesSupport(shell.core, 'bucket-rules')
   const prepareRules = async (name: string): Promise<void> => {

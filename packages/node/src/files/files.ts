@@ -32,7 +32,7 @@ import { inlinedFile, readIfInlinable } from './inline.ts'
 import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
 import { grouped, type KeepBlocks } from './small-files.ts'
 
-type FilesDeps = Pick<
+export type FilesDeps = Pick<
   Shell,
   | 'id'
   | 'home'
@@ -48,7 +48,7 @@ type FilesDeps = Pick<
   | 'log'
 >
 
-const UPLOAD_ID_BYTES = 16
+export const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
 
