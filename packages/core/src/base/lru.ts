@@ -24,13 +24,43 @@ export interface Lru<K, V> {
   readonly size: number
 }
 
+interface Link {
+  older: Link
+  newer: Link
+}
+
+interface Entry<K, V> extends Link {
+  readonly key: K
+  readonly value: V
+  readonly weight: number
+  readonly untilMs: number
+}
+
 export function createLru<K, V>({ max, weigh, ttl }: LruOptions<V>): Lru<K, V> {
-  /** A Map iterates in insertion order, so the first entry is the least recently used. */
-  const entries = new Map<K, { value: V; weight: number; untilMs: number }>()
+  const entries = new Map<K, Entry<K, V>>()
+  /**
+   * Both ends of a ring in order of use. The Map's own order would be slow: deleting and setting a hot key
+   * takes time in proportion to the Map's size.
+   */
+  const ends = {} as Link
+  ends.older = ends.newer = ends
   let total = 0
 
+  const unlink = ({ older, newer }: Link): void => {
+    older.newer = newer
+    newer.older = older
+  }
+  const append = (entry: Link): void => {
+    entry.older = ends.older
+    entry.newer = ends
+    ends.older.newer = entry
+    ends.older = entry
+  }
   const remove = (key: K): void => {
-    total -= entries.get(key)?.weight ?? 0
+    const entry = entries.get(key)
+    if (entry === undefined) return
+    unlink(entry)
+    total -= entry.weight
     entries.delete(key)
   }
   const live = (key: K) => {
@@ -43,8 +73,8 @@ export function createLru<K, V>({ max, weigh, ttl }: LruOptions<V>): Lru<K, V> {
     get(key) {
       const entry = live(key)
       if (entry === undefined) return undefined
-      entries.delete(key)
-      entries.set(key, entry)
+      unlink(entry)
+      append(entry)
       return entry.value
     },
     peek: (key) => live(key)?.value,
@@ -52,13 +82,17 @@ export function createLru<K, V>({ max, weigh, ttl }: LruOptions<V>): Lru<K, V> {
       remove(key)
       const weight = weigh?.(value) ?? 1
       if (weight > max) return
-      entries.set(key, { value, weight, untilMs: ttl === undefined ? 0 : ttl.nowMs() + ttl.ms })
+      const untilMs = ttl === undefined ? 0 : ttl.nowMs() + ttl.ms
+      const entry = { key, value, weight, untilMs, older: ends, newer: ends }
+      append(entry)
+      entries.set(key, entry)
       total += weight
-      while (total > max && entries.size > 0) remove(entries.keys().next().value as K)
+      while (total > max && entries.size > 0) remove((ends.newer as Entry<K, V>).key)
     },
     delete: remove,
     clear() {
       entries.clear()
+      ends.older = ends.newer = ends
       total = 0
     },
     get size() {
