@@ -61,7 +61,7 @@ export interface TombstoneWriter {
    * @throws NO_PROVIDER, TOO_FEW_REPLICAS while nodes are offline
    */
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
-  /** Whether the ref's last walk is long enough ago, or was short. */
+  /** Whether the ref's last walk is over, and is long enough ago or was short. */
   isDue(id: string): boolean
 }
 
@@ -71,6 +71,7 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
   const walkKept = async ({ id, except }: TreeClaims): Promise<Found> => {
     const startedMs = performance.now()
     const keep = createFound()
+    notBeforeMs.set(id, Number.POSITIVE_INFINITY) // a second walk would double the memory
     try {
       for (const root of except) await addKept(shell(), CID.decode(root), keep)
       return keep
@@ -98,6 +99,7 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
           const failure = await gather(shell(), claims, { root, keep, ends, onProgress })
           if (failure !== undefined) failures.push(failure)
         }
+        keep = undefined // frees its memory, since the rest may take minutes
         await writeTombstones(shell(), claims, ends, onProgress)
       } finally {
         await Promise.all([ends.leaves, ends.twigs, ends.nodes].map((spool) => spool.close()))
