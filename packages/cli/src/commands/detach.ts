@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { isDetached, startDetached } from '../local/background.ts'
 import { EXIT } from '../output/failure.ts'
+import { safe } from '../output/format.ts'
 import { during } from '../output/progress.ts'
 import type { Session } from '../session/session.ts'
 import type { StartOptions } from './options.ts'
@@ -15,13 +16,20 @@ export function shouldDetach(command: Command): boolean {
 export async function detach({ home, out, signal }: Session, stdin?: string): Promise<number> {
   const args = process.argv.slice(2)
   const start = () => startDetached(home, args, { signal, stdin })
-  const { pid, url, s3, files, tls, offer, log, warnings } = await during(
-    out.live,
-    'starting the node',
-    start
-  )
+  const {
+    pid,
+    url,
+    s3,
+    files,
+    tls,
+    offer,
+    notes = [],
+    log,
+    warnings
+  } = await during(out.live, 'starting the node', start)
   for (const warning of warnings) out.warn(warning)
-  out.result({ pid, url, s3, tls, log }, () => `running as process ${pid}, at ${url}`)
+  out.result({ pid, url, s3, tls, log, notes }, () => `running as process ${pid}, at ${url}`)
+  for (const note of notes) out.note(`Note: ${safe(note)}`)
   if (s3 !== undefined) out.note(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
   if (tls !== undefined) out.note(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
   out.note(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)

@@ -93,6 +93,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         url: api.url,
         addresses: node.addresses(),
         offer: offered(node),
+        notes: node.notes,
         ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
         ...given({ files: files?.url, s3: s3?.url, tls })
       })

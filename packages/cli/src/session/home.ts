@@ -28,6 +28,8 @@ export interface Running {
   s3?: string
   /** In a public network: the lines that describe the space offered and the quota. */
   offer?: string[]
+  /** The node's startup notes. */
+  notes?: readonly string[]
 }
 
 export interface Target {
@@ -103,7 +105,9 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, localUrl, tls, addresses, files, s3, offer } = JSON.parse(text) as Partial<Running>
+    const { pid, url, localUrl, tls, addresses, files, s3, offer, notes } = JSON.parse(
+      text
+    ) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
     return {
       pid: pid as number,
@@ -113,7 +117,8 @@ function parseRunning(text: string): Running | undefined {
       ...(tls && { tls }),
       ...(typeof files === 'string' && { files }),
       ...(typeof s3 === 'string' && { s3 }),
-      ...(Array.isArray(offer) && offer.length > 0 && { offer })
+      ...(Array.isArray(offer) && offer.length > 0 && { offer }),
+      ...(Array.isArray(notes) && { notes })
     }
   } catch {
     return undefined // writes are atomic, so something else damaged it

@@ -1,7 +1,7 @@
 /** Background start (`-d`) and `cairn config`. */
 // limit: 120 s
 import { once } from 'node:events'
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -16,6 +16,16 @@ living('the sample lists every setting, and each example parses', () => {
   assert.equal(parseSettings(sampleSettings(), 'sample'), {})
   const set = sampleSettings().replace(/^# ([a-z0-9-]+ = )/gm, '$1')
   assert.is(Object.keys(parseSettings(set, 'sample')).length, (set.match(/^[a-z]/gm) ?? []).length)
+})
+
+living('start -d shows the notes of the node', async () => {
+  await inTempFolder(async (folder) => {
+    const env = { CAIRN_HOME: join(folder, 'home') }
+    await mkdir(join(folder, 'disk'))
+    const started = await cairn(['start', '-d', '--port', '0', '--disk', `${folder}/disk:4000TB`], { env })
+    await cairn(['stop'], { env })
+    assert.match(started.stderr, /Note: the disk .* free, less than its size/)
+  })
 })
 
 living('start -d returns once the node is up; config shows the source of each value', async () => {
