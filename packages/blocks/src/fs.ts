@@ -3,6 +3,7 @@ export { diskError, systemCode, systemWords } from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
 export { sameContent } from './disk/resume.ts'
+export { unlockDirectory } from './disk/unlock.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'
 export {
   type WriteProgress,

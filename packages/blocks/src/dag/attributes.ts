@@ -2,17 +2,23 @@
 import { Fields } from './dag-pb.ts'
 
 export interface Attributes {
-  /** The permissions: the last nine bits of the mode. */
+  /** The nine permission bits. A directory also has its setuid, setgid and sticky bits. */
   readonly mode?: number
   readonly mtime?: { readonly seconds: number; readonly nanoseconds: number }
 }
 
+/** A file never has the other bits, so that a tree from a stranger cannot install a setuid program. */
 export const PERMISSIONS = 0o777
+export const DIRECTORY_MODE_BITS = 0o7777
 const [MODE, MTIME, SECONDS, NANOSECONDS] = [7, 8, 1, 2] as const
 
 /** Adds the fields at the end of a UnixFS message. */
-export function addAttributes(message: Fields, { mode, mtime }: Attributes = {}): Fields {
-  if (mode !== undefined) message.varint(MODE, mode & PERMISSIONS)
+export function addAttributes(
+  message: Fields,
+  { mode, mtime }: Attributes = {},
+  modeBits = PERMISSIONS
+): Fields {
+  if (mode !== undefined) message.varint(MODE, mode & modeBits)
   if (mtime === undefined) return message
   const { seconds, nanoseconds } = mtime
   const time = new Fields().int64(SECONDS, seconds)
@@ -22,7 +28,7 @@ export function addAttributes(message: Fields, { mode, mtime }: Attributes = {})
 
 /** Decodes the attribute in one field. An invalid field yields none. */
 export function attributeIn(field: number, value: number | Uint8Array): Attributes {
-  if (field === MODE && typeof value === 'number') return { mode: value & PERMISSIONS }
+  if (field === MODE && typeof value === 'number') return { mode: value & DIRECTORY_MODE_BITS }
   const mtime = field === MTIME && typeof value !== 'number' ? timeIn(value) : undefined
   return mtime === undefined ? {} : { mtime }
 }

@@ -5,7 +5,13 @@
  */
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import { type Attributes, addAttributes, attributeIn } from './attributes.ts'
+import {
+  type Attributes,
+  addAttributes,
+  attributeIn,
+  DIRECTORY_MODE_BITS,
+  PERMISSIONS
+} from './attributes.ts'
 import { CODECS, checkBlockSize, isInlined, keyOf } from './cid.ts'
 import {
   badDag,
@@ -177,6 +183,9 @@ function decodeMessage({ data, links }: PbNode): Message {
     } else if (field === BUCKET_FIELD) message.about = value
     else if (field === 1 || field === 3 || field === 5 || field === 6) badDag('not UnixFS')
   })
+  const { type, attributes } = message
+  if (attributes?.mode !== undefined && type !== TYPES.directory && type !== TYPES.shard)
+    message.attributes = { ...attributes, mode: attributes.mode & PERMISSIONS }
   return message
 }
 
@@ -241,7 +250,8 @@ const DIRECTORY = new Fields().varint(1, TYPES.directory).end()
 
 export function encodeDirectory(links: readonly Link[], attributes?: Attributes): Uint8Array {
   if (attributes === undefined) return encodeNode(links, DIRECTORY)
-  return encodeNode(links, addAttributes(new Fields().varint(1, TYPES.directory), attributes).end())
+  const message = new Fields().varint(1, TYPES.directory)
+  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
 }
 
 /** @param about Cairn's extension data */
@@ -268,7 +278,7 @@ export function encodeShard(
     .bytes(2, bitmap.subarray(first))
     .varint(5, HAMT_HASH)
     .varint(6, fanout)
-  return encodeNode(links, addAttributes(message, attributes).end())
+  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
 }
 
 export function encodeSymlink(target: Uint8Array, attributes?: Attributes): Uint8Array {

@@ -6,7 +6,7 @@ import { type BigIntStats, constants, type Dirent, lstatSync, statSync } from 'n
 import { lstat, readdir, readlink, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { type Attributes, PERMISSIONS } from '../dag/attributes.ts'
+import { type Attributes, DIRECTORY_MODE_BITS, PERMISSIONS } from '../dag/attributes.ts'
 import { compareBytes } from '../dag/hamt.ts'
 import { textOfName } from '../text/raw-names.ts'
 import type { TreeEntry } from '../tree/directory.ts'
@@ -205,11 +205,12 @@ async function withStats(
   }
 }
 
-/** Permissions and mtime, without the setuid, setgid and sticky bits. */
-function attributesOf({ mode, mtimeNs }: BigIntStats): Required<Attributes> {
+function attributesOf(stats: BigIntStats): Required<Attributes> {
+  const { mtimeNs } = stats
+  const mode = Number(stats.mode) & (stats.isDirectory() ? DIRECTORY_MODE_BITS : PERMISSIONS)
   const seconds = mtimeNs / NS_PER_S - (mtimeNs % NS_PER_S < 0n ? 1n : 0n)
   const nanoseconds = Number(mtimeNs - seconds * NS_PER_S)
-  return { mode: Number(mode) & PERMISSIONS, mtime: { seconds: Number(seconds), nanoseconds } }
+  return { mode, mtime: { seconds: Number(seconds), nanoseconds } }
 }
 
 const NS_PER_S = 1_000_000_000n

@@ -7,19 +7,21 @@
  * the CID and file name, so a rerun fetches only the missing blocks. An existing file is kept if it is
  * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set.
  */
-import { hash } from 'node:crypto'
 import { type FileHandle, mkdir, readdir, readlink, symlink, unlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { leftOut } from '../bucket/paths.ts'
-import type { Attributes } from '../dag/attributes.ts'
+import { type Attributes, PERMISSIONS } from '../dag/attributes.ts'
 import { bytesAt, CODECS, type GetBlock, isInlined } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { type WalkEntry, type WalkOptions, walk } from '../tree/walk.ts'
 import { diskError, onDisk } from './error.ts'
+import { partName, unsafeName } from './file-names.ts'
 import { diskPath } from './path.ts'
 import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
+import { inodeClaims } from './shared-inodes.ts'
+import { OWNER_ACCESS, unlockDirectory } from './unlock.ts'
 import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
 
@@ -51,6 +53,10 @@ export interface WriteProgress {
 export interface WriteTreeOptions extends WalkOptions {
   /** Replace files and symlinks that differ. Directories are never replaced. */
   overwrite?: boolean
+  /** Turn existing hard links within the tree into separate files, even if their attributes are equal. */
+  separateLinks?: boolean
+  /** Returns the attributes to apply to a file, in place of the stored ones. */
+  fileAttributes?: (entry: WalkEntry) => Attributes | undefined
   /**
    * Write small files synchronously, blocking the event loop. For otherwise idle processes: ten thousand
    * small files take a quarter of the time.
@@ -83,6 +89,20 @@ export async function writeTree(
 ): Promise<Written> {
   const job = startJob(getBlock, resolve(target), options)
   try {
+    await writeEntries(job, cid)
+  } catch (error) {
+    for (const { path, attributes } of job.unlocked.reverse()) await setAttributes(path, attributes)
+    throw error
+  }
+  // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
+  for (const { path, attributes } of job.last.reverse()) await setAttributes(path, attributes)
+  job.left.check()
+  return job.written
+}
+
+async function writeEntries(job: Job, cid: CID): Promise<void> {
+  const { getBlock, options } = job
+  try {
     let skipped: readonly string[] | undefined
     for await (const entry of walk(cid, getBlock, { ...options, onLeftOut: job.left.add })) {
       if (skipped?.every((name, i) => entry.path[i] === name)) continue
@@ -99,20 +119,15 @@ export async function writeTree(
   }
   if (job.failure !== undefined) throw job.failure.error
   for (const last of job.last) if (last.target !== undefined) await makeSymlink(job, last.path, last.target)
-  // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
-  for (const { path, attributes } of job.last.reverse()) await setAttributes(path, attributes)
-  job.left.check()
-  return job.written
 }
 
 /** @throws CairnError BAD_NAME if the name cannot be created, UNSAFE_PATH, FILE_EXISTS */
 async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
   const path = await placeOf(job, entry)
-  if (entry.type === 'directory') {
-    await makeDirectory(job, path)
-    if (entry.attributes !== undefined) deferEntry(job, { path, attributes: entry.attributes })
-  } else if (entry.type === 'symlink') deferSymlink(job, path, entry)
-  else await startFile(job, path, entry)
+  if (entry.type === 'directory') return await makeDirectory(job, path, entry.attributes)
+  if (entry.type === 'symlink') return deferSymlink(job, path, entry)
+  const attributes = job.options.fileAttributes?.(entry)
+  await startFile(job, path, attributes === undefined ? entry : { ...entry, attributes })
 }
 
 /** Leaves out an entry whose name can't be written, with everything below it. */
@@ -137,6 +152,9 @@ interface Job {
   ended: () => void
   readonly last: DeferredEntry[]
   lastBytes: number
+  /** Existing read-only directories with their original modes, which a failure must leave unchanged. */
+  readonly unlocked: DeferredEntry[]
+  readonly claimInode: ReturnType<typeof inodeClaims>
   /** Case-folded names in each directory on the current path. */
   readonly names: Map<string, string>[]
   readonly written: { -readonly [K in keyof Written]: Written[K] }
@@ -155,6 +173,8 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     ended() {},
     last: [],
     lastBytes: 0,
+    unlocked: [],
+    claimInode: inodeClaims(options.separateLinks === true),
     names: [],
     written: { files: 0, directories: 0, symlinks: 0, bytes: 0, kept: 0 },
     left: leftOut(),
@@ -181,18 +201,6 @@ async function placeOf(job: Job, { path }: WalkEntry): Promise<string> {
   return place
 }
 
-const PART = /^\.cairn-[0-9a-f]{32}\.part$/i
-
-/** Why a name that UnixFS allows is not safe on `platform`; `undefined` if it is. */
-export function unsafeName(name: string, platform: string): string | undefined {
-  if (PART.test(name)) return "the name is reserved for Cairn's partial downloads"
-  if (platform !== 'win32') return undefined
-  if (/[\\:]/.test(name)) return 'the name could escape its directory'
-  if (/^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³])\s*(\.|$)/i.test(name))
-    return 'the name is reserved for a device'
-  return /[ .]$/.test(name) ? 'Windows would change the name' : undefined
-}
-
 /** Refuses two names that differ only in case or normalization, if the file system treats them as one. */
 async function checkClash(job: Job, place: string, other: string): Promise<void> {
   await Promise.all(job.running)
@@ -203,9 +211,11 @@ async function checkClash(job: Job, place: string, other: string): Promise<void>
   })
 }
 
-async function makeDirectory(job: Job, path: string): Promise<void> {
+async function makeDirectory(job: Job, path: string, stored: Attributes | undefined): Promise<void> {
+  let attributes = stored
   try {
-    await mkdir(diskPath(path))
+    // A private directory is private from the start, also if the restore fails.
+    await mkdir(diskPath(path), ((stored?.mode ?? PERMISSIONS) & PERMISSIONS) | OWNER_ACCESS)
   } catch (cause) {
     // This checks the target itself too: an earlier tree may have left a symlink there, which would lead
     // outside.
@@ -213,7 +223,13 @@ async function makeDirectory(job: Job, path: string): Promise<void> {
     if (there?.isSymbolicLink()) throw conflictError('UNSAFE_PATH', path, 'a symlink')
     if (there !== undefined && !there.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a file')
     if (there === undefined) throw diskError(cause, path)
+    const mode = await unlockDirectory(path, there)
+    if (mode !== undefined) {
+      job.unlocked.push({ path, attributes: { mode } })
+      attributes = { mode, ...stored }
+    }
   }
+  if (attributes !== undefined) deferEntry(job, { path, attributes })
   job.written.directories++
   job.options.onProgress?.({ path, type: 'directory', bytes: 0, kept: 0, done: true })
 }
@@ -250,8 +266,8 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
 }
 
 /** Whether the file is a single small leaf to be written synchronously. */
-function isSmall({ options }: Job, { cid, size }: WalkEntry & { type: 'file' }): boolean {
-  return options.atOnce === true && cid.code === CODECS.raw && size <= SMALL_BYTES
+function isSmall({ options }: Job, { cid, size, attributes }: WalkEntry & { type: 'file' }): boolean {
+  return options.atOnce === true && attributes === undefined && cid.code === CODECS.raw && size <= SMALL_BYTES
 }
 
 /** Returns false if the file, or a partial download of it, already exists. */
@@ -273,13 +289,14 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   if (there?.isSymbolicLink() && job.options.overwrite !== true)
     throw conflictError('UNSAFE_PATH', path, 'a symlink')
   if (there?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
-  if (there?.isFile() && (await sameContent(job, path, cid, there.size))) {
+  const isSame = there?.isFile() === true && (await sameContent(job, path, cid, there.size))
+  if (isSame && job.claimInode(there, attributes)) {
     await setAttributes(path, attributes)
     job.written.files++
     report(job, path, there.size, there.size, true)
     return
   }
-  if (there !== undefined && job.options.overwrite !== true) {
+  if (there !== undefined && !isSame && job.options.overwrite !== true) {
     throw new CairnError('FILE_EXISTS', `${path} exists and has different content`, {
       hint: 'move it away, choose another target (-o), or replace it with --force'
     })
@@ -295,12 +312,6 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   await finishPart(job, part, path, entry)
   job.written.files++
   report(job, path, 0, 0, true)
-}
-
-/** The name depends on the content too, so that a part of one version is never continued with another. */
-function partName(cid: CID, name: string): string {
-  const named = hash('sha256', Buffer.concat([cid.bytes, Buffer.from(name)]))
-  return `.cairn-${named.slice(0, 32)}.part`
 }
 
 function report(job: Job, path: string, bytes: number, kept: number, done: boolean): void {

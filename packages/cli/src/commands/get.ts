@@ -12,7 +12,7 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
-import { applyMetadata, hasMetadata, type MetadataFlags, wantsMetadata } from '../trees/posix-metadata.ts'
+import { type MetadataFlags, metadataRestore } from '../trees/posix-metadata.ts'
 import { writeContent } from './cat.ts'
 
 interface GetFlags extends MetadataFlags {
@@ -84,13 +84,15 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   const getBlock = withRoot(cid, blocksOf(client, signal))
   const { dagSize, type } = await stat(cid, getBlock)
   const target = await targetOf(output, called ?? name, type)
+  const metadata = metadataRestore(target, flags)
   const written = await writeTree(cid, getBlock, target, {
+    ...metadata.options,
     overwrite: force === true,
     atOnce: true,
     done: client.done,
     onProgress: progressOf(session, dagSize)
   })
-  await restoreMetadata(session, target, flags)
+  await metadata.finish(out)
   const tookMs = performance.now() - startedMs
   const checked = check === true ? await checkFiles(session, client, { what, target }) : undefined
   const { files, directories, symlinks, bytes, kept } = written
@@ -121,16 +123,6 @@ export async function targetOf(output: string | undefined, name: string, type: s
   throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {
     hint: `create it first: mkdir -p ${quoted(folder)}`
   })
-}
-
-async function restoreMetadata({ out }: Session, target: string, flags: MetadataFlags): Promise<void> {
-  if (wantsMetadata(flags)) {
-    const skipped = await applyMetadata(target, flags)
-    if (skipped > 0)
-      out.warn(`could not restore the link, owner or attributes of ${plural(skipped, 'entry', 'entries')}`)
-  } else if (await hasMetadata(target)) {
-    out.note('This backup has more metadata. To restore it, add --hard-links, --owners or --xattrs.')
-  }
 }
 
 async function isDirectoryAt(path: string): Promise<boolean> {

@@ -9,14 +9,17 @@ import { createReadStream } from 'node:fs'
 import { lchown, link, lstat, lutimes, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
-import { diskPath } from '@cairn/blocks/fs'
+import { diskPath, setMode, unlockDirectory, type WriteTreeOptions } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { plural } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
 import { ifThere } from '../session/text-file.ts'
 import { readXattrs, writeXattrs, type Xattrs } from './xattrs.ts'
 
 export const METADATA_FILE = '.cairn-metadata.json'
 const VERSION = 1
+/** The file lists names and attributes from private folders too, so only its owner may read it. */
+const PRIVATE = { mode: 0o600 }
 /** The most entries in a tree whose metadata is recorded, at about 200 bytes each in memory. */
 const ENTRIES_MAX = 2_000_000
 /** Limit on all extended attributes of a tree, as JSON. */
@@ -103,18 +106,51 @@ export async function* withMetadata(
   const links = [...inodes.values()].filter((group) => group.length > 1)
   const metadata: Metadata = { v: VERSION, links, owners: Object.fromEntries(owners) }
   if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
-  yield { type: 'file', path: [METADATA_FILE], content: [Buffer.from(`${JSON.stringify(metadata)}\n`)] }
+  const content = [Buffer.from(`${JSON.stringify(metadata)}\n`)]
+  yield { type: 'file', path: [METADATA_FILE], content, attributes: PRIVATE }
 }
 
-/** True if a restored folder has a metadata file. */
-export async function hasMetadata(target: string): Promise<boolean> {
-  return (await statsWithin(target, METADATA_FILE))?.isFile() === true
+export interface MetadataRestore {
+  /** The options for `writeTree`. */
+  readonly options: WriteTreeOptions
+  /** Call it once the tree is written. @throws CairnError NOT_FOUND if it lacks the requested metadata */
+  finish(out: Pick<Output, 'note' | 'warn'>): Promise<void>
+}
+
+/** Uses only a metadata file of the tree that is being written, never one that an earlier restore left. */
+export function metadataRestore(target: string, flags: MetadataFlags): MetadataRestore {
+  let isInTree = false
+  return {
+    options: {
+      separateLinks: flags.hardLinks === true,
+      fileAttributes({ path }) {
+        if (path.length !== 1 || path[0] !== METADATA_FILE) return undefined
+        isInTree = true
+        return PRIVATE // version 0.2.0 stored no mode
+      }
+    },
+    async finish(out) {
+      if (!wantsMetadata(flags)) {
+        if (isInTree)
+          out.note('This backup has more metadata. To restore it, add --hard-links, --owners or --xattrs.')
+        return
+      }
+      if (!isInTree) {
+        throw new CairnError('NOT_FOUND', 'the files were restored, but the backup has no further metadata', {
+          hint: `${FLAGS} need a whole backup that was made with them`
+        })
+      }
+      const skipped = await applyMetadata(target, flags)
+      if (skipped > 0)
+        out.warn(`could not restore the link, owner or attributes of ${plural(skipped, 'entry', 'entries')}`)
+    }
+  }
 }
 
 /**
  * Applies the metadata file of a restored folder. Returns the number of entries that were skipped because
  * they are missing, differ from their link partner, or refuse an extended attribute.
- * @throws CairnError NOT_FOUND without a metadata file, BAD_DAG for an invalid one; EPERM from `chown`
+ * @throws CairnError BAD_DAG for an invalid file; EPERM from `chown`
  */
 export async function applyMetadata(target: string, flags: MetadataFlags): Promise<number> {
   const { links, owners, xattrs = {} } = await readMetadata(target)
@@ -142,11 +178,6 @@ export async function applyMetadata(target: string, flags: MetadataFlags): Promi
 }
 
 async function readMetadata(target: string): Promise<Metadata> {
-  if (!(await hasMetadata(target))) {
-    throw new CairnError('NOT_FOUND', 'the files were restored, but the backup has no further metadata', {
-      hint: `${FLAGS} need a whole backup that was made with them`
-    })
-  }
   const path = join(target, METADATA_FILE)
   const text = await readFile(diskPath(path), 'utf8')
   try {
@@ -187,13 +218,18 @@ async function digestWithin(target: string, path: string): Promise<string | unde
   return hash.digest('hex')
 }
 
-/** Atomic, and keeps the times of the parent directory. */
+/** Atomic, and keeps the times and the mode of the parent directory. */
 async function replaceByLink(source: string, path: string): Promise<void> {
   const folder = diskPath(dirname(path))
-  const { atimeMs, mtimeMs } = await lstat(folder)
+  const stats = await lstat(folder)
   const partial = diskPath(join(dirname(path), `.cairn-link-${process.pid}`))
-  await link(diskPath(source), partial)
-  await rename(partial, diskPath(path))
-  await rm(partial, { force: true }) // rename does nothing if both already share an inode
-  await lutimes(folder, `${atimeMs / 1_000}`, `${mtimeMs / 1_000}`)
+  const mode = await unlockDirectory(dirname(path), stats)
+  try {
+    await link(diskPath(source), partial)
+    await rename(partial, diskPath(path))
+    await rm(partial, { force: true }) // rename does nothing if both already share an inode
+  } finally {
+    if (mode !== undefined) await setMode(folder, mode)
+  }
+  await lutimes(folder, `${stats.atimeMs / 1_000}`, `${stats.mtimeMs / 1_000}`)
 }

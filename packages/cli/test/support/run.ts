@@ -16,7 +16,11 @@ export interface Ended {
 export interface RunOptions {
   env?: Record<string, string>
   stdin?: string | Uint8Array
+  /** Makes file modes apply even if the tests run as root. */
+  unprivileged?: boolean
 }
+
+const WITHOUT_ROOT = ['setpriv', '--bounding-set=-dac_override,-dac_read_search', '--inh-caps=-all']
 
 /** The CLI's environment, without the developer's own settings, colours or nodes. */
 export function cleanEnv(extra: Record<string, string> = {}): NodeJS.ProcessEnv {
@@ -24,8 +28,13 @@ export function cleanEnv(extra: Record<string, string> = {}): NodeJS.ProcessEnv 
   return { ...Object.fromEntries(kept), ...extra }
 }
 
-export function cairn(args: readonly string[], { env = {}, stdin }: RunOptions = {}): Promise<Ended> {
-  const child = spawn(process.execPath, [COMMAND, ...args], { env: cleanEnv(env) })
+export function cairn(
+  args: readonly string[],
+  { env = {}, stdin, unprivileged }: RunOptions = {}
+): Promise<Ended> {
+  const prefix = unprivileged === true && process.getuid?.() === 0 ? WITHOUT_ROOT : []
+  const [program = '', ...rest] = [...prefix, process.execPath, COMMAND, ...args]
+  const child = spawn(program, rest, { env: cleanEnv(env) })
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))
