@@ -26,6 +26,11 @@ expel('expel lists the nodes that stay and the S3 keys that the expelled one kne
       assert.equal(again?.s3Keys, [{ id: known, private: false }])
       assert.is(parseInvite(node.invite()).secret, undefined)
       assert.match((await cairn('network', 'peers')).stderr, 'this network is private')
+      await others[1]?.stop()
+      const refused = await cairn('invite', '--revoke')
+      assert.match(refused.stderr, /must be confirmed: only 1 of the 2 .*third.* locked out.*--yes/s)
+      assert.is(refused.exit, 2)
+      assert.match((await cairn('invite', '--revoke', '--yes')).stdout, /^Replaced the network secret/)
     } finally {
       await Promise.all(others.map((other) => other.stop()))
     }

@@ -13,6 +13,13 @@ export {
   ledgerCodec,
   NETWORK_SECRET_BYTES
 } from './admission/ledger.ts'
+export {
+  credibleRefusal,
+  type Exclusion,
+  isLockedOut,
+  mergeRosters,
+  type RosterPoll
+} from './admission/lockout.ts'
 export { mergeLedger } from './admission/merge.ts'
 export { isStillLost, planRevocation, type RevocationPlan } from './admission/roster.ts'
 export { recordJoin, revoke } from './admission/rotate.ts'

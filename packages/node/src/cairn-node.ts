@@ -51,6 +51,7 @@ import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
+import { lockoutText, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
 
 export interface Lifecycle {
@@ -92,8 +93,8 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     links: home.links,
     addresses: () => transport.addresses(),
     invite: (limits) => createInvite(shell, limits),
-    revokeInvites: () => revokeInvites(shell),
-    expel: (node) => expelNode(shell, node),
+    revokeInvites: (options) => revokeInvites(shell, options),
+    expel: (node, options) => expelNode(shell, node, options),
     announceHttp(http) {
       if (transport.isAmongStrangers()) return
       // validate here, so that the caller gets the error; in the event loop it would stop the node
@@ -271,7 +272,7 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
         disks: disk.disks.list()
       }
       return {
-        ...withLocalFaults(told, { ...local, expulsion: shell.privateNetwork?.expulsion.error }),
+        ...withLocalFaults(told, { ...local, exclusion: ownExclusion(shell), lockout: lockoutText(shell) }),
         id: shell.id,
         name: shell.nameOf(shell.id),
         ...local,

@@ -34,6 +34,7 @@ import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
+import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
@@ -211,6 +212,7 @@ async function start(
   const gatekeeper = privateAdmission?.gatekeeper
   privateNetwork = privateAdmission && {
     ...privateAdmission,
+    formerNames: new Map(),
     sync: syncLedgers(privateAdmission.gatekeeper, transport, rpcHandlers)
   }
   notes.push(...transport.notes)
@@ -264,6 +266,7 @@ async function start(
   serveNameStatus(shell)
   serveNodeUsage(shell)
   serveForget(shell)
+  serveRoster(shell)
   followLedger(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)

@@ -18,16 +18,18 @@ export async function openPrivateAdmission(
   if (id === undefined || (secret === undefined && invite === undefined)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, id),
-    expulsion: {},
+    refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(there(), once, peer),
     log: (text) => log('warn', text)
   }
 }
 
 /** Tells the core who the members are, now and after each change. */
-export function followLedger(shell: Pick<Shell, 'privateNetwork' | 'dispatch' | 'log' | 'nameOf'>): void {
-  const gatekeeper = shell.privateNetwork?.gatekeeper
-  if (gatekeeper === undefined) return
+export function followLedger(
+  shell: Pick<Shell, 'privateNetwork' | 'core' | 'dispatch' | 'log' | 'nameOf'>
+): void {
+  if (shell.privateNetwork === undefined) return
+  const { gatekeeper, formerNames } = shell.privateNetwork
   let before = gatekeeper.admission()
   const apply = (): void => {
     const { members, expelled, current } = gatekeeper.admission()
@@ -35,6 +37,8 @@ export function followLedger(shell: Pick<Shell, 'privateNetwork' | 'dispatch' | 
       if (!before.expelled.has(id)) shell.log('info', `${shell.nameOf(id)} was expelled`)
     if (current[0]?.id !== before.current[0]?.id) shell.log('info', 'the network secret was replaced')
     before = gatekeeper.admission()
+    for (const id of shell.core.refs.roster?.nodes.keys() ?? [])
+      if (!gatekeeper.admits(id)) formerNames.set(id, shell.nameOf(id))
     if (members !== undefined) shell.dispatch({ type: 'admit-only', members, expelled })
   }
   apply()
@@ -56,5 +60,5 @@ export async function refusalAt(
     if (CairnError.is(error, 'WRONG_SECRET')) refusal = error
   })
   await withinLimit(dial, ANSWER_MS)
-  return refusal && `NOT joined: ${refusal.message}; ${refusal.hint}`
+  return refusal && `NOT joined: ${refusal.message}; ${refusal.shellHint}`
 }

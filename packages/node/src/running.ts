@@ -19,6 +19,7 @@ import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
 import { createSend } from './net/send.ts'
+import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
@@ -68,7 +69,7 @@ export function runningShell({
   const { core, home, store, transport, log } = parts
   const uploads = createUploads(there, home.path)
   const reads = createReads(there)
-  const refs = createNodeRefs(there, refFiles, home.path)
+  const refs = explainingExclusion(createNodeRefs(there, refFiles, home.path), there)
   const mirrors = createNodeMirrors(there, mirrorFiles)
   const asked: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()

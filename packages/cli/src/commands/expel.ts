@@ -1,8 +1,9 @@
 /** `cairn expel`: removes a node from a private network for good, and replaces the network secret. */
-import type { Client, Expulsion, Revocation } from '@cairn/client'
+import type { Client, Expulsion, Revocation, RevocationOptions } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
+import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addExpel(root: Command, program: Program): void {
@@ -15,8 +16,10 @@ export function addExpel(root: Command, program: Program): void {
         'while the other nodes keep serving. Its data directory and all earlier invites stop working, and ' +
         'its copies are repaired. An offline node gets the new secret when it meets another; until then ' +
         'it still trusts the expelled one. Lists the S3 keys that the node knew: replace them. Run it ' +
-        'again to see which nodes have confirmed. This cannot be undone.'
+        'again to see which nodes have confirmed. This cannot be undone. If most nodes do not answer, ' +
+        'it asks first: a node that has joined them unknown to this one would be locked out.'
     )
+    .option('--yes', 'do not ask, even if most nodes do not answer')
     .action(act(program, expel))
 }
 
@@ -25,10 +28,10 @@ interface KnownKey {
   private: boolean
 }
 
-async function expel(session: Session, node: string): Promise<void> {
+async function expel(session: Session, node: string, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.firstClient()
-  const done = await client.expel(node, { signal })
+  const done = await withConsent(session, command, (options) => client.expel(node, { ...options, signal }))
   const s3Keys = await knownKeys(session, client, done)
   const what =
     done.earlierMs === undefined ? 'and replaced the network secret' : 'earlier; nothing was changed'
@@ -41,6 +44,24 @@ async function expel(session: Session, node: string): Promise<void> {
   )
   warnOfUnconfirmed(session, done, 'the expelled node and old invites')
   out.note('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')
+}
+
+/** Replaces the secret. If the node refuses for lack of a majority, the operator decides. */
+export async function withConsent<T>(
+  session: Session,
+  command: Command,
+  replace: (options: RevocationOptions) => Promise<T>
+): Promise<T> {
+  try {
+    return await replace({ force: command.opts<{ yes?: boolean }>().yes })
+  } catch (error) {
+    if (!CairnError.is(error, 'NO_MAJORITY')) throw error
+    await confirm(
+      session,
+      `${safe(error.message)}.\nIt is safer to run this on a node that reaches the others.`
+    )
+    return await replace({ force: true })
+  }
 }
 
 /** Undefined, with a warning, if they cannot be read. The expulsion holds all the same. */
@@ -89,6 +110,7 @@ export function warnOfUnconfirmed({ out }: Session, { nodes }: Revocation, trust
   if (late.length === 0) return
   out.warn(
     `not confirmed by ${namesOf(late)}. Such a node accepts ${trusted} until it connects to a node ` +
-      'that has the new secret, which it does by itself.\n  Bring it back where it reaches those nodes first.'
+      'that has the new secret, which it does by itself.\n  Bring it back where it reaches those nodes first.' +
+      '\n  If a node has joined through it and is not listed above, restart that one with a new invite.'
   )
 }

@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { remainingText, warnOfUnconfirmed } from './expel.ts'
+import { remainingText, warnOfUnconfirmed, withConsent } from './expel.ts'
 
 export function addInvite(root: Command, program: Program): void {
   root
@@ -24,9 +24,10 @@ export function addInvite(root: Command, program: Program): void {
         'once'
       ])
     )
+    .option('--yes', 'with --revoke: do not ask, even if most nodes do not answer')
     .action(
       act(program, (session, command: Command) =>
-        command.opts().revoke === true ? revoke(session) : invite(session, command)
+        command.opts().revoke === true ? revoke(session, command) : invite(session, command)
       )
     )
 }
@@ -47,8 +48,10 @@ async function invite(session: Session, command: Command): Promise<void> {
   out.note(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
 }
 
-async function revoke(session: Session): Promise<void> {
-  const done = await (await session.firstClient()).revokeInvites({ signal: session.signal })
+async function revoke(session: Session, command: Command): Promise<void> {
+  const { signal } = session
+  const client = await session.firstClient()
+  const done = await withConsent(session, command, (options) => client.revokeInvites({ ...options, signal }))
   session.out.result(
     { ...done, revoked: true },
     () => `Replaced the network secret: no earlier invite works.\n${remainingText(done)}`

@@ -10,6 +10,11 @@ export interface InviteLimits {
   once?: boolean
 }
 
+export interface RevocationOptions {
+  /** Go ahead although most nodes do not answer. Nodes that have joined those meanwhile are locked out. */
+  force?: boolean | undefined
+}
+
 export interface Revocation {
   /** The nodes that remain. One that has not confirmed accepts the old secret until it meets one that has. */
   nodes: { id: string; name: string; confirmed: boolean }[]
@@ -25,11 +30,13 @@ export interface Expulsion extends Revocation {
 export interface AdmissionCalls {
   /** An invite string with which another machine can join the network. Limits need a private network. */
   invite(options?: InviteLimits & Signalled): Promise<string>
-  /** Replaces the network secret, so that no earlier invite works. All nodes stay. */
-  revokeInvites(options?: Signalled): Promise<Revocation>
-  /** Removes a node, given by name or id, for good, and replaces the network secret. */
-  expel(node: string, options?: Signalled): Promise<Expulsion>
+  /** Replaces the network secret, so that no earlier invite works. @throws NO_MAJORITY unless forced */
+  revokeInvites(options?: RevocationOptions & Signalled): Promise<Revocation>
+  /** Removes a node, given by name or id, for good, and replaces the secret. @throws as `revokeInvites` */
+  expel(node: string, options?: RevocationOptions & Signalled): Promise<Expulsion>
 }
+
+const forced = (path: string, force: boolean | undefined): string => (force === true ? `${path}?force` : path)
 
 export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: NodeAt): AdmissionCalls {
   const post = (path: string, body: object, signal: Signalled['signal']) =>
@@ -42,8 +49,13 @@ export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: No
         : nodes.anyJson({ path: '/v1/invite', signal })
       return toText(await said, 'invite')
     },
-    revokeInvites: async ({ signal } = {}) =>
-      (await nodes.json(first, { method: 'DELETE', path: '/v1/invites', signal })) as Revocation,
-    expel: async (node, { signal } = {}) => (await post('/v1/expulsions', { node }, signal)) as Expulsion
+    revokeInvites: async ({ force, signal } = {}) =>
+      (await nodes.json(first, {
+        method: 'DELETE',
+        path: forced('/v1/invites', force),
+        signal
+      })) as Revocation,
+    expel: async (node, { force, signal } = {}) =>
+      (await post(forced('/v1/expulsions', force), { node }, signal)) as Expulsion
   }
 }

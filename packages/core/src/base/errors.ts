@@ -52,6 +52,8 @@ const KINDS = {
   BUSY: { status: 503, exit: 1, retryable: true },
   /** Fewer nodes than required acknowledged a write. */
   TOO_FEW_REPLICAS: { status: 503, exit: 6, retryable: true },
+  /** Most nodes did not answer, so replacing the network secret could lock out nodes that joined them. */
+  NO_MAJORITY: { status: 409, exit: 6, retryable: true },
   /** The operation would remove the last replica of some blocks. */
   LAST_COPY: { status: 409, exit: 7, retryable: false },
   // Names and buckets

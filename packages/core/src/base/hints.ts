@@ -10,6 +10,7 @@ const ARG = "'?((?<=')[^'\\n]+|[^\\s`,;:']+)'?"
 const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn start --join ADDRESS', 'createNode({ home, join: ADDRESS })'],
   ['cairn join ADDRESS', 'createNode({ home, join: ADDRESS })'],
+  ['cairn join INVITE', 'createNode({ home, join: INVITE })'],
   ['cairn start --capacity SIZE', 'createNode({ home, capacity: BYTES })'],
   ['cairn start', 'createNode({ home })'],
   ['cairn stop', 'stop()'],

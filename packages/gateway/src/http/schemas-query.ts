@@ -16,5 +16,6 @@ export const QUERIES = {
   refs: z.object({ owner: text.describe('self, or the id of a key'), name: text, deltas }),
   ref: z.object({ latest: text.describe('1: read from a quorum of the voters'), deltas }),
   scrub: z.object({ network: flag.describe('if present, all nodes scrub their disks') }),
+  revocation: z.object({ force: flag.describe('if present, goes ahead although most nodes do not answer') }),
   leave: z.object({ force: flag.describe('if present, leaves without handing over data') })
 }

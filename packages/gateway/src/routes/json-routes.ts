@@ -149,8 +149,9 @@ function nodeRoutes(node: CairnNode) {
     'limited-invite': async (asked) => ({
       invite: node.invite(check(SCHEMAS.invite, await asked.json()))
     }),
-    'revoke-invites': () => node.revokeInvites(),
-    expel: async (asked) => node.expel(check(SCHEMAS.expel, await asked.json()).node)
+    'revoke-invites': ({ query }) => node.revokeInvites({ force: query.has('force') }),
+    expel: async (asked) =>
+      node.expel(check(SCHEMAS.expel, await asked.json()).node, { force: asked.query.has('force') })
   } satisfies Partial<JsonAnswers>
 }
 

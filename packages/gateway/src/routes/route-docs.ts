@@ -212,10 +212,12 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
   },
   'revoke-invites': {
     about: 'Replaces the network secret, so that no earlier invite works.',
+    query: QUERIES.revocation,
     answer: json({ nodes: shapes.remainingNodes })
   },
   expel: {
     about: 'Removes a node for good, and replaces the network secret.',
+    query: QUERIES.revocation,
     body: SCHEMAS.expel,
     answer: json({ id: text, name: text, earlierMs: z.number().optional(), nodes: shapes.remainingNodes })
   },

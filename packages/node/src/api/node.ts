@@ -23,7 +23,7 @@ import type {
   UsageReport,
   WorkProgress
 } from '@cairn/blocks'
-import type { Client, Expulsion, InviteLimits, Revocation } from '@cairn/client'
+import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Access, SharedLinks } from './access.ts'
@@ -170,12 +170,13 @@ export interface CairnNode {
   /** Returns an invite, the string with which another machine joins. Any node can issue one. */
   invite(limits?: InviteLimits): string
   /** Replaces the secret of a private network, so that no earlier invite works. @throws as `expel` */
-  revokeInvites(): Promise<Revocation>
+  revokeInvites(options?: RevocationOptions): Promise<Revocation>
   /**
    * Removes a node, given by name or id, from a private network for good, and replaces the secret.
-   * @throws NOT_FOUND, BAD_REQUEST, WRONG_VERSION while a remaining node runs an older release, BUSY
+   * @throws NOT_FOUND, BAD_REQUEST, WRONG_VERSION while a remaining node runs an older release, BUSY,
+   * NO_MAJORITY unless forced
    */
-  expel(node: string): Promise<Expulsion>
+  expel(node: string, options?: RevocationOptions): Promise<Expulsion>
   /** Advertises the URL of the HTTP API to other nodes, so that `peers` can show it. */
   announceHttp(url: string): void
   /** An in-process client of this node. It offers the whole client API and needs no server. */

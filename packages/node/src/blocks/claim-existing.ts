@@ -10,6 +10,7 @@ type ClaimExistingDeps = Pick<
   Shell,
   | 'id'
   | 'network'
+  | 'privateNetwork'
   | 'crypto'
   | 'claimer'
   | 'core'

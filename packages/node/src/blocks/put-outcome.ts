@@ -3,10 +3,11 @@ import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, FULL_MARK, type PeerId, type SettledBlock } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
+import { withExclusion } from '../shell/exclusion.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf'>
+type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork'>
 
 /** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100
@@ -26,7 +27,7 @@ export function outcomeOf(
   const absent = settled.filter((block) => block.absent && block.receipts.length < block.wanted)
   const rest = settled.filter((block) => !absent.includes(block))
   const failed = rest.filter(({ receipts, needed }) => receipts.length < needed)
-  if (failed.length > 0) throw tooFewReplicas(shell, failed, cidOf)
+  if (failed.length > 0) throw withExclusion(shell, tooFewReplicas(shell, failed, cidOf))
   const short = rest.filter(({ receipts, wanted }) => receipts.length < wanted)
   return {
     blocks: settled.length,

@@ -38,6 +38,7 @@ type UploadsDeps = Pick<
   Shell,
   | 'id'
   | 'network'
+  | 'privateNetwork'
   | 'crypto'
   | 'claimer'
   | 'core'

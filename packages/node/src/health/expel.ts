@@ -1,7 +1,22 @@
 /** `cairn expel` and the revocation of invites. The rules are in `core/src/admission`. */
 
-import type { Expulsion, Revocation } from '@cairn/client'
-import { CairnError, given, type PeerId, planRevocation, type RevocationPlan, revoke } from '@cairn/core'
+import type { Expulsion, Revocation, RevocationOptions } from '@cairn/client'
+import {
+  CairnError,
+  decode,
+  encode,
+  given,
+  list,
+  MEMBER_LIMITS,
+  mergeRosters,
+  type PeerId,
+  peerIdCodec,
+  planRevocation,
+  type RevocationPlan,
+  type RosterPoll,
+  revoke
+} from '@cairn/core'
+import { namesOf } from '../shell/peer-names.ts'
 import type { PrivateNetwork, Shell } from '../shell/shell.ts'
 import { askNodes, onlineNodes } from './ask-nodes.ts'
 import { allNodes } from './forget.ts'
@@ -9,18 +24,34 @@ import { selectNodes } from './node-selectors.ts'
 
 type ExpelDeps = Pick<
   Shell,
-  'id' | 'core' | 'home' | 'privateNetwork' | 'nameOf' | 'log' | 'usable' | 'eventsProcessed'
+  'id' | 'core' | 'home' | 'privateNetwork' | 'transport' | 'nameOf' | 'log' | 'usable' | 'eventsProcessed'
 >
 
 /** The wait for confirmations, ms. Each may take a new connection and a sync. */
 const CONFIRM_MS = 10_000
+/** The wait for the rosters of the other nodes, ms. It delays the revocation, so it is shorter. */
+const POLL_MS = 5_000
+
+const ROSTER = 'roster'
+const rosterCodec = list(peerIdCodec, MEMBER_LIMITS.members)
+
+export function serveRoster(shell: Pick<Shell, 'privateNetwork' | 'core' | 'rpcHandlers'>): void {
+  if (shell.privateNetwork === undefined) return
+  shell.rpcHandlers.set(ROSTER, async () =>
+    encode(rosterCodec, [...(shell.core.refs.roster?.nodes.keys() ?? [])])
+  )
+}
 
 /**
  * Expelling a node again changes nothing and reports which nodes have not confirmed.
  * @param text a name or an id
- * @throws CairnError NOT_FOUND, BAD_REQUEST, WRONG_VERSION, BUSY, TOO_LARGE
+ * @throws CairnError NOT_FOUND, BAD_REQUEST, WRONG_VERSION, BUSY, NO_MAJORITY, TOO_LARGE
  */
-export async function expelNode(shell: ExpelDeps, text: string): Promise<Expulsion> {
+export async function expelNode(
+  shell: ExpelDeps,
+  text: string,
+  options: RevocationOptions = {}
+): Promise<Expulsion> {
   const { expelled, ledger } = privateNetworkOf(shell).gatekeeper.admission()
   const listed = allNodes(shell)
   const isMeant = (id: PeerId) =>
@@ -34,13 +65,13 @@ export async function expelNode(shell: ExpelDeps, text: string): Promise<Expulsi
     })
   }
   const earlierMs = ledger.rotations.find(({ body }) => body.target === id)?.body.atMs
-  if (earlierMs === undefined) await replaceSecret(shell, id)
+  if (earlierMs === undefined) await replaceSecret(shell, id, options)
   return { id, name, ...given({ earlierMs }), ...(await confirmations(shell)) }
 }
 
-/** @throws CairnError BAD_REQUEST, WRONG_VERSION, BUSY, TOO_LARGE */
-export async function revokeInvites(shell: ExpelDeps): Promise<Revocation> {
-  await replaceSecret(shell, undefined)
+/** @throws CairnError BAD_REQUEST, WRONG_VERSION, BUSY, NO_MAJORITY, TOO_LARGE */
+export async function revokeInvites(shell: ExpelDeps, options: RevocationOptions = {}): Promise<Revocation> {
+  await replaceSecret(shell, undefined, options)
   return await confirmations(shell)
 }
 
@@ -59,16 +90,45 @@ export function upgradedNodes(shell: Pick<Shell, 'core' | 'nameOf'>, without?: P
   throw notReady(shell, plan)
 }
 
-async function replaceSecret(shell: ExpelDeps, target: PeerId | undefined): Promise<void> {
+async function replaceSecret(
+  shell: ExpelDeps,
+  target: PeerId | undefined,
+  { force }: RevocationOptions
+): Promise<void> {
   shell.usable()
-  await privateNetworkOf(shell).gatekeeper.update((own, context) =>
-    revoke(
-      own,
-      { target, name: target && shell.nameOf(target), members: upgradedNodes(shell, target) },
-      context
-    )
-  )
+  const { gatekeeper } = privateNetworkOf(shell)
+  const rosters = await pollRosters(shell, upgradedNodes(shell, target))
+  shell.usable()
+  await gatekeeper.update((admission, context) => {
+    const issuer = { self: shell.id, target, roster: shell.core.refs.roster, admission }
+    const poll = mergeRosters(upgradedNodes(shell, target), rosters, issuer)
+    if (!poll.hasMajority && force !== true) throw noMajority(shell, poll)
+    return revoke(admission, { target, name: target && shell.nameOf(target), members: poll.members }, context)
+  })
   await shell.eventsProcessed()
+}
+
+/** Gossip notices a partition late, so every node is asked. One of version 0.2.0 answers with no roster. */
+function pollRosters(shell: ExpelDeps, nodes: readonly PeerId[]): Promise<Map<PeerId, PeerId[]>> {
+  const online = new Set(onlineNodes(shell))
+  const others = nodes
+    .filter((id) => id !== shell.id)
+    .sort((a, b) => Number(online.has(b)) - Number(online.has(a)))
+  const rosterOf = async (peer: PeerId): Promise<PeerId[]> => {
+    const answer = await shell.transport.ask(peer, ROSTER, new Uint8Array())
+    return answer === undefined ? [] : decode(rosterCodec, answer)
+  }
+  return askNodes(others, rosterOf, POLL_MS)
+}
+
+function noMajority(shell: ExpelDeps, { members, silent }: RosterPoll): CairnError {
+  return new CairnError(
+    'NO_MAJORITY',
+    `only ${members.length - silent.length} of the ${members.length} nodes that stay answered ` +
+      `(no answer from ${namesOf(shell, silent)}). Any node that has joined unknown to this one will be ` +
+      'locked out until it gets a new invite, and names and buckets may lose their quorum',
+    { hint: 'nothing was changed; use a node that reaches the others, or accept the risk with force' }
+  )
 }
 
 async function confirmations(shell: ExpelDeps): Promise<Revocation> {

@@ -5,24 +5,28 @@ import type { CairnError } from '@cairn/core'
 import type { Safety } from '../api/node.ts'
 
 export interface LocalFacts {
-  /** Listed nodes, and those of them that are online. Both include this one. */
+  /** Listed nodes, including this one. */
   members: number
-  alive: number
   disks: readonly Pick<DiskStatus, 'path' | 'state'>[]
-  /** The last refusal by a node that reported this one as expelled. */
-  expulsion: CairnError | undefined
+  /** Why the other nodes refuse this one, if they do. */
+  exclusion: CairnError | undefined
+  /** The nodes that a revocation has locked out, with the remedy. */
+  lockout: string | undefined
 }
 
-export function withLocalFaults(safety: Safety, { members, alive, disks, expulsion }: LocalFacts): Safety {
+export function withLocalFaults(safety: Safety, local: LocalFacts): Safety {
+  const { exclusion, lockout } = local
+  if (exclusion !== undefined) {
+    // The other nodes are running, so the advice for lost quorums would be wrong.
+    const verdict = safety.verdict === 'lost' ? 'lost' : 'at-risk'
+    return { ...safety, verdict, reason: `${exclusion.message}; ${exclusion.shellHint}`, nameProblems: [] }
+  }
+  const result = withOfflineDisks(safety, local)
+  return lockout === undefined ? result : { ...result, reason: `${result.reason}; ${lockout}` }
+}
+
+function withOfflineDisks(safety: Safety, { members, disks }: LocalFacts): Safety {
   if (safety.verdict === 'lost') return safety
-  // The refusal is unproven, so it counts only while no node admits this one. Recovery would be wrong advice.
-  if (expulsion !== undefined && alive === 1)
-    return {
-      ...safety,
-      verdict: 'at-risk',
-      reason: `${expulsion.message}; ${expulsion.hint}`,
-      nameProblems: []
-    }
   // A block is counted through its copies, so one whose only copy is offline does not show as missing.
   const offline = disks.filter(({ state }) => state === 'missing' || state === 'failed')
   if (offline.length === 0 || (safety.wanted > 1 && members > 1)) return safety

@@ -29,10 +29,14 @@ import {
   varint
 } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
+import { lockoutText } from '../shell/exclusion.ts'
 import type { Shell } from '../shell/shell.ts'
 import { askNodes, onlineNodes } from './ask-nodes.ts'
 
-type NameStatusDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'nameOf'>
+type NameStatusDeps = Pick<
+  Shell,
+  'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'nameOf' | 'privateNetwork' | 'home'
+>
 
 const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
@@ -106,6 +110,11 @@ function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {
   const { owner, name, problem, voters } = found
   const offline = found.offline.map(shell.nameOf)
   const title = titleOf(name)
+  const lockout = problem === 'fork' ? undefined : lockoutText(shell, found.offline)
+  if (lockout !== undefined) {
+    const [command, message] = ['cairn invite', `${title}: no quorum. Voters are ${lockout}`]
+    return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+  }
   const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'

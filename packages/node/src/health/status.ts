@@ -20,6 +20,7 @@ type StatusDeps = Pick<
   | 'id'
   | 'home'
   | 'network'
+  | 'privateNetwork'
   | 'crypto'
   | 'claimer'
   | 'core'

@@ -90,8 +90,8 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
     node.refused[undo === true ? 'remove' : 'add']((cids as string[]).map(parseCid)),
   'GET invite': (node) => ({ invite: node.invite() }),
   'POST invites': (node, { body }) => ({ invite: node.invite(body) }),
-  'DELETE invites': (node) => node.revokeInvites(),
-  'POST expulsions': (node, { body }) => node.expel(String(body.node)),
+  'DELETE invites': (node, { query }) => node.revokeInvites({ force: query.has('force') }),
+  'POST expulsions': (node, { body, query }) => node.expel(String(body.node), { force: query.has('force') }),
   'GET status': (node, asked) => node.status(losses(asked)),
   'GET status/:': (node, asked) =>
     node.statusOf(cid(asked.params), { ...losses(asked), ...signalOption(asked) }),

@@ -58,6 +58,12 @@ export async function proposeRef(
 ): Promise<RefOutcome> {
   const shell = state.shell()
   const record = readRef(bytes, shell.network.id, shell.crypto)
+  // Expelled nodes keep this key. Members sign with it themselves, and never need to propose through the API.
+  if (shell.claimer.shared && record.owner === shell.claimer.id) {
+    throw new CairnError('FORBIDDEN', "only the network's own nodes may sign updates of its names", {
+      hint: 'let the node sign the update, or use a key of your own'
+    })
+  }
   if (name !== undefined && record.name !== name) {
     throw new CairnError(
       'BAD_REQUEST',

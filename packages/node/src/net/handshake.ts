@@ -84,6 +84,7 @@ function admit(state: State, connection: Connection, hello: Admitted): void {
   peer.notBeforeMs = 0
   state.admitted.set(connection, hello)
   state.refusals.delete(id)
+  state.privateAdmission?.refusals.delete(id)
   known(state.strangers, connection)
   const list = peer.connections[hello.role]
   list.push(connection)

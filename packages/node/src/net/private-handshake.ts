@@ -24,13 +24,13 @@ import {
   prove,
   type Role
 } from './admission.ts'
-import { type Expulsion, type Line, lineOf, type Reason } from './private-hello.ts'
+import { type Line, lineOf, type Reason, type Refusals } from './private-hello.ts'
 
 export const PRIVATE_HELLO_PROTOCOL = '/cairn/hello/3'
 
 export interface PrivateAdmission {
   gatekeeper: Gatekeeper
-  expulsion: Expulsion
+  refusals: Refusals
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
   redeem(invite: string, peer: PeerId): Promise<boolean>
   log(text: string): void

@@ -2,6 +2,8 @@
 import {
   CairnError,
   type Decoded,
+  type Exclusion,
+  evictOldest,
   fixed,
   hex,
   LEDGER_LIMITS,
@@ -11,6 +13,7 @@ import {
   NETWORK_SECRET_BYTES,
   oneOf,
   optional,
+  type PeerId,
   PROTOCOL_VERSION,
   SHA256_BYTES,
   struct,
@@ -35,6 +38,8 @@ import { type HelloStream, helloStreamOf } from './hello-stream.ts'
 const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
 /** Size limit of a message from a peer that is not yet trusted, bytes. */
 const STRANGER_BYTES_MAX = PROOFS_MAX * PROOF_BYTES + 4_096
+/** Refusals that a node remembers. One is enough for its messages. */
+const REFUSALS_MAX = 64
 
 const REASONS = [
   ...['version', 'network', 'secret', 'unready'],
@@ -68,21 +73,21 @@ export interface Line extends Pick<HelloStream<Hello>, 'send' | 'receive'> {
   allowLedgers(): void
 }
 
-/** Holds the last refusal by a peer that reported this node as expelled. */
-export interface Expulsion {
-  error?: CairnError
-}
+/** The peers that have refused this node as a former member, until they admit it again. */
+export type Refusals = Map<PeerId, Exclusion>
 
-export function lineOf(stream: Stream, facts: HelloFacts & { expulsion: Expulsion }): Line {
+export function lineOf(stream: Stream, facts: HelloFacts & { refusals: Refusals }): Line {
   const { send, receive, limitTo } = helloStreamOf<Hello>(stream, facts, {
     codec: framed,
     version: facts.version ?? PROTOCOL_VERSION,
     bytesMax: STRANGER_BYTES_MAX,
     versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
     errorOf({ reason, network }) {
-      const error = refusedBy(facts, reason, network)
-      if (reason === 'expelled') facts.expulsion.error = error
-      return error
+      if (reason === 'expelled' || reason === 'revoked') {
+        facts.refusals.set(facts.peer, reason)
+        evictOldest(facts.refusals, REFUSALS_MAX)
+      }
+      return refusedBy(facts, reason, network)
     }
   })
   return {
@@ -99,6 +104,19 @@ export function lineOf(stream: Stream, facts: HelloFacts & { expulsion: Expulsio
 
 const NEW_INVITE = 'get a new invite from a node of the network: cairn invite'
 
+/** The error of a former member. `by` is the name or id of the node that refuses it. */
+export function exclusionError(by: string, reason: Exclusion): CairnError {
+  if (reason === 'expelled') {
+    return new CairnError('WRONG_SECRET', `${by} refuses this node: it was expelled from the network`, {
+      hint: 'to use this machine again, join with a new invite and an empty data directory'
+    })
+  }
+  const why = 'the network changed its secret without it, so it needs a new invite'
+  return new CairnError('WRONG_SECRET', `${by} refuses this node: ${why}`, {
+    hint: `run cairn invite on ${by}, and restart this node with cairn join INVITE; it keeps its data`
+  })
+}
+
 /** The error of the side that was refused. */
 function refusedBy(facts: HelloFacts, reason: Reason, theirNetwork: string | undefined): CairnError {
   const { peer, credentials } = facts
@@ -114,16 +132,11 @@ function refusedBy(facts: HelloFacts, reason: Reason, theirNetwork: string | und
     case 'unready':
       return busy(`${peer} has not joined a network itself yet`, 'try again shortly')
     case 'expelled':
-      return denied(
-        `${peer} refuses this node: it was expelled from the network`,
-        'to use this machine again, join with a new invite and an empty data directory'
-      )
+      return exclusionError(peer, reason)
     case 'revoked':
       return credentials.replicas === undefined
         ? denied('the invite was revoked: the network has changed its secret')
-        : denied(
-            `${peer} refuses this node: the network changed its secret without it, so it needs a new invite`
-          )
+        : exclusionError(peer, reason)
     case 'expired':
       return denied('the invite has expired')
     case 'used':

@@ -13,7 +13,7 @@ import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
-import type { Expulsion } from '../net/private-hello.ts'
+import type { Refusals } from '../net/private-hello.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport.ts'
@@ -91,7 +91,9 @@ export interface Shell {
 export interface PrivateNetwork {
   readonly gatekeeper: Gatekeeper
   readonly sync: LedgerSync
-  readonly expulsion: Expulsion
+  readonly refusals: Refusals
+  /** The names of the nodes that revocations have taken off the roster during this run. */
+  readonly formerNames: Map<PeerId, string>
 }
 
 export interface PendingRequest {

@@ -2,6 +2,7 @@
 /** Expulsion among real nodes: the expelled data directory, old invites, and members that miss the change. */
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { cidOf } from '@cairn/blocks'
 import { CairnError, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -67,7 +68,7 @@ function logged(events: NodeEvent[], pattern: RegExp): Promise<void> {
 /** Repeats the expulsion, which changes nothing, until `by` has confirmed it. */
 function confirmed(issuer: CairnNode, target: CairnNode, by: CairnNode): Promise<void> {
   const has = async () =>
-    (await issuer.expel(target.id)).nodes.some((one) => one.id === by.id && one.confirmed)
+    (await issuer.expel(target.id, { force: true })).nodes.some((one) => one.id === by.id && one.confirmed)
   return eventually(has, 'a confirmation')
 }
 
@@ -126,6 +127,9 @@ expel(
           .map(({ id }) => id),
         [copy.id]
       )
+      assert.match(await failure(rootOf(copy, 'photos')), /TOO_FEW_REPLICAS: .*it was expelled/)
+      assert.match(await failure(publish(copy, 'other')), /TOO_FEW_REPLICAS: .*it was expelled/)
+      assert.match(await failure(copy.buckets.list({ latest: true })), /TOO_FEW_REPLICAS: .*it was expelled/)
       assert.equal(await copy.sizes([block.cid]), [undefined])
       await copy.stop()
 
@@ -164,6 +168,73 @@ expel('a member that meets the expelled node first is set right by the others', 
     const sealed = misled.seal(Uint8Array.of(1))
     assert.equal([...witness.unseal(sealed)], [1])
     assert.throws(() => stolen.unseal(sealed), /another network/)
+  })
+})
+
+expel('an expelled node cannot use the key of the names on members, their mirrors or their API', async () => {
+  await withNodes(3, async (nodes) => {
+    const [a, b, stolen] = nodes.nodes as [CairnNode, CairnNode, CairnNode]
+    const ref = { owner: a.network.owner as PeerId, name: 'photos' }
+    const block = await publish(a, ref.name)
+    await b.mirrors.add(ref, { lagMs: 1_000 })
+    const isMirrored = (cid: unknown) => async () =>
+      String((await b.mirrors.list())[0]?.whole?.root) === String(cid)
+    await eventually(isMirrored(block.cid), 'the mirror')
+    await eventually(async () => (await stolen.sizes([block.cid]))[0] !== undefined, 'the third copy')
+    await confirmed(a, stolen, b)
+
+    // On its own, it starts a new epoch, which outranks all records of the members, and ends their claims.
+    await eventually(async () => stolen.peers().filter(({ state }) => state === 'dead').length === 2, 'alone')
+    for (const { id } of [a, b]) await stolen.forget(id)
+    await stolen.refs.set(ref.name, { root: 'same', recover: true }, ref.owner)
+    const forged = (await stolen.refs.get(ref))?.record as Uint8Array
+    await stolen.refs.set(ref.name, { root: undefined }, ref.owner)
+    await stolen.stop()
+    await nodes.restart(2, { join: a.invite() })
+    await logged(eventsOf(nodes.at(2)), /it was expelled/)
+
+    assert.match(await failure(a.refs.propose(forged)), /^FORBIDDEN/)
+    await uploadOn(a).put([{ cid: cidOf(forged), bytes: forged }]) // as a block of an imported CAR file
+    await a.gc({ now: true })
+    for (const node of [a, b]) {
+      const now = await node.refs.get(ref, { latest: true })
+      assert.equal([String(now?.root), now?.epoch, now?.forks], [String(block.cid), 0, []])
+      assert.equal(await node.sizes([block.cid]), [block.bytes.length])
+    }
+    assert.ok(await isMirrored(block.cid)())
+  })
+})
+
+expel('without a majority a revocation needs force, and both sides then report the lockout', async () => {
+  await withNodes(2, async (nodes) => {
+    const a = nodes.at(0)
+    await publish(a, 'photos')
+    await nodes.at(1).stop()
+    await nodes.add({ name: 'late' })
+    await eventually(async () => listed(a).includes(`${nodes.at(2).id} alive`), 'the third node')
+    await nodes.stopAll()
+    const stale = await nodes.restart(1)
+    assert.match(await failure(stale.revokeInvites()), /^NO_MAJORITY: only 1 of the 2 .* locked out/)
+    await stale.revokeInvites({ force: true })
+    await stale.stop()
+    const [first, late] = [await nodes.restart(0), await nodes.restart(2)]
+    await eventually(async () => listed(first).includes(`${late.id} alive`), 'they meet')
+    await nodes.restart(1)
+    for (const [node, pattern] of [
+      [first, /locked out.*: late\. Restart each with cairn join INVITE/],
+      [late, /refuses this node.*cairn join INVITE; it keeps its data/]
+    ] as const) {
+      let status = ''
+      const advises = async () => {
+        status = JSON.stringify(await node.status())
+        return pattern.test(status) && !status.includes('cairn recover')
+      }
+      await eventually(advises, () => status)
+    }
+    await late.stop()
+    const back = await nodes.restart(2, { join: first.invite() })
+    await only(first, nodes.at(1), back)
+    for (const node of [first, back]) assert.not.match((await node.status()).reason, 'cairn join')
   })
 })
 

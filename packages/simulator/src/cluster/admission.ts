@@ -12,6 +12,7 @@ import {
   type LedgerContext,
   ledgerCodec,
   mergeLedger,
+  mergeRosters,
   planRevocation,
   revoke,
   toHex,
@@ -49,12 +50,20 @@ export function applyLedger(ledgers: Ledgers, node: number): void {
   if (members !== undefined) feed(ledgers.cluster, node, { type: 'admit-only', members, expelled })
 }
 
-/** Returns whether the node was ready to expel. */
-export function expel(ledgers: Ledgers, by: number, node: number): boolean {
-  const target = peerOf(node)
-  const plan = planRevocation(ledgers.cluster.cores[by] as Cluster['cores'][0], target)
+/** Returns whether the node was ready to expel, and had a majority unless forced. */
+export function expel(ledgers: Ledgers, by: number, node: number, { force = false } = {}): boolean {
+  const { cores, nodes, network } = ledgers.cluster
+  const [self, target] = [peerOf(by), peerOf(node)]
+  const core = cores[by] as Cluster['cores'][0]
+  const plan = planRevocation(core, target)
   if (plan.type !== 'ready') return false
-  const { members } = plan
+  const reached = [...nodes.keys()].filter((other) => nodes[other]?.up && reaches(network, by, other))
+  const rosters = new Map(
+    reached.map((other) => [peerOf(other), [...(cores[other]?.refs.roster?.nodes.keys() ?? [])]])
+  )
+  const issuer = { self, target, roster: core.refs.roster, admission: admissionAt(ledgers, by) }
+  const { members, hasMajority } = mergeRosters(plan.members, rosters, issuer)
+  if (!hasMajority && !force) return false
   ledgers.held[by] = revoke(admissionAt(ledgers, by), { target, members }, contextOf(ledgers, by))
   applyLedger(ledgers, by)
   exchangeLedgers(ledgers)

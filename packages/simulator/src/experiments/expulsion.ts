@@ -46,7 +46,9 @@ export function expulsion(seed: number): string | undefined {
   pass(seed % 2 === 0 ? 0 : OUTAGE_MS)
   if (!expel(ledgers, issuer, stolen)) return 'the expulsion was refused'
   pass(1_000)
-  if (seed % 3 === 0 && !expel(ledgers, stolen, issuer)) return 'the stolen node could not strike back'
+  if (expel(ledgers, stolen, issuer)) return 'a minority replaced the secret unforced'
+  if (seed % 3 === 0 && !expel(ledgers, stolen, issuer, { force: true }))
+    return 'the stolen node could not strike back'
   pass(OUTAGE_MS)
 
   heal(cluster.network)

@@ -1,0 +1,64 @@
+/**
+ * Explanations for both sides of an expulsion or a lockout. To each side the other looks offline, but neither
+ * waiting nor `cairn recover` is the remedy.
+ */
+import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
+import { exclusionError } from '../net/private-hello.ts'
+import type { Shell } from './shell.ts'
+import type { NodeRefs } from './subsystems.ts'
+
+export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
+
+/** Why the other nodes refuse this one, if they do. */
+export function ownExclusion({ privateNetwork, core, nameOf }: ExclusionDeps): CairnError | undefined {
+  const { roster } = core.refs
+  if (privateNetwork === undefined || roster === undefined) return undefined
+  const refusal = credibleRefusal(privateNetwork.refusals, {
+    admission: privateNetwork.gatekeeper.admission(),
+    roster,
+    isOnline: (id) => core.holders.standing.get(id)?.living === true
+  })
+  return refusal && exclusionError(nameOf(refusal.by), refusal.reason)
+}
+
+/** Names the exclusion as the cause of a missing quorum. The code stays, for callers that fall back on it. */
+export function withExclusion<T>(shell: ExclusionDeps, error: T): T | CairnError {
+  const exclusion = CairnError.is(error, 'TOO_FEW_REPLICAS') ? ownExclusion(shell) : undefined
+  if (exclusion === undefined) return error
+  const hint = exclusion.shellHint as string
+  return new CairnError('TOO_FEW_REPLICAS', `no quorum: ${exclusion.message}`, { hint, cause: error })
+}
+
+/** The same refs, with `withExclusion` applied to their errors. */
+export function explainingExclusion(refs: NodeRefs, shell: () => ExclusionDeps): NodeRefs {
+  const explain = (error: unknown): never => {
+    throw withExclusion(shell(), error)
+  }
+  return {
+    ...refs,
+    get: (...args) => refs.get(...args).catch(explain),
+    set: (...args) => refs.set(...args).catch(explain),
+    list: (...args) => refs.list(...args).catch(explain)
+  }
+}
+
+/**
+ * What happened to those of `nodes` that a revocation locked out, and the remedy. Undefined if there are none.
+ * @param nodes default: those that were on this node's roster at the time
+ */
+export function lockoutText(
+  { privateNetwork, home }: Pick<Shell, 'privateNetwork' | 'home'>,
+  nodes?: readonly PeerId[]
+): string | undefined {
+  if (privateNetwork === undefined) return undefined
+  const { gatekeeper, formerNames } = privateNetwork
+  const forgotten = new Set(home.forgotten.ids())
+  const names = (nodes ?? [...formerNames.keys()])
+    .filter((id) => isLockedOut(gatekeeper.admission(), id) && !forgotten.has(id))
+    .map((id) => formerNames.get(id) ?? id)
+  if (names.length === 0) return undefined
+  return (
+    `locked out, because the network secret was replaced on a node that did not know them: ` +
+    `${names.sort().join(', ')}. Restart each with cairn join INVITE, using a new invite`
+  )
+}
