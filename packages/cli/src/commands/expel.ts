@@ -56,10 +56,7 @@ export async function withConsent<T>(
     return await replace({ force: command.opts<{ yes?: boolean }>().yes })
   } catch (error) {
     if (!CairnError.is(error, 'NO_MAJORITY')) throw error
-    await confirm(
-      session,
-      `${safe(error.message)}.\nIt is safer to run this on a node that reaches the others.`
-    )
+    await confirm(session, `${safe(error.message)}.\nPrefer a node that reaches the others.`)
     return await replace({ force: true })
   }
 }
@@ -110,7 +107,8 @@ export function warnOfUnconfirmed({ out }: Session, { nodes }: Revocation, trust
   if (late.length === 0) return
   out.warn(
     `not confirmed by ${namesOf(late)}. Such a node accepts ${trusted} until it connects to a node ` +
-      'that has the new secret, which it does by itself.\n  Bring it back where it reaches those nodes first.' +
-      '\n  If a node has joined through it and is not listed above, restart that one with a new invite.'
+      'that has the new secret, which it does by itself.\n' +
+      '  Bring it back where it reaches those nodes first.\n' +
+      '  If a node has joined through it and is not listed above, restart that one with a new invite.'
   )
 }

@@ -43,7 +43,7 @@ export function explainingExclusion(refs: NodeRefs, shell: () => ExclusionDeps):
 }
 
 /**
- * What happened to those of `nodes` that a revocation locked out, and the remedy. Undefined if there are none.
+ * What happened to those of `nodes` that a revocation locked out, and the remedy. Undefined for none.
  * @param nodes default: those that were on this node's roster at the time
  */
 export function lockoutText(
