@@ -4,6 +4,9 @@
 #define HAS(set, i) ((((set) >> (i)) & 1) == 1)
 /* Two or more elements, which is a majority of three. */
 #define SEVERAL(set) (((set) & ((set) - 1)) != 0)
+/* The size of a set of up to eight elements. */
+#define NIBBLE(set) (((set) & 1) + ((set) >> 1 & 1) + ((set) >> 2 & 1) + ((set) >> 3 & 1))
+#define COUNT(set) (NIBBLE(set) + NIBBLE((set) >> 4))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 
 #define IF if ::

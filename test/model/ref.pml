@@ -10,15 +10,19 @@
 #ifndef RECORDS
 #define RECORDS 4
 #endif
-/* With four nodes, a record chooses between two configurations whose majorities need not intersect. */
+/* Voters per configuration. */
+#ifndef SIZE
+#define SIZE 3
+#endif
+/* With one more node, a record chooses between two configurations whose majorities need not intersect. */
 #ifndef NODES
-#define NODES 3
+#define NODES SIZE
 #endif
 #ifndef CREATED
 #define CREATED 0
 #endif
-#define CONFIGURATIONS (NODES - 2)
-#define MEMBERS(c) (7 << (c))
+#define CONFIGURATIONS (NODES - SIZE + 1)
+#define MEMBERS(c) ((BIT(SIZE) - 1) << (c))
 
 /* Record 0 stands for "none". Sets of records, nodes and configurations are bit masks. */
 byte records;
@@ -41,7 +45,7 @@ hidden byte i, j, ok, found, lowest;
 #define IS_SETTLEMENT(r) (SEVERAL(predecessors[r]))
 #define HAS_FAST_PATH(r) (predecessors[r] != 0 && !IS_SETTLEMENT(r))
 #define VOTERS(r) ((HAS(groups[r], 0) -> MEMBERS(0) : 0) | (HAS(groups[r], 1) -> MEMBERS(1) : 0))
-#define MAJORITY(nodes, c) SEVERAL((nodes) & MEMBERS(c))
+#define MAJORITY(nodes, c) (2 * COUNT((nodes) & MEMBERS(c)) > SIZE)
 #define IN_EACH(nodes, cs) ((!HAS(cs, 0) || MAJORITY(nodes, 0)) && (!HAS(cs, 1) || MAJORITY(nodes, 1)))
 #define IN_ANY(nodes, cs) ((HAS(cs, 0) && MAJORITY(nodes, 0)) || (HAS(cs, 1) && MAJORITY(nodes, 1)))
 #define EACH(r) for (r : 1 .. records)
@@ -165,18 +169,18 @@ inline confirm(n, r) {
 }
 
 /*
- * quorum-read.ts. The reader knows the committed record `b`, and `heard` is a majority of its electorate.
+ * quorum-read.ts. The reader knows the committed record `b`, and `answered` is a majority of its electorate.
  * Unless it learns a later commit or configuration and goes on, it returns a final record no older than `b`
  * and the rivals that may be committed. That must cover every record that was final before.
  */
-inline read(b, heard) {
+inline read(b, answered) {
   ok = true;
   lowest = rank[b];
-  for (j : 0 .. NODES - 1) { ok = ok && !(HAS(heard, j) && rank[best[j]] > rank[b]) };
+  for (j : 0 .. NODES - 1) { ok = ok && !(HAS(answered, j) && rank[best[j]] > rank[b]) };
   EACH(i) {
-    IF rank[i] > rank[b] && (votes[i] & heard) != 0 && IN_EACH(votes[i] | ~heard, groups[i]) THEN
+    IF rank[i] > rank[b] && (votes[i] & answered) != 0 && IN_EACH(votes[i] | ~answered, groups[i]) THEN
       lowest = MAX(lowest, rank[i]);
-      WITNESS(read_finishes, ok && HAS(final, i) && !IN_EACH(votes[i] & heard, groups[i]));
+      WITNESS(read_finishes, ok && HAS(final, i) && !IN_EACH(votes[i] & answered, groups[i]));
 #ifndef READS_OLD_CONFIGURATION
       ok = ok && electorate[i] == electorate[b]
 #endif
@@ -185,24 +189,27 @@ inline read(b, heard) {
   EACH(i) { INVARIANT(real_time_order, !ok || !HAS(final, i) || rank[i] <= lowest) }
 }
 
-hidden byte reader, absentee;
+hidden byte reader, quorum;
 
 inline readAll() {
   for (reader : 0 .. records) {
     IF (reader == 0 || HAS(committed, reader)) && (final >> (reader + 1)) != 0 THEN
-      for (absentee : 0 .. 2) { read(reader, ((7 - BIT(absentee)) << electorate[reader])) }
+      for (quorum : 0 .. BIT(SIZE) - 1) {
+        IF COUNT(quorum) == SIZE / 2 + 1 THEN read(reader, (quorum << electorate[reader])) FI
+      }
     FI
   }
 }
 
 /* Symmetry reduction: of interchangeable nodes, the lower one acts first. */
-#define IS_NEXT(n) (n == 0 || (NODES == 4 && n != 2) || vote[n - 1] != 0 || best[n - 1] != 0)
+#define IS_UNIQUE(n) (n == 0 || (NODES > SIZE && (n == 1 || n == SIZE)))
+#define IS_NEXT(n) (IS_UNIQUE(n) || vote[n - 1] != 0 || best[n - 1] != 0)
 
 active proctype protocol() {
   byte n, r, heads;
 #if CREATED
   /* Starts after the creation, which leaves more records for what follows. */
-  d_step { draft(0, 0, 0); for (n : 0 .. 2) { judge(n, 1); best[n] = 1 }; final = BIT(1); n = 0 };
+  d_step { draft(0, 0, 0); for (n : 0 .. SIZE - 1) { judge(n, 1); best[n] = 1 }; final = BIT(1); n = 0 };
 #endif
 end:
   do

@@ -19,19 +19,26 @@ const MISSING = ['spin', 'gcc'].find((program) => spawnSync(program, ['--version
 const SMALL: Record<string, string[]> = {
   ref: ['superseded_commit', 'nested_settlement', 'final_settlement'],
   'ref NODES=4 CREATED': ['reconfiguration', 'joint_quorum', 'read_finishes', 'superseded_commit'],
+  'ref SIZE=5 RECORDS=3': ['superseded_commit', 'final_settlement'],
+  'recovery ROLLBACK RECOVERY': ['fork', 'no_floor', 'vote_below_floor', 'vote_after_catch_up'],
   directory: ['refusal', 'restarted_lookup', 'creation_in_transition', 'found_after_handover'],
   dedup: ['replay_answered', 'replay_after_eviction', 'restamp']
 }
 const LARGE: Record<string, string[]> = {
   'ref RECORDS=5': ['nested_settlement'],
-  'ref NODES=4': ['reconfiguration', 'joint_quorum', 'nested_settlement']
+  'ref NODES=4': ['reconfiguration', 'joint_quorum', 'nested_settlement'],
+  'ref SIZE=5 CREATED': ['superseded_commit', 'final_settlement'],
+  'recovery RECOVERY RECORDS=4': ['fork', 'returning_majority'],
+  'recovery RECOVERY SIZE=5': ['fork'],
+  'recovery ROLLBACK SIZE=5 REDUCED': ['no_floor', 'vote_below_floor', 'vote_after_catch_up']
 }
 
 /** Each planted bug, with the invariants that it may violate first. */
 const BUGS: Record<string, RegExp> = {
   'directory FAULT_A': /existence|agreement/,
   'dedup FAULT_B': /at_most_once|refusal_is_final|honest_reply/,
-  'ref REPORTS_AT_MAJORITY': /durability/
+  'ref REPORTS_AT_MAJORITY': /durability/,
+  'recovery ROLLBACK BEHIND_VOTER_READS': /real_time_order/
 }
 const MORE_BUGS: Record<string, RegExp> = {
   'ref FORGETS_VOTE': /agreement|chain/,
@@ -39,6 +46,11 @@ const MORE_BUGS: Record<string, RegExp> = {
   'ref SETTLES_UNCONTESTED CREATED': /durability/,
   'ref HIDES_BASE RECORDS=6 CREATED': /durability/,
   'ref READS_OLD_CONFIGURATION NODES=4 CREATED': /real_time_order/,
+  'recovery ROLLBACK SKIPS_CATCH_UP': /agreement|real_time_order/,
+  'recovery ROLLBACK COPIES_TOO_FEW': /agreement|real_time_order/,
+  'recovery ROLLBACK IGNORES_OFFLINE_PROPOSER': /agreement/,
+  'recovery RECOVERY RECORDS=4 IGNORES_RECOVERY_POINT': /fork_detection/,
+  'recovery RECOVERY RECORDS=4 RECOVERS_FROM_RIVAL': /fork_detection/,
   'directory KEEPS_OLD_ANSWERS': /existence|agreement/,
   'directory UNFENCED_ADOPTION': /existence|agreement/,
   'directory SKIPS_ADOPTION': /existence|agreement/,
