@@ -15,7 +15,7 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   page: ['core', 'blocks', 'client'],
   gateway: ['core', 'blocks', 'store', 'node', 'page'],
   cli: ['core', 'blocks', 'store', 'node', 'gateway', 'client'],
-  simulator: ['core', 'blocks', 'store']
+  simulator: ['core', 'blocks']
 }
 export const PACKAGES = Object.keys(ARROWS)
 

@@ -1,6 +1,6 @@
 /**
- * The in-memory `Store`, for tests, the simulator and ephemeral nodes. It meets the same contract as the disk
- * store, except for durability.
+ * The in-memory `Store`, for tests and ephemeral nodes. It meets the same contract as the disk store, except
+ * for durability.
  */
 import {
   type BlockKey,
